@@ -201,8 +201,8 @@ function settingsProblem(
     "group": () => validateGroupSettings(after, bound),
     "client-metrics": () => validateClientMetricsSettings(after),
   }[kind]();
-  // Uses the same error codes as Kafka. In Kafka, the broker validates broker configs before the controller sees them,
-  // and responds with INVALID_REQUEST.
+  // Invalid broker configs get INVALID_REQUEST instead of INVALID_CONFIG, to match Kafka. In Kafka, that error comes
+  // from the broker, which validates these configs before it forwards the request.
   const isInvalidRequest = kind === "broker" || (kind === "client-metrics" && isInvalidSubscription(after));
   const errorCode = isInvalidRequest ? ErrorCode.INVALID_REQUEST : ErrorCode.INVALID_CONFIG;
   if (complaint !== null) return refuse(errorCode, complaint);
@@ -296,9 +296,9 @@ export function eligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
 }
 
 /**
- * Returns the records needed to disable eligible leader replicas. If a partition has no leader, its eligible replicas
- * move into the ISR. Without KIP-966, they would have stayed in the ISR. Kafka drops these replicas instead, so in
- * Kafka such a partition never gets a leader again.
+ * Returns the records needed to disable eligible leader replicas (KIP-966). In a partition without a leader, the
+ * eligible replicas move back into the ISR, so that one of them can still be elected. Kafka forgets these replicas
+ * instead, so in Kafka such a partition never gets a leader again.
  */
 export function ineligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
   return view.changes(({ leader, isr, elr, lastKnownElr }, { id: topicId }, partitionId) => {
@@ -311,9 +311,12 @@ export function ineligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
 }
 
 /**
- * Clears the eligible leader replicas, because they depend on the old min.insync.replicas (KIP-966). A partition
- * without a leader keeps its eligible replicas, because it commits nothing and no other replica could lead it. Kafka
- * clears them in that case too (ClearElrRecord), so in Kafka such a partition never gets a leader again.
+ * Clears the eligible leader replicas (KIP-966) after min.insync.replicas has changed. Their eligibility was based on
+ * the old value.
+ *
+ * A partition without a leader keeps its eligible replicas. They still have all committed records, and no other replica
+ * could become the leader. Kafka clears them in that case too (ClearElrRecord), so in Kafka such a partition never gets
+ * a leader again.
  */
 function forgetEligible(
   { image: { topics } }: ClusterView,

@@ -88,11 +88,12 @@ export class ControllerContext {
   readonly random = (bound: number): number => this.platform.random.below(bound);
 
   /**
-   * Runs `plan`, which decides on metadata records, and writes those records. Plans run one at a time, even those that
-   * yield between steps, and each sees the changes of the previous plans.
+   * Calls `plan`, which reads the metadata and returns the records to write, and then writes those records. If `plan`
+   * returns an error, nothing is written. Only one `plan` function runs at a time, even if it yields to the event loop.
+   * Each sees the records of all earlier calls.
    *
-   * Resolves when both the new records and the metadata that the plan read are committed. If the plan returns an error,
-   * nothing is written. `what` labels the plan's event loop iterations in the metrics.
+   * Resolves when the new records and all earlier records are committed. `what` is the name under which the metrics
+   * report the time that `plan` takes.
    */
   async write<T>(
     plan: (at: PlanPoint) => Plan<T> | Refusal | PlainSteps<Plan<T> | Refusal>,
@@ -128,8 +129,8 @@ export class ControllerContext {
   }
 
   /**
-   * Queues a plan that fences a broker and logs `message`. The plan does nothing unless `isDue` is still true when the
-   * plan runs.
+   * Queues a metadata write that fences a broker and logs `message`. `isDue` is called just before the write; if it
+   * returns false, the broker is not fenced.
    */
   async fence(
     id: NodeId,

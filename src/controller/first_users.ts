@@ -1,7 +1,7 @@
 /**
  * Creates the initial users of a new cluster from the configs. Without these users, nobody could log in to create other
- * users. The configs may stay set afterwards, because later starts create no users. A later start only logs a warning
- * if the cluster has no users.
+ * users. Users are created only at the cluster's first start, so the configs may stay set afterwards. If an existing
+ * cluster has no users, the configs only cause a warning.
  */
 
 import type { BrokerConfig } from "../config/broker_config.ts";

@@ -36,7 +36,7 @@ export function errorOf(outcome: object | null): { errorCode: number; errorMessa
 }
 
 /**
- * The error for a node that is not the active controller. It is also used if the node lost that role before it knew
- * that the write was committed.
+ * The error for a node that is not the active controller. It is also returned if the node stops being the active
+ * controller during a write. That write may or may not be committed.
  */
 export const NOT_CONTROLLER: Refusal = refuse(ErrorCode.NOT_CONTROLLER, "This is not the active controller.");

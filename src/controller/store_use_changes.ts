@@ -11,7 +11,8 @@ type Report = Pick<BrokerHeartbeatRequest, "brokerId" | "storeTerms">;
 
 /**
  * Returns whether a heartbeat changes the metadata about remote storage. That metadata lists the brokers that use the
- * storage, and the storage terms. Always false without remote storage.
+ * storage. It also lists the cluster's terms: unique ids, of which each active controller adds one (see
+ * core/store_terms.ts). Always false without remote storage.
  */
 export function changesStoreUse(
   controller: ControllerContext,
@@ -23,9 +24,11 @@ export function changesStoreUse(
 }
 
 /**
- * Returns the records that update the remote storage metadata after a heartbeat. Each active controller starts a new
- * storage term at the first heartbeat that it receives. This happens before any broker is unfenced. So an unfenced
- * broker always works in a term that is unique to this cluster, and that no copy of the cluster has.
+ * Returns the records that update the remote storage metadata after a heartbeat.
+ *
+ * At its first heartbeat, each active controller adds a new term to that metadata. A term is a unique id that
+ * distinguishes this cluster from a cluster restored from a copy of its disks. The term is written before the
+ * controller unfences any broker, so an unfenced broker always knows it.
  */
 export function storeUseChanges(
   controller: ControllerContext,
@@ -46,8 +49,9 @@ export function storeUseChanges(
 function compare({ quorum }: ControllerContext, image: MetadataImage, { brokerId, storeTerms }: Report) {
   const use = storeUseOf(image);
   const { terms } = use;
-  // Finds remote storage terms that the broker reports but that are missing from the metadata. This can happen after
-  // most controllers were lost. The brokers' logs still depend on those terms.
+  // Finds the terms (ids of periods in the cluster's history) that the broker reports but the metadata lacks. The
+  // metadata can lose terms when most controllers are lost. These terms must be added back, because the brokers' logs
+  // still refer to them.
   const lost = [...new Set(storeTerms?.slice(0, MAX_TERMS))]
     .filter((term) => isTerm(term) && !terms.includes(term) && !isForgotten(term, terms));
   const hasStore = storeTerms !== null || terms.length > 0;

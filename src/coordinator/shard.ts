@@ -52,8 +52,8 @@ export interface ShardTransaction {
   readonly producerId: Long;
   readonly producerEpoch: number;
   /**
-   * The transaction verification guard, passed to the log with the records; null if the transaction was already open in
-   * that log.
+   * The token that shows that the transaction was verified with its coordinator (KIP-890). It is passed to the log with
+   * the records. Null if the transaction was already open in that log, and so needed no verification.
    */
   readonly guard: object | null;
 }

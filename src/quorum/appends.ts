@@ -21,9 +21,9 @@ export interface AppendPoint {
 }
 
 /**
- * Builds the records to append at the log position `at`. An empty list appends nothing; the append then only waits
- * until the existing records are committed. The function may be asynchronous, and `at` does not change while it runs.
- * In the rare case that the log has grown meanwhile, the function is called again.
+ * Builds the records to append at the log position `at`. If the list is empty, nothing is written, and the append only
+ * waits until the existing records are committed. The function may be asynchronous. If the log has grown by the time it
+ * finishes, which is rare, it is called again with the new position.
  */
 export type MakeRecords = (
   at: AppendPoint,

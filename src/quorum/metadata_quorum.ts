@@ -49,9 +49,11 @@ export interface Leadership {
 export type LeaderListener = (leadership: Leadership) => void;
 
 /**
- * The result of an append. On success, the log is committed up to and including `lastOffset`. A refusal means that
- * nothing was appended, because this node is not active or its disk is full. "lost" means that another node leads now,
- * and may or may not have the records.
+ * The result of an append:
+ * - On success, the log is committed up to and including `lastOffset`.
+ * - An {@link AppendRefusal} means that nothing was appended, because this node is not the active leader or its disk is
+ *   full.
+ * - "lost" means that this node lost leadership before the commit. The new leader may or may not have the records.
  */
 export type AppendOutcome =
   | { readonly ok: true; readonly lastOffset: Offset }
@@ -231,8 +233,8 @@ export class MetadataQuorum {
   }
 
   /**
-   * Whether this node is connected to the quorum. While it is disconnected, other nodes may have replaced it as a
-   * leader.
+   * Whether this node has had recent contact with the quorum. If false, its metadata may be outdated: for example,
+   * partitions that it led may have new leaders.
    */
   get isInTouch(): boolean {
     return this.#driver.raft.isInTouch(this.#options.platform.clock.monotonicMs());

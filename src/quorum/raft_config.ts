@@ -112,15 +112,13 @@ export function bootstrapEndpoint(config: BrokerConfig, id: NodeId): Endpoint | 
 const MAX_AUTOMATIC_VOTERS = 5;
 
 /**
- * Whether a controller may become a voter automatically now (KIP-1186). This applies only if no list of voters is
- * configured.
+ * Whether a controller may become a voter automatically now (KIP-1186). Used only if no list of voters is configured.
  *
- * An even number of voters adds no fault tolerance: with two voters, the loss of either stops the cluster. So
- * controllers join in pairs, in the order of their ids, until there are five voters. The other controllers stay
- * observers.
+ * Controllers join in pairs, in the order of their ids, until there are five voters. The other controllers stay
+ * observers. Pairs keep the number of voters odd: two voters, for example, tolerate no more failures than one.
  *
- * A controller's registration never expires, so it does not show whether the controller is alive. Instead, a controller
- * counts as alive if the broker on its node is alive. Every node has a broker unless it runs with `--roles controller`.
+ * A controller counts as alive if the broker on the same node is alive. The controller's own registration cannot show
+ * this, because it never expires. Every node has a broker unless it runs with `--roles controller`.
  */
 function mayJoin(image: MetadataImage, voters: readonly Voter[], id: NodeId): boolean {
   const candidates = [...image.controllers.keys()]

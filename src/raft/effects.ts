@@ -77,9 +77,9 @@ export type Effect =
     readonly isLocal: boolean;
   }
   /**
-   * This leader has committed a record of its own epoch. That record follows all records that earlier leaders
-   * committed, so they are all below the high watermark now (Raft section 5.4.2). The state machine may act as the
-   * leader once it has applied the log up to the high watermark.
+   * This leader has committed a record of its own epoch. So all records that earlier leaders committed are now below
+   * the high watermark too (Raft section 5.4.2). The node may act as the active controller once it has applied the log
+   * up to the high watermark.
    */
   | { readonly type: "leaderReady"; readonly leaderEpoch: LeaderEpoch }
   /** The voter set has changed. It is in force from now on, although it may not be committed yet (KIP-853). */

@@ -137,8 +137,9 @@ interface FetchAnswer extends LeaderInfo {
   readonly highWatermark: Offset;
   readonly logStartOffset: Offset;
   /**
-   * Set if the follower's log diverges (KIP-595). It holds an epoch of the leader's log and the end offset of that
-   * epoch. The leader picks its largest epoch that does not exceed the follower's last epoch.
+   * Set if the follower's log diverges from the leader's log, and so must be truncated (KIP-595). `epoch` is the
+   * largest epoch in the leader's log that does not exceed the follower's last epoch. `offset` is the end offset of
+   * that epoch on the leader.
    */
   readonly divergingEpoch: OffsetAndEpoch | null;
   /**

@@ -1,37 +1,42 @@
 /**
- * The quorum of the metadata log as a pure step function: an event and the time go in, effects come out. There is
- * no clock, timer, socket, disk, promise or chance in here, so any run can be repeated and simulated.
+ * The Raft protocol of the metadata log as a pure step function. Each step takes an event and the time, and returns a
+ * list of effects. The code uses no clock, timer, socket, disk, promise or randomness of its own, so any run can be
+ * repeated and simulated.
  *
- * What the driver owes it:
+ * The driver, which calls the step function and does the I/O, must follow these rules:
+ * - Carry out all effects of a step, in order, before the next step. Queue the events that arrive meanwhile. So no step
+ *   runs while `persist` syncs or a snapshot is being loaded.
+ * - Make `persist` durable before the next effect, so that a replica never forgets a vote or an epoch that it has sent
+ *   (Raft section 5.1).
+ * - Apply `truncate`, `appendControl`, `appendProposal` and `appendFetched` to the log at once, exactly as given. A
+ *   step has at most one append. The next event must be its result: `appended` (the records are in the log, perhaps not
+ *   yet durable) or `appendFailed` (none of them is in the log).
+ * - After `installSnapshot`, the next event must be `snapshotInstalled` or `snapshotRefused`.
+ * - After an append, sync the log. Then send `flushed`, with the value that `logEnd` had before the sync began. Later
+ *   steps may run during the sync, and one sync may cover several appends. Until `flushed`, a leader does not count its
+ *   own copy toward a commit, and a follower does not fetch more records.
+ * - `send` and `reply` need not finish before the next effect. Every request event gets exactly one `reply`, in the
+ *   same step or a later one. Report at most one `response` or `requestFailed` event for each `send`. That event may
+ *   come late or never.
+ * - For a fetch `reply` with `readFrom`, read whole batches from that offset before the next step, and add them to the
+ *   response. Add none if `readFrom` equals `readTo`. For a fetchSnapshot `reply` without an error, add the snapshot's
+ *   bytes.
+ * - Validate fetched records before the `response` event: check the CRC, that batches are complete and that offsets
+ *   have no gaps, and decode the control records. Append the records only if an `appendFetched` effect names their
+ *   request.
+ * - After each step, set one timer for `nextDeadlineMs`, and send `tick` when it fires.
+ * - Before `start`, check whether the log ends before the newest snapshot. If so, replace it with an empty log that
+ *   starts at the snapshot's end.
  *
- * 1. Steps and batches take turns. Carry out the whole batch of effects, in order, before the next step; events
- *    that come meanwhile wait. So while `persist` syncs or a snapshot is being loaded, nothing else moves.
- * 2. Make `persist` durable before the next effect of the batch, so that a replica never forgets a vote or an epoch
- *    that it has sent (Raft section 5.1).
- * 3. `truncate`, `appendControl`, `appendProposal`, `appendFetched` change the log as written, at once. A batch has
- *    at most one append. The event right after that batch is `appended` (in the log, durable or not) or
- *    `appendFailed` (no trace of it in the log). The same for `installSnapshot`, with `snapshotInstalled` or
- *    `snapshotRefused`.
- * 4. After an append, make the log durable and report `flushed` with the `logEnd` from before the sync began.
- *    Syncs may run beside later steps and share work. Nothing counts as stored before that: neither does the
- *    leader's own copy commit a record, nor does a follower fetch further.
- * 5. `send` and `reply` may be carried out without waiting. Every request event is answered by exactly one `reply`
- *    in this batch or a later one. Every `send` may be answered by one `response` or `requestFailed`, late or never.
- * 6. A fetch `reply` with `readFrom` gets whole batches from the log from there on (an empty answer when it equals
- *    `readTo`); read them before the next step. A fetchSnapshot `reply` without error gets the bytes.
- * 7. Fetched records are validated before the `response` event: CRC, whole batches, offsets without holes, control
- *    records decoded. They go into the log only if `appendFetched` names the request.
- * 8. After each batch arm one timer for `nextDeadlineMs` and step with `tick` then.
- * 9. Before `start`, restart a log that ends before the newest snapshot at the end of that snapshot.
+ * To append records, send `propose` with the record count and the epoch for which the records were built. Write the
+ * batch at the offset that `appendProposal` gives, and send `appended`. The batch is committed when `highWatermark`
+ * passes it. It is lost if `leaderChanged` comes first and the log is then truncated.
  *
- * A proposal: step `propose` with the record count and the epoch the records were made for; write the batch where
- * `appendProposal` says; step `appended`; it is committed when `highWatermark` passes it, and lost if `leaderChanged`
- * comes first and the log is cut. The state machine applies records below the high watermark only, and acts as the
- * active controller between `leaderReady` (once it has applied up to the high watermark of that batch) and the
- * next `leaderChanged`.
+ * The state machine applies only records below the high watermark. After `leaderReady`, it first applies the log up to
+ * the high watermark of that step. It then acts as the active controller until the next `leaderChanged`.
  *
- * Where to read on: types.ts, messages.ts, events.ts, effects.ts for what goes in and out; replica.ts for the
- * state; transitions.ts, election.ts, follower.ts, leader.ts, membership.ts, log_changes.ts for the rules.
+ * Inputs and outputs are in types.ts, messages.ts, events.ts and effects.ts. The state is in replica.ts. The rules are
+ * in transitions.ts, election.ts, follower.ts, leader.ts, membership.ts and log_changes.ts.
  */
 
 import { assert, unreachable } from "../core/assert.ts";
@@ -70,7 +75,7 @@ import type { RaftConfig, Role, Voter } from "./types.ts";
 
 /** The maximum number of role changes in one step. Exceeding it indicates a bug. */
 const MAX_TRANSITIONS = 8;
-/** The longest expected gap between messages in a healthy quorum, as a multiple of the maximum fetch wait. */
+/** A replica counts as disconnected from the quorum after `fetchMaxWaitMs` times this factor without a message. */
 const MAX_SILENCE_FACTOR = 1.2;
 
 export class Raft {
@@ -181,7 +186,8 @@ export class Raft {
       ? replica.leaderHeardMs
       : -Infinity;
     if (heardMs === Infinity) return true;
-    // Messages received before a pause of this process do not prove that it is still connected.
+    // After this process was paused, it counts as disconnected for one more timeout. Messages that it reads right after
+    // the pause may be old.
     return nowMs < heardMs + this.#touchMs && nowMs >= replica.resumedMs + this.#touchMs;
   }
 

@@ -93,8 +93,8 @@ export interface LogSummary {
   readonly voterSets: readonly VotersAt[];
   readonly kraftVersions: readonly KRaftVersionAt[];
   /**
-   * The end of the committed records, as an earlier run of this node knew it. If the log is damaged, this position may
-   * be beyond the log's end.
+   * The end offset and epoch of the committed records, as this node saved them before its restart. If the log has lost
+   * records, this offset may be beyond the log's end.
    */
   readonly committed?: OffsetAndEpoch | null;
 }
@@ -120,8 +120,9 @@ export interface RaftConfig {
   /** The kraft.version that goes with `bootstrapVoters`: 1 when voters can change (KIP-853), 0 when static. */
   readonly bootstrapKRaftVersion: number;
   /**
-   * Whether the first leader of a static voter list starts by writing the voters' directory ids into the log. A voter
-   * that later loses its disk then cannot vote with an empty log. All voters must support kraft.version 1.
+   * If true, the first leader of a static voter list writes the voters' directory ids into the log before any metadata.
+   * A voter that later loses its disk gets a new directory id, and so cannot vote with its empty log. All voters must
+   * support kraft.version 1.
    */
   readonly namesVoters?: boolean;
   /**

@@ -67,12 +67,12 @@ export function beginControlledShutdown(view: ClusterView, broker: BrokerImage):
 }
 
 /**
- * Returns the records that move leaderships away from a stopping broker. This covers only the partitions that no longer
- * need the broker.
+ * Returns the records that move leaderships away from a stopping broker. Skips a partition that still needs the broker
+ * to satisfy min.insync.replicas.
  *
- * The broker stays in the ISR until it is fenced, and it is fenced only after each new leader has sent a heartbeat. The
- * reason is that a new leader may just have lost power. In that case only the stopping broker has all records. Kafka
- * removes the broker from the ISR at once, and loses these records.
+ * The stopping broker stays in the ISR until each new leader has sent a heartbeat. Only then is it fenced. Without the
+ * heartbeat, a new leader may just have lost power, and with it the unflushed records. The stopping broker would then
+ * have the only complete log. Kafka removes the broker from the ISR at once, and so can lose these records.
  */
 export function leavePartitions(view: ClusterView, { id }: BrokerImage): MetadataRecordDraft[] {
   return partitionChanges(
@@ -83,9 +83,9 @@ export function leavePartitions(view: ClusterView, { id }: BrokerImage): Metadat
 }
 
 /**
- * Returns whether a stopping broker may leave the ISR of a partition. The broker must wait if the ISR would drop below
- * min.insync.replicas while other replicas are still catching up, as in a rolling restart. Kafka does not wait. So in
- * Kafka, producers with acks=all must retry until the other replicas are back.
+ * Returns whether a stopping broker may leave the ISR of a partition. The broker must wait if leaving would shrink the
+ * ISR below min.insync.replicas, and enough other replicas are online to refill the ISR. This is common in a rolling
+ * restart. Kafka does not wait, so its producers with acks=all must retry until the other replicas have caught up.
  */
 function canDoWithout(view: ClusterView, topic: TopicImage, partition: PartitionImage, id: NodeId): boolean {
   const { isr, replicas, leader } = partition;
@@ -226,8 +226,8 @@ function partitionChangeFor(
   const cancelled = unregistered === true && partition.addingReplicas.includes(removed!)
     ? cancelReassignment(partition)
     : {};
-  // Does not cancel the reassignment if only the added replicas are in sync. Cancelling would delete their records, so
-  // an operator must decide.
+  // Keeps the reassignment if the only in-sync replicas are those that the reassignment added. Cancelling would delete
+  // these replicas and their records, so an operator must decide.
   const target = cancelled.isr?.length === 0 ? {} : cancelled;
   return partitionChange(partition, {
     ...target,

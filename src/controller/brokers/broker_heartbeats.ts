@@ -10,8 +10,8 @@ interface Session {
   readonly epoch: number;
   lastContactMs: number;
   /**
-   * Whether the registered process has sent a request to this controller. If so, the controller refuses any other
-   * process with the same broker id until the session times out.
+   * Whether the broker's registered process has sent a request to this controller. If true, no other process can
+   * register with the same broker id until the session times out.
    */
   isSeen: boolean;
   fenced: boolean;
@@ -32,8 +32,8 @@ export interface HeartbeatState {
   readonly fenced: boolean;
   readonly metadataOffset: number;
   /**
-   * The end offset that the metadata log had when the broker's leaderships were moved away. It is -1 if the broker is
-   * not stopping.
+   * The offset of the last metadata record that the controller wrote for the broker's controlled shutdown. It is -1 if
+   * this heartbeat wrote no such record.
    */
   readonly shutdownOffset: number;
 }
@@ -107,7 +107,7 @@ export class BrokerHeartbeats {
     return session?.isSeen === true && session.epoch === epoch ? session.lastContactMs : -Infinity;
   }
 
-  /** Ends the session of a process that is known to have ended. */
+  /** Ends a broker's session early, because the broker's process is known to have exited. */
   markGone(broker: Pick<BrokerImage, "id" | "epoch">): void {
     const session = this.#sessions.get(broker.id);
     if (session?.epoch !== broker.epoch) return;
@@ -144,8 +144,8 @@ export class BrokerHeartbeats {
   }
 
   /**
-   * Whether every other unfenced broker has sent a request to this controller. A broker that has sent none may have
-   * died long ago.
+   * Whether every unfenced broker other than `id` has sent a request to this controller. Without a request, the
+   * controller cannot tell whether a broker is still alive.
    */
   hasHeardOthers(id: NodeId): boolean {
     return this.#others(id).every(({ isSeen }) => isSeen);

@@ -18,13 +18,13 @@ import type { ControllerContext } from "../context.ts";
 /** The timeout of a connection attempt. */
 const TIMEOUT_MS = 1_000;
 /**
- * The pauses between repeated probes. One probe is not enough: an exiting process closes its sockets one by one, and
- * may close its listening sockets last.
+ * The pauses between attempts to connect to a broker that may have exited. One attempt is not enough: an exiting
+ * process closes its sockets one by one, so its port may still accept connections for a moment.
  */
 const PROBE_PAUSES_MS = [0, 20, 80, 250, 1_000];
 const MAX_PROBES = 16;
 
-/** How many heartbeats a broker must miss before a new process may replace it. */
+/** How long a broker must be silent before a new process may take over its broker id, in heartbeat intervals. */
 const MISSED_HEARTBEATS = 1.5;
 
 interface Watched {
@@ -44,7 +44,10 @@ export class BrokerProbes {
     this.#controller = controller;
   }
 
-  /** Probes every unfenced broker, because a newly active controller has not received any heartbeats yet. */
+  /**
+   * Checks the process of every unfenced broker by connecting to its port. A newly active controller has received no
+   * heartbeats yet, so it does not know which brokers are alive.
+   */
   start(): void {
     for (const broker of this.#controller.quorum.image.brokers.values()) {
       if (!broker.fenced) this.suspect(broker.id);
@@ -85,9 +88,11 @@ export class BrokerProbes {
   }
 
   /**
-   * Decides whether a new process (`rival`) may replace a connected broker that has the same address and directories.
-   * Resolves to true if the old connection closes, or if the old process misses its heartbeats. The second condition is
-   * needed because, after a network failure, the controller may never notice that the connection has closed.
+   * Decides whether a new process may replace a registered broker that still appears to be connected. Both have the
+   * same address and directories. `rival` is the connection of the new process.
+   *
+   * Resolves to true if the old connection closes, or if the old process misses its heartbeats. Heartbeats are checked
+   * too, because a dead connection can appear to be open after a network failure.
    */
   async givesWay(broker: BrokerImage, rival: ConnectionInfo): Promise<boolean> {
     const { platform: { clock, timers }, heartbeats, config } = this.#controller;

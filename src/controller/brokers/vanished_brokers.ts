@@ -60,7 +60,8 @@ export class VanishedBrokers {
       if (broker === undefined) continue;
       const dueMs = this.#dueMs(broker);
       if (nowMs >= dueMs && !broker.fenced) void this.#fence(broker);
-      // Checks a fenced broker again later, because it may come back and vanish again before the other nodes notice.
+      // Also schedules a check for a broker that is already fenced. The broker may come back, be unfenced and fail
+      // again, while the other nodes report it as unreachable the whole time.
       nextMs = Math.min(nextMs, nowMs >= dueMs ? nowMs + this.#silenceMs : dueMs);
     }
     if (nextMs < Infinity) this.#timer = timers.after(nextMs - nowMs, () => this.#check());
@@ -75,9 +76,9 @@ export class VanishedBrokers {
       if (id === broker.id) heardMs = Math.max(heardMs, lastFetchMs);
     }
     if (heardMs >= 0) return heardMs + this.#silenceMs;
-    // This controller has not received a request from the broker yet. The broker gets twice the usual time, because a
-    // live broker may first try to reach the previous leader. However, if the broker is itself the unreachable previous
-    // leader, it is fenced at once.
+    // This controller has received no request from the broker yet. If the broker is the previous quorum leader, which
+    // was replaced because it was unreachable, it is fenced at once. Any other broker gets twice the usual timeout,
+    // because it may still be trying to reach the previous leader.
     return broker.id === this.#formerLeader ? -Infinity : this.#activeMs + 2 * this.#silenceMs;
   }
 

@@ -69,7 +69,10 @@ const DUPLICATE: Refusal = refuse(ErrorCode.INVALID_REQUEST, "Duplicate topic na
 
 const UNAUTHORIZED: Refusal = refuse(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "Authorization failed.");
 
-/** The response to a client that may create a topic but not see its configs (KIP-525). */
+/**
+ * Builds the result of a created topic without its configs, for a client that lacks the permission to read them
+ * (KIP-525).
+ */
 function withoutConfigs({ name, topicId, errorCode }: TopicResult): TopicResult {
   const topicConfigErrorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
   return { name, topicId, errorCode, errorMessage: null, topicConfigErrorCode };

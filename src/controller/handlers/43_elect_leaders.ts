@@ -40,7 +40,7 @@ export function electLeadersHandler(controller: ControllerContext): Handler {
           );
           if (!isRefusal(change)) records.push(change);
           return { partitionId, ...errorOf(change) };
-          // The response to a request for all partitions leaves out those that need no election.
+          // If the request is for all partitions, the response omits the partitions that need no election.
         }).filter(({ errorCode }) => !isAll || errorCode !== ErrorCode.ELECTION_NOT_NEEDED),
       }));
       return { records, result: results };

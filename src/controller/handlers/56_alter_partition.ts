@@ -126,7 +126,8 @@ function isrProblem(
   const mayBeIn = (id: NodeId) =>
     view.isActive(id) || (before.isr.includes(id) && view.image.brokers.get(id)?.fenced === false);
   // A replica may not join the ISR if its log directory is unknown or nearly full. A replica with an unknown directory
-  // cannot lead. If it joined, a reassignment could leave it as the only in-sync replica.
+  // cannot become the leader. If a reassignment left it as the only in-sync replica, the partition would have no
+  // leader.
   const mayJoin = (id: NodeId) => view.isOnline(id, before) && !view.isFull(id, before);
   const isEligible = ({ brokerId, brokerEpoch }: IsrMember) =>
     mayBeIn(brokerId as NodeId) &&

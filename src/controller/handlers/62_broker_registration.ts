@@ -76,7 +76,8 @@ async function register(
           "The process that sent the request has exited.",
         );
       }
-      // Checks the other brokers again, because this controller may have become active after the first check.
+      // Checks again that this controller knows which other brokers are alive. The first check is skipped on an
+      // inactive controller, and this controller may have become active since then.
       if (at.nowMs < untilMs && !areOthersKnown(controller, request)) return NOTHING;
       const records = registrationRecords(controller, at, request, predecessor);
       if (records === null) return NOTHING;
@@ -101,8 +102,8 @@ const CHECK_INTERVAL_MS = 10;
 /**
  * Delays the registration of a cleanly restarted broker until a newly active controller knows which brokers are alive.
  *
- * Registration briefly removes the broker's replicas from the ISR. If all other in-sync replicas are on dead brokers,
- * only the restarted broker has all records. The controller must know this before it changes the ISR.
+ * Registration briefly removes the broker's replicas from the ISR. That is unsafe if all other ISR members have crashed
+ * unnoticed: the ISR would lose the only replica that has all records.
  */
 async function untilOthersAreKnown(
   controller: ControllerContext,
@@ -119,8 +120,9 @@ async function untilOthersAreKnown(
 }
 
 /**
- * Returns whether a registration can proceed now. A cleanly restarted broker must wait until the other brokers are
- * known to be alive; otherwise the ISR could be left with only dead brokers.
+ * Returns whether a registration can proceed now. A cleanly restarted broker must wait until the controller knows which
+ * other brokers are alive. Registration removes the broker from the ISR, and could otherwise leave only dead brokers
+ * there.
  */
 function areOthersKnown(
   { quorum, heartbeats }: ControllerContext,
@@ -149,15 +151,15 @@ function inherited({ config }: ControllerContext, before: BrokerImage, request: 
 }
 
 /**
- * Checks whether the previously registered process of a broker has ended.
+ * Checks whether the old (registered) process of a broker has ended, when a new process tries to register.
  *
- * A running process locks its log directory and occupies its address. So the old process has certainly ended if its
- * heartbeat connection is closed and the new process has the same directory or address.
+ * A running process locks its log directory and occupies its address. So the old process has ended if its heartbeat
+ * connection is closed and the new process has the same directory or address.
  *
- * If the old connection still looks open, the registration may be a delayed request from an even older process. More
- * proof is then needed: both directory and address must match, and the old process must also miss heartbeats.
+ * If that connection is still open, the request may be a delayed one from a process that has already exited. The
+ * registered process then counts as ended only if both directory and address match, and it also misses its heartbeats.
  *
- * Without such proof, the controller probes the old address.
+ * Otherwise, if the new address is different, the controller tests whether the old address refuses connections.
  */
 async function examinePredecessor(
   controller: ControllerContext,
@@ -206,8 +208,8 @@ function registrationRecords(
     );
   }
   const stoppedCleanly = before !== undefined && hasEverything(before, request.previousBrokerEpoch);
-  // Updates the partitions for every new process, even if the broker was unregistered. An unregistered broker may still
-  // be an eligible leader, and it may have lost records in the meantime.
+  // Updates the partitions for every new process, even if the broker currently has no registration. Partitions may
+  // still list such a broker as an eligible leader, although it may have lost records since it was unregistered.
   const replaced = isSameProcess ? [] : [
     ...letIn(image, request.brokerId),
     ...replaceIncarnation(view, request.brokerId as NodeId, { stoppedCleanly, logDirs: request.logDirs }),
@@ -235,11 +237,11 @@ function registrationRecords(
 }
 
 /**
- * Returns whether a restarted broker still has all its records. `previousEpoch` is the broker epoch of its last clean
- * shutdown, and must match the registered epoch.
+ * Returns whether a restarted broker still has all its records. `previousEpoch` is the broker epoch that the broker
+ * saved at its last clean shutdown. It must equal the epoch of the current registration.
  *
- * A match with `inheritedEpoch` is also enough. In that case the registered process ended before it learned its own
- * epoch. That process was never active, so it added no records.
+ * `previousEpoch` may also equal `inheritedEpoch`. This happens if a process registered after the clean shutdown, but
+ * exited before it received its new epoch. Such a process never served a partition, so the logs are unchanged.
  */
 function hasEverything({ epoch, inheritedEpoch }: BrokerImage, previousEpoch: number): boolean {
   return previousEpoch >= 0 && (previousEpoch === epoch || previousEpoch === inheritedEpoch);
@@ -280,7 +282,7 @@ function featureProblem(
   const supported = new Map(request.features.map((one) => [one.name, one]));
   for (const [name, level] of features) {
     const range = supported.get(name);
-    // Version 0 of the request has no features, except for metadata.version, which every broker names.
+    // Skips a feature that the broker does not list. The exception is metadata.version, which every broker must list.
     if (range === undefined && name !== METADATA_VERSION) continue;
     if (range !== undefined && level >= range.minSupportedVersion && level <= range.maxSupportedVersion) {
       continue;

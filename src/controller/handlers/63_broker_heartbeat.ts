@@ -84,7 +84,8 @@ function decide(controller: ControllerContext, at: PlanPoint, request: BrokerHea
   const before: Standing = broker.fenced ? "fenced" : broker.inControlledShutdown ? "stopping" : "unfenced";
   const failed = newlyOffline(broker, request);
   const mustWait = isTooEarlyToStop(controller, broker, request);
-  // Makes one change at a time. Further changes wait for the next heartbeat.
+  // The broker's state (fenced, unfenced or stopping) stays the same if this heartbeat reports a failed directory, or
+  // if it is too early to stop. A later heartbeat then changes the state.
   const after = failed.length > 0 || mustWait ? before : nextStanding(controller, at, broker, request);
   const records: MetadataRecordDraft[] = failed.length > 0
     ? takeDirectoriesOffline(view, broker, failed)
@@ -96,8 +97,8 @@ function decide(controller: ControllerContext, at: PlanPoint, request: BrokerHea
   } else if (after === "stopping" && !mustWait) records.push(...leavePartitions(view, broker));
   const cordoned = view.metadataVersion >= MetadataVersion.V4_3_IV0 ? cordonChange(broker, request) : null;
   if (cordoned !== null) records.push(cordoned);
-  // Writes the records for full disks only if this heartbeat changes nothing else. If it does, they are left for the
-  // next heartbeat.
+  // Handles nearly full disks only if this heartbeat has produced no other records. Otherwise the next heartbeat
+  // handles them.
   if (records.length === 0 && after === "unfenced") records.push(...fullChanges(at, broker, request));
   controller.heartbeats.noteSlow(broker.id, request.slowLogDirs);
   if (records.length === 0 && after === "unfenced") {
@@ -125,9 +126,9 @@ function decide(controller: ControllerContext, at: PlanPoint, request: BrokerHea
 }
 
 /**
- * Whether a broker wants to stop before this controller knows which other brokers are alive. Stopping at that point is
- * unsafe. Another broker may have lost power while there was no controller. That broker still counts as in sync, but
- * may lack records that only the stopping broker has.
+ * Whether a broker wants to stop before this controller knows which other brokers are alive. Stopping is unsafe at that
+ * point. For example, another broker may have lost power while no controller was active. That broker is still in the
+ * ISR and could become the leader, although it has lost records.
  */
 function isTooEarlyToStop(
   { heartbeats }: ControllerContext,

@@ -1,9 +1,9 @@
 /**
  * UnregisterBroker (64), version 0: removes the registration of a broker; its replicas stay offline (KIP-631).
  *
- * The broker may register again at its next start, unless the request sets `staysOut`. A request with `staysOut` fails
- * if the broker still has a replica of any partition that has a leader. For example, such a replica may have been
- * assigned after the broker was drained.
+ * The broker may register again at its next start. The request field `staysOut` forbids that. Such a request fails if
+ * the broker still has a replica, for example one that was assigned after the broker was drained. Replicas of
+ * leaderless partitions are ignored in this check.
  */
 
 import type { NodeId } from "../../core/ids.ts";

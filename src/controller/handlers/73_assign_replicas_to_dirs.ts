@@ -75,14 +75,15 @@ function assign(
   if (partition === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   const at = partition.replicas.indexOf(broker.id);
   if (at < 0) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-  // The last in-sync replica must not be marked as lost. It stays in the ISR and repairs its own log. The alternative
-  // would be to wait for an eligible leader replica. That could take long, because such a replica may be offline.
+  // Refuses to mark the last in-sync replica as lost. That replica stays in the ISR and repairs its own log. Otherwise
+  // the partition would have to wait for an eligible leader replica, which may be offline for a long time.
   const isNeeded = (partition.isr.length > 0 ? partition.isr : partition.elr).every((id) => id === broker.id);
   if (directory === LOST_DIRECTORY && isNeeded) return ErrorCode.INELIGIBLE_REPLICA;
-  // Detects a replica whose former disk is lost or not mounted. Its new log is empty, so it must not become the leader
-  // of a leaderless partition. This does not apply to a replica that is still eligible. When a broker registers, all
-  // replicas on a missing disk lose their eligibility. So a replica that is still eligible must have moved off the disk
-  // before the disk failed.
+  // Detects a replica that was recreated empty, because its former disk is lost or not mounted. Such a replica must not
+  // become the leader of a leaderless partition.
+  //
+  // A replica that is still in the ISR or the ELR is not empty. If it had been on the missing disk, the broker's
+  // registration would have removed it from both lists. So it was moved to another disk before the failure.
   const isReplaced = !isDirectoryOnline(broker, partition.directories[at] ?? directory) &&
     !(view.isElrEnabled && [...partition.isr, ...partition.elr].includes(broker.id));
   if (isReplaced && partition.leader < 0) return ErrorCode.INELIGIBLE_REPLICA;

@@ -40,7 +40,8 @@ export class ClusterView {
   }
 
   /**
-   * Returns the value of a numeric broker config that limits the settings of all groups, or null for an unknown `name`.
+   * Returns the value of the numeric broker config `name`, or null if there is no such config. Used to read the minimum
+   * and maximum values that are allowed for group configs.
    */
   groupBound(name: string): number | null {
     return definitionIn(brokerTable, name) === undefined

@@ -78,8 +78,8 @@ interface AssignmentRules {
   /** The number of replicas that the other partitions have. */
   readonly replicationFactor?: number;
   /**
-   * The replicas that the partition has now. These replicas may stay on a cordoned broker (KIP-1066), which Kafka does
-   * not allow.
+   * The replicas that the partition has now. The new assignment may keep these replicas even if their broker is
+   * cordoned (KIP-1066). Kafka rejects such an assignment.
    */
   readonly current?: readonly number[];
 }

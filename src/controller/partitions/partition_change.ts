@@ -16,7 +16,7 @@ export type Election =
   | "online"
   /** Like "online", but prefers the first replica even over the current leader. */
   | "preferred"
-  /** If no replica has every acknowledged record, also elects a replica that may lack some of them. */
+  /** Like "online", but as a last resort elects a replica that may lack acknowledged records. */
   | "unclean";
 
 /** The cluster and topic information needed to change a partition. */
@@ -34,7 +34,10 @@ export interface ChangeContext {
   readonly directoryFor: (id: NodeId) => Uuid;
 }
 
-/** The fields to change. The others stay, except where a rule requires a change. */
+/**
+ * The requested changes to a partition. An omitted field keeps its value, unless the election or ISR rules have to
+ * change it.
+ */
 export interface PartitionTarget {
   readonly isr?: readonly NodeId[];
   readonly replicas?: readonly NodeId[];
@@ -145,7 +148,8 @@ class PartitionChange {
       if (this.#before.leaderRecoveryState !== RECOVERING) record.leaderRecoveryState = RECOVERING;
     } else if (leader !== NO_NODE && !this.#isr.includes(leader)) {
       this.#isr = [leader];
-      // If min.insync.replicas lets the leader commit records on its own, the other replicas are no longer eligible.
+      // If the new leader alone satisfies min.insync.replicas, it can commit records that the other replicas lack.
+      // Those replicas then stop being eligible leaders.
       this.#elr = this.#hasEnoughInSync ? [] : without(this.#elr, [leader]);
     }
   }
@@ -155,11 +159,11 @@ class PartitionChange {
   }
 
   /**
-   * Chooses a leader, preferring the current one. Candidates are the ISR, or the eligible replicas if the ISR is empty.
-   * The fallbacks are the last known leader and then an unclean election.
+   * Chooses a leader, preferring the current one. The candidates are, in this order: the ISR, the eligible leader
+   * replicas (ELR), the last known leader, and the replicas that an unclean election allows.
    *
-   * In-sync replicas have every record, so no eligible replica is chosen while the ISR has a member, even one that
-   * cannot lead now.
+   * The ELR is used only if the ISR is empty. If the ISR has a member that cannot lead now, the ELR is still not used,
+   * because that member has every record.
    */
   #chooseLeader(): { readonly leader: NodeId; readonly isUnclean: boolean } {
     const { isAcceptableLeader } = this.#context;
@@ -196,9 +200,10 @@ class PartitionChange {
   }
 
   /**
-   * Bumps the leader epoch in three cases. First, if replicas were removed, because the leader and clients must learn
-   * about that (KIP-455). Second, if the ISR shrank and the metadata version is below 3.6, for the same reason. Third,
-   * if a replica's log was lost, because the leader must not use that replica's old position.
+   * Bumps the leader epoch in these cases:
+   * - A replica was removed. The new epoch makes the leader and the clients notice the removal (KIP-455).
+   * - The ISR shrank, and the metadata version is below 3.6.
+   * - A replica's log was lost. The new epoch makes the leader forget how far that replica had fetched.
    */
   #bumpEpochOfChangedReplicas(record: ChangeFields): void {
     if (record.leader !== undefined) return;
@@ -220,9 +225,12 @@ class PartitionChange {
   }
 
   /**
-   * Remembers the last leader when the ISR becomes empty, and forgets it when there is a leader again. If the partition
-   * already had no leader, remembers the last in-sync replica instead. Kafka remembers no replica in that case. So in
-   * Kafka, after all machines have lost power, only an administrator can bring the partition back.
+   * Returns the new value of `lastKnownElr`: the replica to elect when the ISR and the ELR are both empty. The list is
+   * empty while the partition has a leader.
+   *
+   * When the ISR becomes empty, the list gets the last leader. If the partition already had no leader, the list gets
+   * the last in-sync replica. Kafka leaves the list empty in that second case, so after a power loss on all machines
+   * Kafka needs an administrator to bring the partition back.
    */
   #lastKnownElr(record: ChangeFields): readonly NodeId[] {
     const before = this.#before;

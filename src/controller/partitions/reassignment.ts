@@ -12,10 +12,10 @@ export function isReassigning(partition: PartitionImage): boolean {
 }
 
 /**
- * Builds the change that starts a reassignment to `replicas`. Any running reassignment is replaced.
+ * Builds the change that starts a reassignment to `replicas`. A reassignment that is still running is cancelled.
  *
- * The replicas that the replaced reassignment added may be the only ones with all records. So if such a replica is in
- * the ISR, the ELR or the last known ELR, it is kept until the new replicas are in sync.
+ * A replica that the cancelled reassignment added may be the only one with all records. So if that replica is in the
+ * ISR, the ELR or the last known ELR, it is kept until the new replicas are in sync.
  */
 export function startReassignment(partition: PartitionImage, replicas: readonly NodeId[]): PartitionTarget {
   const { addingReplicas, isr, elr, lastKnownElr } = partition;

@@ -44,8 +44,8 @@ export class TopicCreations {
   readonly #context: CreationContext;
   readonly #names = new Set<string>();
   /**
-   * Maps the form that a topic name has in metric names to the topic name. In that form, '.' and '_' are the same
-   * character. Built on first use.
+   * The topic names, keyed by the form that they have in metric names. Metric names do not distinguish '.' from '_', so
+   * "a.b" and "a_b" collide. Built on first use.
    */
   #byCollisionKey: Map<string, string> | null = null;
   #partitionCount = 0;

@@ -1,6 +1,6 @@
 /**
- * Writes an empty record when the metadata log is idle (KIP-835), so that its followers can see how far behind they
- * are. A node without followers writes none.
+ * Writes a no-op record when the metadata log is idle (KIP-835), so that followers can measure their lag. No such
+ * record is written if no other node fetches the log.
  */
 
 import type { ControllerContext } from "../context.ts";

@@ -1,9 +1,8 @@
 /**
- * Moves leadership back to preferred replicas (`auto.leader.rebalance.enable`).
- *
- * Kafka checks only every five minutes, so a restarted broker can stay idle that long while the others carry its load.
- * Sluice also runs the election after the last preferred replica is back in sync, with a delay of
- * `leader.rebalance.delay.ms`. The delay lets the broker finish starting, so that all its partitions move at once.
+ * Moves leadership back to preferred replicas (`auto.leader.rebalance.enable`). Kafka checks only every five minutes,
+ * so a restarted broker can stay idle that long while the others carry its load. Sluice also runs the election when
+ * preferred replicas rejoin the ISR. It first waits until no further replica has rejoined for
+ * `leader.rebalance.delay.ms`, so that all partitions of a starting broker move at once.
  */
 
 import { directoryOf } from "../../metadata/directories.ts";

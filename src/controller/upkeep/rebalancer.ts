@@ -24,8 +24,8 @@ const PAUSE_MS = 100;
 /** How long to wait for the partition loads: slightly more than one heartbeat interval. */
 const LOADS_TIMEOUT_MS = 3_000;
 /**
- * The maximum number of moves started in one write. This limit exists for moves that only reorder replicas. Such moves
- * copy no data, so no other limit applies to them.
+ * The maximum number of partition moves that one metadata write starts. It matters for moves that only change the order
+ * of the replicas: they copy no data, so the limit on concurrent moves does not apply to them.
  */
 const MAX_REORDERED = 1_000;
 
@@ -77,8 +77,8 @@ export class Rebalancer implements UpkeepTask {
       await this.#controller.write((at) => this.#planSteps(at), { what: "rebalancer" });
     }
     const plan = this.#plan;
-    // There is no plan if this controller is no longer active, or if the brokers have changed. A change of brokers
-    // starts a new plan.
+    // The plan is null if this controller is no longer active, or if the set of brokers changed during planning. In the
+    // second case, the change has already triggered a new run.
     if (plan === null) return null;
     if (plan.length > 0) {
       await this.#controller.write((at) => ({ records: this.#nextMoves(at, plan), result: null }));

@@ -49,8 +49,8 @@ export class VoterSeats implements UpkeepTask {
     const { voters, observers } = quorum.describe();
     const silent = voters.find((one) => this.#isSilent(one, nowMs));
     if (silent === undefined) return null;
-    // If the number of voters is even, the silent voter can be removed before a replacement joins. The quorum tolerates
-    // just as many failures with one voter fewer.
+    // With an even number of voters, the silent voter is removed without waiting for a replacement. This costs no fault
+    // tolerance: for example, both four and three voters tolerate one failure.
     const isSpare = voters.length % 2 === 0;
     const heir = isSpare ? undefined : observers.find((one) => this.#mayVote(one, nowMs));
     if (!isSpare && (heir === undefined || !await this.#seat(heir))) return null;

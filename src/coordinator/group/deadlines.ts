@@ -1,6 +1,6 @@
 /**
- * Manages many deadlines. They rarely expire, because every heartbeat extends a session. Extending a deadline writes
- * only one field. The heap is updated later, when the old due time arrives.
+ * Keeps many deadlines in a heap. Most deadlines are session timeouts, which every heartbeat extends, so extending must
+ * be cheap. It changes only the deadline's due time. The heap entry is moved later, when the old due time arrives.
  */
 
 import { Heap } from "../../core/collections/heap.ts";

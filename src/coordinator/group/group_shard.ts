@@ -1,42 +1,58 @@
 /**
- * All groups of one `__consumer_offsets` partition, as a step function: events and a time go in, replies, appends
- * and the next deadline come out. It has no promise, timer, clock or source of randomness of its own. How to drive
- * one:
+ * The coordinator for all groups of one `__consumer_offsets` partition. It is a step function: each step takes an event
+ * and the time, and returns replies, log appends and the next deadline. It uses no promises, timers, clocks or
+ * randomness of its own.
  *
- * 1. When this broker becomes leader of the partition, make a GroupShard. It already answers requests: with
- *    COORDINATOR_LOAD_IN_PROGRESS, and heartbeats with NONE. {@link GroupShard.replay} every record of the log up to
- *    the high watermark, in order, with keys and values decoded, and {@link GroupShard.replayMarker} every end of a
- *    transaction among them. The driver skips records of unknown types. LegacyOffsetCommit records
- *    are given as offsetCommit records without leader epoch. Then step "loaded".
- * 2. For each request, choose a token, step the event, and answer the request when a reply with the token comes
- *    out, of this step or of a later one. Every token is answered exactly once. The handler decodes and authorizes,
- *    turns topic ids into names (and back, when all offsets are fetched), and refuses topics that do not exist
- *    beforehand, dropping them from the event; it adds throttle times and authorized operations to the response. A
- *    request of OffsetFetch is one event per group; DeleteGroups, DescribeGroups and ListGroups are one event per
- *    shard.
- * 3. After every step send the replies, and append `appends` to the log soon, in the order of their ids; other steps
- *    may come before that. An append may share a batch with its neighbours, of other steps too, or take several
- *    batches, but is only "appended" when all of it is. Step "appended" when the high watermark has
- *    passed an append: the id covers all earlier appends that are still in flight. The records of an append with a
- *    transaction are appended in it, in batches of their own; a marker is appended instead of records. Step
- *    "appendFailed" when the log has refused an append for good; while its fate is open, say nothing: the shard stops
- *    waiting by itself.
- *    These steps have effects like any other.
- * 4. Keep one timer at `nextDeadlineMs` and step "tick" when it fires. A later deadline need not move a timer that
- *    is already set: a tick too many does nothing. With a deadline that has passed, tick in the next turn of the
- *    loop, after the requests that have arrived.
- * 5. When topics are deleted, step "topicsDeleted" in every shard this broker leads.
- * 6. When the partition has another leader, step "unload", send the replies and throw the shard away. Do not report
- *    on its appends any more.
+ * The caller must do the following.
  *
- * The answers are those of Kafka 4.4's group coordinator, except that
- * - a request that its sender has abandoned by asking again, or by leaving, is answered (Kafka never answers it, and
- *   the connection it came on is stuck);
- * - metadata that is no subscription, and a protocol that is named twice, do no harm to the group;
- * - a static member that restarts is let into a full group, since it does not make it larger;
- * - a group that nobody managed to join leaves no trace;
- * - a topic that was created again has no offsets of the former one, in any version of OffsetFetch;
- * - classic members that are left alone in a consumer group have its partitions assigned anew.
+ * 1. Loading
+ * - Create a GroupShard when this broker becomes the partition's leader. While the shard loads, heartbeats get NONE and
+ *   other requests get COORDINATOR_LOAD_IN_PROGRESS.
+ * - Read the log in order, up to the high watermark. Pass each decoded record to {@link GroupShard.replay}, and each
+ *   transaction marker to {@link GroupShard.replayMarker}. Then send the event "loaded".
+ * - Skip records of unknown types. Pass a LegacyOffsetCommit record as an offsetCommit record without a leader epoch.
+ *
+ * 2. Requests
+ * - Send each request as an event with a new token. Exactly one reply with that token comes back, from the same step or
+ *   a later one.
+ * - Before the step, decode and authorize the request, and convert topic ids to names. Reject unknown topics and leave
+ *   them out of the event.
+ * - After the step, add throttle times and authorized operations to the response. If all offsets were fetched, convert
+ *   topic names back to ids.
+ * - OffsetFetch needs one event per group. DeleteGroups, DescribeGroups and ListGroups need one event per shard.
+ *
+ * 3. Effects
+ * - After every step, send the replies. Write `appends` to the log soon, in the order of their ids. Other steps may run
+ *   before the write.
+ * - Several appends may share a batch, even if they come from different steps. One append may span several batches.
+ * - Write the records of a transactional append in that transaction, in separate batches. If an append has a marker,
+ *   write the marker instead of records.
+ * - Send "appended" when the high watermark has passed all records of an append. This event also confirms all earlier
+ *   appends that are still in flight.
+ * - Send "appendFailed" when the log has permanently rejected an append. While the outcome is unknown, send nothing:
+ *   the shard has its own timeout.
+ * - The steps for these two events return effects too.
+ *
+ * 4. Timer
+ * - Keep one timer for `nextDeadlineMs`, and send "tick" when it fires. An extra tick is harmless, so the timer need
+ *   not be moved when the deadline becomes later.
+ * - If the deadline has already passed, send "tick" in the next event loop iteration, after the requests that have
+ *   arrived.
+ *
+ * 5. When topics are deleted, send "topicsDeleted" to every shard that this broker leads.
+ *
+ * 6. When another broker becomes the leader, send "unload", send the replies and discard the shard. Do not report the
+ * results of its remaining appends.
+ *
+ * The responses match those of Kafka 4.4's group coordinator, with these differences:
+ * - A waiting request gets a response even if its client has retried or left. Kafka never responds, which blocks the
+ *   connection.
+ * - Member metadata that is not a valid subscription does not harm the group. Neither does a protocol that is listed
+ *   twice.
+ * - A restarted static member may join a full group, because the group does not grow.
+ * - A group is not kept if every attempt to join it has failed.
+ * - OffsetFetch never returns the offsets of a deleted topic for a new topic with the same name, in any version.
+ * - If only classic members remain in a consumer group, its partitions are reassigned.
  *
  * The bytes in requests, replies and records belong to the shard and must not be changed.
  */

@@ -31,12 +31,13 @@ export interface InFlightAppend extends PendingAppend {
   readonly group: ClassicGroup | null;
   readonly records: readonly GroupRecord[];
   /**
-   * Reverts the changes that were made in advance, on the assumption that the append succeeds. Called when the append
-   * fails, even after a timeout.
+   * Reverts the in-memory changes that were made before the append was committed. Called if the log rejects the append,
+   * even if the request has already timed out.
    */
   readonly undo?: (() => void) | undefined;
   /**
-   * Called once the append is finally committed or rejected, even after a timeout. It runs after the other callbacks.
+   * Called when the log commits or rejects the append, even if the request has already timed out. It runs after the
+   * other callbacks.
    */
   readonly onFate?: (() => void) | undefined;
   /** The transaction that the records belong to. */

@@ -1,9 +1,7 @@
 /**
- * Preserves streams groups (KIP-1071) that another release wrote to the log. Sluice does not support them yet, but
- * keeps their records and reserves their ids.
- *
- * In Kafka a classic member can take over the id of an empty streams group. In Sluice the group must first be deleted
- * with DeleteGroups.
+ * Preserves the streams groups (KIP-1071) that other broker software has written to the log. Sluice does not support
+ * streams groups yet, but keeps their records and reserves their group ids. To reuse such an id, delete the group with
+ * DeleteGroups. (Kafka also lets a classic member take over the id of an empty streams group.)
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -48,8 +46,8 @@ export class KeptGroup implements Group {
   }
 
   /**
-   * The group's state. Stored members cannot send heartbeats to Sluice, so the group becomes Empty one session timeout
-   * after loading.
+   * The group's state. Sluice does not accept heartbeats for streams groups, so the members from the log always time
+   * out. The group becomes Empty one session timeout after it was loaded.
    */
   get state(): "Empty" | "Stable" {
     const { now, loadedAtMs } = this.#shard;

@@ -17,9 +17,11 @@ import type { GroupShardState } from "./shard_state.ts";
 import type { GroupRecord } from "./types.ts";
 
 /**
- * Applies a committed record. `producerId` is -1 outside transactions. Offsets and group deletions take effect only
- * here. The members and generation of a classic group are restored from records only during loading. After loading, the
- * shard updates them before it writes the record.
+ * Applies a committed record. `producerId` is -1 outside transactions.
+ *
+ * Offset commits and group deletions always take effect through this function. The record with a classic group's
+ * members and generation is applied only while the shard loads. After loading, the shard changes the group in memory
+ * first and writes that record afterwards.
  */
 export function applyRecord(shard: GroupShardState, record: GroupRecord, producerId: Long): void {
   if (record.type === "offsetCommit") return applyOffset(shard, record, producerId);
@@ -36,8 +38,8 @@ export function applyRecord(shard: GroupShardState, record: GroupRecord, produce
 }
 
 /**
- * Applies a record of a consumer group. The group's first record creates the group, whatever its type. A tombstone for
- * the group's epoch record deletes the group.
+ * Applies a record of a consumer group. Any record other than a tombstone creates the group if it is missing. A
+ * tombstone for the group's epoch record deletes the group.
  */
 function applyToConsumerGroup(shard: GroupShardState, record: ConsumerGroupRecord): void {
   const { groupId } = record.key;
@@ -60,8 +62,8 @@ function applyToConsumerGroup(shard: GroupShardState, record: ConsumerGroupRecor
 }
 
 /**
- * Applies a record of a share group. The group's first record creates the group, whatever its type. A tombstone for the
- * group's epoch record deletes the group.
+ * Applies a record of a share group. Any record other than a tombstone creates the group if it is missing. A tombstone
+ * for the group's epoch record deletes the group.
  */
 function applyToShareGroup(shard: GroupShardState, record: ShareGroupRecord): void {
   const { groupId } = record.key;

@@ -138,8 +138,8 @@ export class GroupShardState {
 
   /**
    * Appends records that change a group once they are committed. Until then, the group is marked as having a write in
-   * flight. `onSettled` may report a timeout before the outcome is known. `onFate` is called only when the append is
-   * finally committed or rejected.
+   * flight. `onSettled` is called on commit, rejection or timeout, whichever comes first. `onFate` is called on commit
+   * or rejection, even if that happens after the timeout.
    */
   write(
     groupId: string,
@@ -148,8 +148,8 @@ export class GroupShardState {
     onFate: () => void = () => {},
   ): void {
     assert(!this.isWriting(groupId), "a consumer group takes one step at a time");
-    // Moves the group's ready requests back into the waiting queue, because only one request at a time may change the
-    // group.
+    // Only one request at a time may change a group. So the group's other deferred requests, which were ready to run,
+    // must now wait for this write too.
     this.#writing.set(groupId, this.#ready.get(groupId) ?? new Deque());
     this.#ready.delete(groupId);
     this.append({
@@ -259,8 +259,8 @@ export class GroupShardState {
   }
 
   /**
-   * Drops a group that has no state in memory or in the log. For example, a group may exist only because one request
-   * contained its id.
+   * Removes a group if it has no members, no offsets and no records in the log. For example, a failed request can leave
+   * such a group behind.
    */
   dropIfTrivial(group: ClassicGroup): void {
     const trivial = group.state === "Empty" && !group.persisted && group.appendsInFlight === 0 &&

@@ -12,7 +12,10 @@ import { isReady, newRun, type Run, sizeOf, type Unit, type Window } from "./win
 export interface Demand {
   readonly member: string;
   readonly maxRecords: number;
-  /** New ranges end at the first batch boundary after this many records. */
+  /**
+   * The preferred number of records in one acquired range. A range is extended to the end of its last record batch, so
+   * it may be larger.
+   */
   readonly batchSize: number;
   /**
    * True in acquire mode `record_limit`, in which `maxRecords` is an exact limit. In other modes, the limit is rounded
@@ -45,8 +48,8 @@ export interface AcquiredRange {
 }
 
 /**
- * The maximum number of ranges of unfinished records. A checkpoint must fit into one log record; this limit and
- * `MAX_BLOCKED` keep it below 800 KB.
+ * The maximum number of offset ranges of unacknowledged records per share partition. The saved state of a share
+ * partition must fit into one log record. This limit and `MAX_BLOCKED` together keep that record below 800 KB.
  */
 export const MAX_RUNS = 10_000;
 const MAX_BLOCKED = 40_000;
@@ -54,9 +57,9 @@ const MAX_BLOCKED = 40_000;
 const MAX_DELAYED = 20_000_000;
 
 /**
- * Returns how many more records may be locked. By default, as in Kafka, the limit counts every offset at or after the
- * start offset, even a finished one. With delays, back-off or ordering by key, the limit counts only records that are
- * locked or deliverable.
+ * Returns how many more records may be locked under the group's lock limit. By default, as in Kafka, every offset
+ * between the start offset and the last read offset counts toward the limit, even if it is acknowledged. If the group
+ * uses delays, back-off or ordering by key, only locked and deliverable records count.
  */
 export function roomOf(window: Window, settings: ShareSettings): number {
   if (!hasWaiting(settings)) return settings.maxLocks - (window.endOffset - window.startOffset);
@@ -101,8 +104,9 @@ export class Acquisition {
   readonly #demand: Demand;
   readonly #budget: number;
   /**
-   * Whether the lock limit allows new records. This flag never changes back to true. Otherwise this fetch could skip
-   * unread records and break the order by key.
+   * Whether the lock limit allows this fetch to acquire records that were never read before. Once false, it stays false
+   * for this fetch. Otherwise the fetch could skip some records and acquire later ones, which would break the ordering
+   * by key.
    */
   #hasRoom = true;
   /** The offset after the last offered batch. */
@@ -114,8 +118,8 @@ export class Acquisition {
   #unit: Unit | null = null;
   #ofUnit = 0;
   /**
-   * The maximum number of records to acquire from the current `#unit`. Finite only after its records have failed
-   * repeatedly.
+   * The maximum number of records to acquire from `#unit`, the current group of records that are delivered together. It
+   * is Infinity unless the delivery of these records has failed repeatedly.
    */
   #throttle = Infinity;
   /**
@@ -247,8 +251,9 @@ export class Acquisition {
       if (offset < run.first || offset > run.last) continue;
       if (checkpoint !== null && isDueBefore(dueMs, offset, checkpoint.dueMs, checkpoint.dueOffset)) continue;
       kept++;
-      // A record that is already due must still wait if a delayed record has an earlier due time. Checkpoints rely on
-      // this order.
+      // Delayed records must become deliverable in the order of their due times, because a checkpoint stores only the
+      // first due time that is still pending. So a record that is already due must still wait if an earlier one is
+      // waiting.
       const waits = dueMs > wallMs || checkpoint !== null ||
         isDueBefore(delayed.nextDueMs, delayed.nextOffset, dueMs, offset);
       if (delays && count === 0 && waits) {

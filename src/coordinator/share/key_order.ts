@@ -31,7 +31,7 @@ export class KeyOrder {
   finish(key: number): Blocked | undefined {
     const queue = this.#queues.get(key);
     for (let next = queue?.takeFirst(); next !== undefined; next = queue?.takeFirst()) {
-      // Retention may have deleted the next record.
+      // Skips a queued record that is no longer in `offsets`, because retention has deleted it.
       if (this.offsets.delete(next.offset)) return next;
     }
     this.#queues.delete(key);

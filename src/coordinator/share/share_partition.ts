@@ -1,12 +1,13 @@
 /**
  * Tracks the record locks and delivery counts of one share group in one partition, on the partition's leader (KIP-932).
- * It uses no promises, timers or clocks. After each call, the caller stores the result of
- * {@link SharePartition.takeWrite}, writes {@link SharePartition.deadLetters} and sets a timer for
- * {@link SharePartition.nextDeadlineMs}.
+ * It uses no promises, timers or clocks. After each call, the caller must:
+ * - send the result of {@link SharePartition.takeWrite} to the share coordinator,
+ * - write {@link SharePartition.deadLetters} to the dead-letter topic,
+ * - set a timer for {@link SharePartition.nextDeadlineMs}.
  *
- * Acquisitions are not stored. Every other change takes effect only once it is stored; until then its records cannot be
- * delivered or acknowledged again. Only one write is in flight at a time, and the next write contains all changes made
- * meanwhile.
+ * Locks are kept only in memory. Every other change takes effect only after the share coordinator has stored it. Until
+ * then, the affected records cannot be delivered or acknowledged again. Only one write is in flight at a time, and the
+ * next write contains all changes made meanwhile.
  */
 
 import type { Refusal } from "../group/consumer/refusals.ts";
@@ -37,11 +38,14 @@ import { isReady, newRun, NO_CHANGE, type Run, type Window } from "./window.ts";
 /** Records that go to the dead-letter topic. */
 export type DeadLetters = Readonly<Pick<Run, "first" | "last" | "count" | "isRejected" | "reason">>;
 
-/** A checkpoint is written when the stored ranges have grown by this many. */
+/**
+ * A checkpoint (a compact form of the whole share state) is written when the number of offset ranges in the share
+ * coordinator has grown by this amount since the last checkpoint.
+ */
 const CHECKPOINT_RANGES = 8_000;
 /**
- * The maximum number of deliverable ranges. Further due records stay in the heap of delayed records, where they use
- * less memory.
+ * Delayed records are made deliverable only while there are fewer than this many deliverable offset ranges. The other
+ * records that are due stay in the heap of delayed records, where they use less memory.
  */
 const READY_RUNS = 500;
 /**
@@ -55,9 +59,9 @@ export class SharePartition {
   settings: ShareSettings;
   readonly #window: Window;
   /**
-   * A copy of the ranges that the share coordinator stores. It is used to decide when to write a checkpoint. The copy
-   * is updated only if the group's settings can hold records back, because only then can the number of ranges grow
-   * without limit.
+   * A copy of the offset ranges that the share coordinator stores. When there are too many, a compact checkpoint
+   * replaces them. The copy is updated only if the group uses delays, back-off or ordering by key. Without these
+   * features the number of ranges stays small.
    */
   #stored: StateBatches;
   #checkpointAt = CHECKPOINT_RANGES;
@@ -109,14 +113,17 @@ export class SharePartition {
 
   onAcquired({ count, hasSkipped }: Acquisition, now: Moment): void {
     if (count > 0) this.#nextDueMs = Math.min(this.#nextDueMs, now.monotonicMs + this.settings.lockMs);
-    // Forces a write after offsets were skipped. Otherwise the lag would include them.
+    // If the fetch only skipped offsets (for example, aborted records), the state must still be written. Otherwise the
+    // group's reported lag would include the skipped offsets.
     this.#mustWrite ||= hasSkipped && count === 0;
     this.#takeDue(now);
   }
 
   /**
-   * Applies all of a member's acknowledgements, or none if one range is invalid. As an exception, lock renewals before
-   * the invalid range stay applied. Returns an error, or true if the response must wait for the next state write.
+   * Applies a member's acknowledgements. Returns true if the response must wait for the next state write.
+   *
+   * If any range is invalid, returns an error and applies no acknowledgement. Only the lock renewals that came before
+   * the invalid range stay in effect.
    */
   acknowledge(member: string, batches: readonly AcknowledgementBatch[], now: Moment): Refusal | boolean {
     const window = this.#window;
@@ -154,8 +161,9 @@ export class SharePartition {
   /** Returns the time at which {@link tick} must be called next, on the monotonic clock. */
   nextDeadlineMs(now: Moment): number {
     const waitMs = this.#window.delayed.nextDueMs - now.wallMs;
-    // Records that are already due get only the periodic check. They normally become deliverable when other records are
-    // acquired or finished.
+    // If a delayed record is already due, it is waiting for room and not for a time. An immediate tick would not help,
+    // so the normal check interval is used. Such a record usually becomes deliverable when other records are acquired
+    // or acknowledged.
     const delayedMs = waitMs === Infinity
       ? Infinity
       : waitMs <= 0
@@ -242,8 +250,8 @@ export class SharePartition {
       if (!run.isSent || (isStored && isFinal(run.next))) continue;
       run.isSent = false;
       if (isStored) this.#apply(run, now);
-      // Retries the failed write instead of reverting it, because the dead letter is already written and must not be
-      // written twice.
+      // Retries the failed state write, because these records are already in the dead-letter topic. Reverting their
+      // state would write them to that topic a second time.
       else if (run.state === RecordState.ARCHIVING) this.#mustWrite = true;
       else {
         run.next = NO_CHANGE;
@@ -273,7 +281,10 @@ export class SharePartition {
     this.#mustWrite = true;
   }
 
-  /** True while the log is being scanned for the records that were delayed at the last checkpoint. */
+  /**
+   * True while the delayed records are being restored after a leader change. The stored checkpoint does not list them,
+   * so they must be found by reading the log.
+   */
   get #isRestoring(): boolean {
     return this.#window.runs.some(({ checkpoint }) => checkpoint !== null);
   }
@@ -316,7 +327,8 @@ export class SharePartition {
   }
 
   /**
-   * Moves due records from delayed to ready. With ordering by key, they are read from the log again to get their keys.
+   * Makes delayed records deliverable once they are due. The keys of delayed records are not kept in memory, so with
+   * ordering by key these records must first be read from the log again.
    */
   #takeDue(now: Moment): void {
     const window = this.#window;

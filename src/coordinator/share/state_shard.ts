@@ -2,11 +2,12 @@
  * The share coordinator for one `__share_group_state` partition, as a step function (KIP-932). It stores the share
  * states that partition leaders send. See group/group_shard.ts for how to call it.
  *
- * A request changes the state in memory at once, and gets its response when that state is in the log. If an append
- * fails, its change is missing from the log. So the next request for that state writes a full snapshot.
+ * A request changes the state in memory at once, and gets its response when the change is in the log. If the append
+ * fails, the log lacks a change that is in memory. To repair this, the next request for that share partition writes a
+ * full snapshot.
  *
- * The log is not compacted. Instead, the shard writes new snapshots of idle states. The caller then deletes the records
- * before the oldest snapshot that is still in use.
+ * The log is not compacted. Instead, the shard writes new snapshots for idle share partitions, so that their old
+ * records are no longer needed. The caller then deletes the records before the oldest snapshot that is still in use.
  */
 
 import type { Uuid } from "../../core/ids.ts";
@@ -286,8 +287,8 @@ export class StateShard {
     this.#inFlight.giveUp(monotonicMs);
     if (monotonicMs >= this.#snapshotsDueMs) {
       this.#snapshotsDueMs = monotonicMs + this.#config.coldSnapshotIntervalMs;
-      // Deletes the states of topics that no longer exist. They were deleted at a time when this shard was not loaded
-      // on any broker.
+      // Deletes the share states of topics that no longer exist. A topic deletion is missed if it happens while no
+      // broker has this shard loaded.
       this.#deleteStates((topicId) => !this.#sources.topics().byId.has(topicId));
       this.#snapshotColdStates();
     }

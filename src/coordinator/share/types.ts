@@ -23,13 +23,13 @@ export interface StateBatch {
 }
 
 /**
- * Sluice's compact form of a share state that has too many ranges for one log record.
+ * Sluice's compact form of a share state, used when the state has too many offset ranges for one log record.
  *
- * Below `endOffset`, a record is unfinished only if it is in a stored range or is still delayed. The checkpoint does
- * not list the delayed records. A record counts as delayed if its pair (due time, offset) sorts at or after (`dueMs`,
- * `dueOffset`).
+ * A record below `endOffset` counts as finished (acknowledged or archived), unless it is in a stored range or is still
+ * delayed. Delayed records are not listed. They are recognized by their due time: their pair (due time, offset) sorts
+ * at or after (`dueMs`, `dueOffset`).
  *
- * Kafka ignores the checkpoint, and would deliver the finished records again.
+ * A Kafka broker would ignore the checkpoint and deliver the finished records again.
  */
 export interface Checkpoint {
   readonly endOffset: number;

@@ -37,20 +37,23 @@ export interface Run {
   /** The delivery group that these records belong to; null until the records have been read from the log. */
   unit: Unit | null;
   /**
-   * The hash of the record's key. It is set only if this range is a single record that blocks later records with the
-   * same key, and is null otherwise.
+   * With ordering by key, the hash of the key of this run's single record. Later records with the same key wait until
+   * this record is finished. Null if the run blocks no key.
    */
   key: number | null;
-  /** The run's state once the pending change is stored, or {@link NO_CHANGE}. */
+  /**
+   * The `RecordState` that these records get once the share coordinator has stored the pending change; {@link
+   * NO_CHANGE} if no change is pending.
+   */
   next: number;
-  /** Whether the current in-flight write contains the change to `next`. */
+  /** Whether the pending change (`next`) is part of the write that is in flight to the share coordinator. */
   isSent: boolean;
   /** For the dead letter: whether a worker rejected the record, and the worker's reason. */
   isRejected: boolean;
   reason: string | null;
   /**
-   * Set for a range that was restored from a checkpoint. The records of the range must be read from the log. Only their
-   * due times show which records are unfinished.
+   * Set if this range was restored from a checkpoint (a compact stored state that does not list delayed records). The
+   * range then mixes finished and delayed records. To tell them apart, their due times must be read from the log.
    */
   checkpoint: Checkpoint | null;
 }

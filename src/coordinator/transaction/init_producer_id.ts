@@ -51,9 +51,11 @@ function create(
 }
 
 /**
- * Returns true if `expected` has the current producer id of the transactional id. The previous producer id is also
- * accepted if its epochs were exhausted. Normally the epoch is checked later. If a transaction is open, the epoch is
- * checked here, because only the current producer may abort the transaction.
+ * Returns whether `expected` has the current producer id of the transactional id. The previous producer id is also
+ * accepted if its epochs were exhausted.
+ *
+ * While a transaction is open, the epoch must match too, because only the current producer may abort the transaction.
+ * Without an open transaction, `successor` checks the epoch later.
  */
 function isKnown(expected: Producer, current: TransactionState): boolean {
   if (current.status === "Ongoing" && expected.producerEpoch !== current.producerEpoch) return false;
@@ -69,8 +71,8 @@ function successor(
 ): TransactionState | number {
   const { producerId, producerEpoch, lastProducerEpoch } = current;
   if (expected !== null && expected.producerEpoch !== producerEpoch) {
-    // Only the previous epoch is accepted here. That epoch means that the client retries after a lost response. The
-    // retry gets the same response again.
+    // The client's epoch is not the current one. If it is the previous epoch, the client is retrying after a lost
+    // response and gets the same response again. Any other epoch is rejected.
     if (expected.producerEpoch !== lastProducerEpoch) return ErrorCode.PRODUCER_FENCED;
     return renewed(current, { producerId, producerEpoch, lastProducerEpoch, timeoutMs }, now.wallMs);
   }

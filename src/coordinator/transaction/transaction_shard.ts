@@ -1,20 +1,22 @@
 /**
- * All transactional ids of one `__transaction_state` partition, as a step function: events and a time go in, replies,
- * appends, markers to write and the next deadline come out. How to drive one:
+ * The coordinator for all transactional ids of one `__transaction_state` partition. It is a step function: each step
+ * takes an event and the time, and returns replies, log appends, markers to write and the next deadline.
  *
- * 1. When this broker becomes leader of the partition, make a TransactionShard. {@link TransactionShard.replay} every
- *    record of the log, in order, and step "loaded" when all of them are committed. Until then requests are answered
- *    COORDINATOR_LOAD_IN_PROGRESS.
- * 2. Requests, appends, "tick" and "unload" are as with a group shard; see group_shard.ts.
- * 3. `markers` are for the leaders of their partitions, wherever these are, with this leader's epoch as the
- *    coordinator's. Send them until each partition has its marker or is gone for good, and step "markersWritten" with
- *    what is done, in one event or several. After a change of the leader the new one finds what is left to do.
+ * The caller must do the following:
+ * - Create a TransactionShard when this broker becomes the partition's leader. Pass every record of the log to {@link
+ *   TransactionShard.replay}, in order. Send the event "loaded" when all these records are committed. Until then,
+ *   requests get COORDINATOR_LOAD_IN_PROGRESS.
+ * - Handle requests, appends, "tick" and "unload" as for a group shard; see group_shard.ts.
+ * - Send `markers` to the leaders of the transaction's partitions. Use the leader epoch of the `__transaction_state`
+ *   partition as the coordinator epoch. Retry until each partition has its marker or no longer exists. Report the
+ *   finished partitions in one or more "markersWritten" events. After a failover, the new coordinator sends the markers
+ *   of the unfinished transactions.
  *
- * The answers are those of Kafka 4.4, except that
- * - a request that finds its transaction busy waits for a moment, where Kafka answers CONCURRENT_TRANSACTIONS at once;
- * - a transactional id whose first record the log refuses leaves no trace;
- * - a client that was replaced does not abort the transaction of its successor before it is refused;
- * - a change whose fate is open when the client is sent away stays under way, and is not taken for failed.
+ * The responses match those of Kafka 4.4, with these differences:
+ * - A request waits briefly if its transaction is changing state. Kafka returns CONCURRENT_TRANSACTIONS at once.
+ * - A transactional id is not kept if the log rejects its first record.
+ * - A request from a fenced producer is rejected without aborting the transaction of the newer producer.
+ * - If a request times out while its record is in flight, the state change stays pending. It does not count as failed.
  */
 
 import { assert } from "../../core/assert.ts";

@@ -13,7 +13,10 @@ export interface TransactionConfig {
   readonly abortIntervalMs: number;
   /** `transaction.remove.expired.transaction.cleanup.interval.ms`. */
   readonly removeIntervalMs: number;
-  /** How long a request may wait for the log. In Kafka, the limit is the maximum duration of a transaction. */
+  /**
+   * How long a request may wait for its log append to be committed. Kafka uses the maximum transaction timeout for
+   * this.
+   */
   readonly appendTimeoutMs: number;
   /**
    * How long a request waits for a pending change of its transaction before it gets CONCURRENT_TRANSACTIONS. Kafka

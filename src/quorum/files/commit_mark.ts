@@ -1,8 +1,10 @@
 /**
- * The name of the commit mark file, which is next to the metadata log's directory. The file stores the highest
- * committed offset that this node has seen. A log that ends before this offset has lost committed records. This check
- * applies to the local log at startup, and to a leader's log. The file is updated within a second of a commit, and
- * never points past the durable end of the log. Kafka ignores the file.
+ * The commit mark: a file that stores the highest committed offset that this node has seen. It is used to detect data
+ * loss, because a log that ends before this offset has lost committed records. The node checks its own log at startup,
+ * and also checks each truncation that a leader requests.
+ *
+ * The file is next to the metadata log's directory. It is updated within a second of a commit, and never points past
+ * the flushed end of the log. Kafka ignores the file.
  */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -67,8 +69,8 @@ export class CommitMark {
   }
 
   /**
-   * Deletes the commit mark. Deleting it means accepting the loss of any committed records that the log lacks. Throws
-   * DiskError.
+   * Deletes the commit mark file. After that, the node no longer detects that committed records are missing from its
+   * log. Throws DiskError.
    */
   remove(): void {
     this.found = null;
@@ -118,16 +120,16 @@ export function checkCommitted(
   if (found.voters > 1) {
     return logger.warn(`${lost}: waiting for a controller that has them. If none has, ${accept} and restart`);
   }
-  // An operator who deletes the metadata directory accepts the loss of its records, so the mark is removed. The node
-  // later sets aside the partitions that it no longer knows, and reports them.
+  // The metadata directory was deleted. This is how an operator accepts the loss of the records, so the commit mark is
+  // removed too. Partitions on disk that are missing from the new metadata are later moved aside and reported.
   if (log.isNew) return mark.remove();
   log.abandon();
   throw new UsageError(`${lost}, and no other controller has a copy: restore a backup, or, ${accept}`);
 }
 
 /**
- * Throws {@link UsageError} when a leader requests the truncation of committed records, which means that the leader has
- * lost them.
+ * Throws {@link UsageError} if truncating to `endOffset` would remove committed records. A leader requests such a
+ * truncation only if it has lost those records itself.
  */
 export function checkTruncation(endOffset: Offset, { found, path }: CommitMark): void {
   if (found === null || endOffset >= found.offset) return;

@@ -76,8 +76,8 @@ export async function openMetaProperties(
 }
 
 /**
- * Whether a directory has `meta.properties`. An empty file counts as missing: it means that an operator wants the
- * directory to be filled again.
+ * Whether a directory has `meta.properties`. An empty file counts as missing. An operator creates an empty file to
+ * allow the node to initialize the directory again.
  */
 export function hasMetaProperties(disk: Disk, directory: string): boolean {
   return isWritten(disk, `${directory}/${META_PROPERTIES}`);

@@ -1,7 +1,4 @@
-/**
- * The topic of the metadata log. This file wraps the local partition `__cluster_metadata-0` and its snapshots for the
- * raft driver.
- */
+/** Gives the raft driver access to the local metadata log (the partition `__cluster_metadata-0`) and its snapshots. */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import { assert } from "../../core/assert.ts";
@@ -99,9 +96,11 @@ export class MetadataLog {
   }
 
   /**
-   * Whether the log matches a snapshot: it contains the snapshot's records, or starts at the snapshot's end. A crash
-   * can cause a mismatch, because a snapshot from the leader is stored before the old log is dropped. The old log may
-   * then still hold records from a former leader.
+   * Whether the log is consistent with a snapshot: the log contains the snapshot's last record, or starts at the
+   * snapshot's end.
+   *
+   * A follower first stores a snapshot from the leader, and then deletes its old log. After a crash between these two
+   * steps, the old log may be too short, or may have diverging records from a former leader.
    */
   async #leadsTo({ offset, epoch }: OffsetAndEpoch): Promise<boolean> {
     if (this.endOffset < offset) return false;

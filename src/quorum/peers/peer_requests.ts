@@ -73,9 +73,9 @@ export class PeerRequests {
   }
 
   /**
-   * Returns the endpoints of a peer. Configured addresses take precedence, because the addresses in the metadata log
-   * may be outdated. Only a leader can update the log. If all controllers had moved, the outdated addresses would
-   * prevent them from electing that leader.
+   * Returns the endpoints of a peer. Configured addresses take precedence over the addresses in the metadata log, which
+   * may be outdated. For example, if all controllers get new addresses, they must elect a leader before the log can be
+   * updated. With the addresses from the log, they could not reach each other for that election.
    */
   #targets(to: NodeId, endpoints: readonly Endpoint[]): readonly Endpoint[] {
     const bootstrap = this.#found.get(to) ??

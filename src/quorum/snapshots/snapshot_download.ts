@@ -1,7 +1,4 @@
-/**
- * The suffix of the temporary file into which a snapshot is downloaded from the leader. The file is renamed when it is
- * complete.
- */
+/** Downloads a snapshot from the leader into a temporary file. The file is renamed when it is complete. */
 
 import { assert } from "../../core/assert.ts";
 import { DecodeError } from "../../core/errors.ts";

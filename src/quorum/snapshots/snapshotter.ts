@@ -86,9 +86,11 @@ export class Snapshotter {
     const id: OffsetAndEpoch = { offset: (image.offset + 1) as Offset, epoch: image.epoch };
     const content = { records: snapshotRecords(image), control: this.#controlRecords() };
     const bytes = await encodeSnapshot(image, platform, content);
-    // First flushes the log up to the snapshot's offset, because recovery at startup does not check the log below a
-    // snapshot. If a crash lost records there, the gap would make the later records unusable too. Even committed
-    // records may not be flushed here yet, because the other voters alone can form a majority.
+    // Flushes the log up to the snapshot's offset before the snapshot is written. Recovery at startup does not check
+    // the log below a snapshot. So records lost there in a crash would leave an undetected gap, which would make the
+    // later records unusable.
+    //
+    // The records are committed, but may still be unflushed on this node: the other voters can commit without it.
     if (!await log.flushedTo(id.offset)) throw new Error(`the log is not durable up to ${id.offset}`);
     await platform.disk.writeFileAtomic(`${log.directory}/${snapshotName(id)}`, bytes);
     log.addSnapshot(id);

@@ -29,8 +29,8 @@ export function handleVoteRequest(replica: Replica, token: number, request: Vote
   if (request.replicaKey.id < 0 || request.replicaKey.id === replica.localKey.id) {
     return answer(INVALID_REQUEST, false);
   }
-  // Rejects a request that is addressed to another replica, such as the one that ran on this node's former disk
-  // (KIP-853). That replica may already have voted, and its vote is unknown here.
+  // Rejects a request that is addressed to another node id or directory id (KIP-853). For example, this node's disk may
+  // have been replaced. The node may have voted before the replacement, and that vote was lost with the old disk.
   if (request.voterKey.id >= 0 && !sameReplica(request.voterKey, replica.localKey)) {
     return answer(INVALID_VOTER_KEY, false);
   }
@@ -49,8 +49,8 @@ export function handleVoteRequest(replica: Replica, token: number, request: Vote
 }
 
 /**
- * Delays this replica's election if a replica with a lower id also requests pre-votes. Otherwise both would win the
- * pre-vote, vote for themselves, and time out.
+ * Delays this replica's election if a replica with a lower id also requests pre-votes. Otherwise both replicas could
+ * win their pre-votes and become candidates together, which would split the vote.
  */
 function giveWay(replica: Replica, other: ReplicaKey): void {
   const { state, nowMs } = replica;
@@ -60,9 +60,9 @@ function giveWay(replica: Replica, other: ReplicaKey): void {
 }
 
 /**
- * Whether this replica's role allows it to grant a pre-vote (KIP-996). A pre-vote is not binding, so it is granted
- * unless the leader is alive. A follower that has fetched in this epoch considers the leader alive until the fetch
- * timeout.
+ * Whether this replica's role allows it to grant a pre-vote (KIP-996). A pre-vote is not binding, so the replica
+ * refuses only if it believes that the leader is alive. A follower believes that from its first successful fetch in the
+ * epoch until its fetch timeout expires.
  */
 function grantsPreVote(replica: Replica): boolean {
   const state = replica.state;

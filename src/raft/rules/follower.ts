@@ -90,8 +90,8 @@ function successionDelayMs(replica: Replica, request: EndQuorumEpochRequest): nu
 export function handleFetchResponse(replica: Replica, sent: Outstanding, response: FetchResponse): void {
   const state = replica.state;
   if (state.role !== "follower") {
-    // This fetch was a search for the leader, and the peer did not name a usable one. Backs off before querying the
-    // peer again.
+    // This replica sent the fetch to find the leader, but the response names no leader that it can follow. Backs off
+    // before querying the same peer again.
     return replica.peers.backOff(sent.to, replica.nowMs);
   }
   if (response.errorCode !== NONE) return handleFetchError(replica, sent, response);
@@ -151,9 +151,13 @@ const LOSS_NOTICE_MS = 10;
 const ELECTION_STAGGER_MS = 40;
 
 /**
- * Reacts when the leader's process seems to be gone. A voter soon requests pre-votes, and meanwhile grants pre-votes to
- * others (KIP-996). If most voters still reach the leader, nothing changes. Voters request pre-votes in the order of
- * their ids, so that one voter can win before the next begins. An observer queries other nodes for the new leader.
+ * Called when the leader's process seems to have exited.
+ *
+ * A voter starts to grant pre-votes, and soon requests pre-votes itself (KIP-996). The voters do this one after
+ * another, in the order of their ids, so that they do not split the vote. If most voters can still reach the leader,
+ * the pre-vote fails and the leader stays.
+ *
+ * An observer asks other nodes for the new leader.
  */
 export function doubtLeader(replica: Replica, state: FollowerState): void {
   const { config, nowMs } = replica;
@@ -221,7 +225,8 @@ export function followHighWatermark(replica: Replica, leaderHighWatermark: Offse
 }
 
 /**
- * The shorter timeout that applies when most nodes cannot reach the leader. It is a multiple of the maximum fetch wait.
+ * If most nodes report the leader as unreachable, a follower does not wait for the full fetch timeout. It waits only
+ * `fetchMaxWaitMs` times this factor for a response from the leader.
  */
 const SILENCE_FACTOR = 1.5;
 /**
@@ -238,9 +243,11 @@ export function silenceMs({ fetchMaxWaitMs }: Pick<RaftConfig, "fetchMaxWaitMs">
 }
 
 /**
- * Returns the time at which a silent leader counts as lost. This applies only if most nodes cannot reach the leader;
- * otherwise the result is Infinity. The silence is measured from the leader's last response to this replica. Relying on
- * gossip alone would remove a healthy leader if a firewall blocked only gossip.
+ * Returns the time at which this follower gives up on a leader that most nodes report as unreachable through gossip.
+ * Returns Infinity if there is no such report.
+ *
+ * The leader must also have stopped responding to this follower's fetches. Gossip alone is not enough: a firewall may
+ * block only the gossip traffic of a healthy leader.
  */
 function silentLeaderMs(replica: Replica): number {
   if (!replica.unreachable.has(replica.leaderId)) return Infinity;
@@ -302,9 +309,9 @@ export function pollLeaderSearch(replica: Replica): void {
 }
 
 /**
- * Returns the time until which the leader search waits for the response of node `id`. An observer soon moves on to the
- * next node. A voter waits longer, because it cannot send a vote request to that node while the response is still
- * pending.
+ * While this replica is looking for the leader, returns the time at which it stops waiting for node `id` and asks
+ * another node. An observer waits only briefly. A voter waits for the full request timeout, because it cannot send a
+ * vote request to a node that still has a request in flight.
  */
 function heldUntilMs({ peers, canStand }: Replica, id: NodeId): number {
   return canStand ? peers.readyAtMs(id) : peers.heldUntilMs(id);
@@ -353,7 +360,8 @@ export function followerDeadlineMs(replica: Replica): number {
   }
   if (state.role !== "unattached" || !isFlushed(replica)) return Infinity;
   const { peers, searchAtMs, serverIds } = replica;
-  // Considers all other nodes for the deadline, because an observer tries them if its preferred nodes do not respond.
+  // Includes the voters that are marked as unreachable, because an observer queries them when the reachable voters do
+  // not respond.
   const ids = [...otherVoters(replica).map(({ id }) => id), ...serverIds];
   const firstReadyMs = Math.min(...ids.map((id) => peers.readyAtMs(id)));
   return Math.max(

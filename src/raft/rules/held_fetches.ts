@@ -1,7 +1,8 @@
 /**
- * A fetch that waits at the leader until it times out or the leader has something to report. That can be records, a
- * truncation, a snapshot or a newer high watermark (KIP-1166). A hundred brokers may be waiting, so checking all their
- * fetches is expensive. The leader does that only after a change that affects every fetch.
+ * Holds fetches at the leader until they time out or the leader has something to return: records, a truncation, a
+ * snapshot or a newer high watermark (KIP-1166). A hundred brokers may be waiting, so checking all fetches after every
+ * event would be expensive. The leader checks all of them only after a change that affects every fetch, such as an
+ * append.
  */
 
 import { NONE, NOT_LEADER_OR_FOLLOWER } from "../error_codes.ts";

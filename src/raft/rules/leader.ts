@@ -116,15 +116,15 @@ export function pollLeader(replica: Replica, leader: LeaderState): boolean {
 }
 
 /**
- * Advances the high watermark to the offset that is durable on a majority of the voters. That offset must belong to
- * this epoch, because a majority alone does not commit a record of an earlier epoch (Raft section 5.4.2, figure 8). The
- * leader counts its own flushed offset only if it is a voter (KIP-853).
+ * Advances the high watermark to the offset that is durable on a majority of the voters. The majority must have a
+ * record of the current epoch. Until then, a later leader could still overwrite the records of earlier epochs (Raft
+ * section 5.4.2, figure 8). The leader counts its own flushed offset only if it is a voter (KIP-853).
  */
 function advanceCommit(replica: Replica, leader: LeaderState): void {
   const { others, isVoting } = voterProgress(replica, leader);
   const areNamed = replica.voters.kraftVersion.version > 0;
-  // A voter without a known directory id does not count. It could come back with an empty disk and vote as if it had
-  // all records.
+  // A voter does not count toward the commit while its directory id is unknown. Without that id, nobody would notice if
+  // the voter lost its disk. It could then vote for a candidate that lacks the committed records.
   const ends = others.map(({ voter, progress }) =>
     areNamed && voter.directoryId === ZERO_UUID ? offset(-1) : progress.logEndOffset
   );
@@ -139,9 +139,8 @@ function advanceCommit(replica: Replica, leader: LeaderState): void {
 }
 
 /**
- * Returns the time of the last contact with a majority of the voters. Each voter of that majority has contacted this
- * leader at that time or later. The leader counts itself if it is a voter. Returns Infinity if the leader alone is a
- * majority.
+ * Returns the latest time T such that a majority of the voters has contacted this leader at or after T. If the leader
+ * is a voter, it counts toward the majority. Returns Infinity if the leader alone is a majority.
  */
 export function majorityHeardMs(replica: Replica, leader: LeaderState): number {
   const { others, isVoting } = voterProgress(replica, leader);
@@ -158,8 +157,8 @@ function quorumDeadlineMs(replica: Replica, leader: LeaderState): number {
 }
 
 /**
- * Announces this leader to the voters that are not fetching from it (KIP-595). The first announcement is sent right
- * after the election, and is then repeated.
+ * Sends BeginQuorumEpoch to the voters that are not fetching from this leader (KIP-595). The request is sent right
+ * after the election, and is then repeated periodically.
  */
 function announce(replica: Replica, leader: LeaderState): void {
   for (const { voter } of voterProgress(replica, leader).others) {
@@ -204,14 +203,15 @@ export function leaderDeadlineMs(replica: Replica, leader: LeaderState): number 
 }
 
 /**
- * Sends EndQuorumEpoch until every voter has confirmed it, and then becomes an ordinary replica (KIP-595). Returns true
- * if the role has changed.
+ * Sends EndQuorumEpoch to each voter that has not acknowledged it yet (KIP-595). The replica becomes unattached at the
+ * role's deadline. During a shutdown, it does so as soon as all voters have acknowledged. Returns true if the role has
+ * changed.
  */
 export function pollResigned(replica: Replica, state: ResignedState): boolean {
   const isOver = state.unacknowledged.size === 0 && replica.shutdownDeadlineMs !== null;
   if (isOver || replica.nowMs >= state.deadlineMs) {
-    // The former leader keeps its vote for itself, so it can neither lead this epoch again nor vote for another
-    // candidate in it.
+    // The former leader still remembers that it voted for itself in this epoch. So it cannot vote for another candidate
+    // in this epoch, and it never leads this epoch again.
     becomeUnattached(replica, replica.epoch);
     return true;
   }

@@ -63,8 +63,8 @@ function voterOf(replica: Replica, request: ChangeRequest): Voter | null {
   if (request.type === "addVoter") return request.voter;
   const key = request.type === "removeVoter" ? request.voterKey : request.voter;
   const entry = present(replica.voters.voter(key.id), "the voter to change");
-  // An update keeps the directory id of the existing entry. The request may lack that id, because the voter may have
-  // sent it while the voter set was static and had no directory ids.
+  // An update keeps the directory id of the existing voter entry. The request may have no directory id, because the
+  // voter may have sent it before the upgrade to kraft.version 1 added these ids.
   return request.type === "removeVoter" ? entry : { ...request.voter, directoryId: entry.directoryId };
 }
 
@@ -99,9 +99,11 @@ function addRefusal(replica: Replica, voter: Voter): Refusal | null {
 }
 
 /**
- * Returns the reason to reject a voter's removal, or null. A node that lost its disk requests the removal of its old
- * entry (KIP-1186). The request is rejected if the old replica is still fetching. In that case two live nodes have the
- * same id, and they would keep removing each other.
+ * Returns the reason to reject a voter's removal, or null.
+ *
+ * A node that lost its disk has a new directory id, and requests the removal of the voter with its old directory id
+ * (KIP-1186). The request is rejected if that voter is still fetching. In that case two live nodes have the same node
+ * id, and they would keep removing each other.
  */
 function removeRefusal(replica: Replica, leader: LeaderState, key: ReplicaKey): Refusal | null {
   if (replica.voters.voters.length === 1) return [INVALID_REQUEST, "The last voter cannot be removed."];
@@ -141,10 +143,13 @@ function upgradeRefusal(replica: Replica, leader: LeaderState, to: number): Refu
 }
 
 /**
- * Writes the directory ids of a static voter list into the log, before the leader commits anything else. A voter
- * without a directory id could come back with an empty disk and vote as if it had all records. If a voter has not
- * fetched yet, its id is written later. Until then, that voter does not count for commits. Returns true if the ids are
- * written or not needed.
+ * In a new cluster with a static voter list, writes the voters' directory ids into the log before any metadata record.
+ * These ids reveal when a voter has lost its disk and must not vote.
+ *
+ * The leader learns a voter's directory id from its first fetch. If a voter has not fetched yet, its id is written
+ * later, and until then the voter does not count toward commits.
+ *
+ * Returns true if the ids are committed or not needed.
  */
 export function pollNames(replica: Replica, leader: LeaderState): boolean {
   const { log, voters, config } = replica;

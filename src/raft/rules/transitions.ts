@@ -77,8 +77,9 @@ export function becomeVoted(replica: Replica, candidate: ReplicaKey): void {
 }
 
 /**
- * The limit on consecutive losses of a leader. At this limit, an observer follows the leader that other nodes report,
- * even if that leader seemed to be gone.
+ * An observer normally keeps measuring the silence of an unreachable leader when other nodes point it to that leader
+ * again. After this many failed attempts in a row, the observer restarts the measurement, so that the leader gets time
+ * to respond.
  */
 const MAX_LOST_LEADERS = 4;
 

@@ -64,16 +64,16 @@ function upkeepRequest(replica: Replica, state: FollowerState): RaftRequest | nu
 }
 
 /**
- * Sends the request that updates this replica's voter entry, if an update is needed. The request is repeated a few
- * times per fetch timeout, because the leader rejects it while another voter is joining. The response is ignored: the
- * fetched voter set shows whether to retry.
+ * Sends the request that adds, updates or removes this replica's voter entry, if a change is needed. The leader rejects
+ * the request while another voter change is running, so it is repeated a few times per fetch timeout. The response is
+ * ignored, because the voter set in the fetched log shows whether the change was made.
  */
 export function pollUpkeep(replica: Replica, state: FollowerState): void {
   if (!state.hasFetched || replica.nowMs < state.upkeepAtMs) return;
   const request = upkeepRequest(replica, state);
   const { config: { autoJoin, canBeVoter, fetchTimeoutMs }, localKey, voters } = replica;
-  // A controller that wants to become a voter retries more often. A new cluster reaches its full fault tolerance only
-  // when all controllers are voters.
+  // A controller that is waiting to become a voter retries more often, so that a new cluster becomes fault tolerant
+  // sooner.
   const wantsVote = autoJoin === true && canBeVoter && voters.voter(localKey.id) === undefined;
   state.upkeepAtMs = replica.nowMs + fetchTimeoutMs / (wantsVote ? 20 : 4);
   if (request === null) return;

@@ -36,8 +36,8 @@ export class LogState {
   }
 
   /**
-   * If this log has lost committed records, the position at which those records end. Null if no records are missing, or
-   * once they have been fetched again.
+   * The end offset and epoch of the committed records that this log once had but has lost, for example through disk
+   * damage. Null if no records are missing, or once they have been fetched again.
    */
   get lostEnd(): OffsetAndEpoch | null {
     return this.#committed !== null && this.#committed.offset > this.logEndOffset ? this.#committed : null;

@@ -43,14 +43,20 @@ export class Peers {
     return peer.outstanding === null ? peer.retryAtMs : peer.outstanding.deadlineMs;
   }
 
-  /** Whether the last request to `id` failed, or the leader search has stopped waiting for its response. */
+  /**
+   * Whether the last request to `id` has failed, or has been pending for so long that this replica should ask another
+   * node for the leader.
+   */
   hasFailed(id: NodeId, nowMs: number): boolean {
     const peer = this.#peers.get(id);
     if (peer === undefined) return false;
     return peer.failures > 0 || (peer.outstanding !== null && this.heldUntilMs(id) <= nowMs);
   }
 
-  /** The time until which the leader search waits for `id`. The wait is short, because the peer's process may hang. */
+  /**
+   * While this replica is looking for the leader, returns the time at which it stops waiting for node `id` and asks
+   * another node. The wait is short, because the process of `id` may hang.
+   */
   heldUntilMs(id: NodeId): number {
     const outstanding = this.#peers.get(id)?.outstanding ?? null;
     if (outstanding === null) return this.readyAtMs(id);

@@ -37,11 +37,11 @@ export class Replica {
   lostElections = 0;
   /** The newest epoch whose leader has resigned: a node that still reports this leader is out of date. */
   endedEpoch: LeaderEpoch = NO_EPOCH;
-  /** The number of consecutive times that this replica lost a leader before it got a response from that leader. */
+  /** How many times in a row this replica has given up on a leader. Any response from a leader resets the count. */
   lostLeaders = 0;
   /**
-   * The time at which to start querying other nodes for the leader. The delay gives them time to find the leader
-   * themselves.
+   * After losing its leader, an observer waits until this time before it asks other nodes for the new leader. The delay
+   * gives the voters time for an election.
    */
   searchAtMs = 0;
 
@@ -101,8 +101,8 @@ export class Replica {
   }
 
   /**
-   * Whether this replica can be a candidate. A removed voter can be a candidate for a while after its removal. A
-   * replica whose log lacks committed records cannot be a candidate.
+   * Whether this replica can be a candidate. A voter that is being removed can still be a candidate while its removal
+   * may be uncommitted. A replica that has lost committed records cannot be a candidate.
    */
   get canStand(): boolean {
     return this.config.canBeVoter && this.log.lostEnd === null && this.voters.mayNeed(this.localKey);
@@ -133,8 +133,8 @@ export class Replica {
     let first = this.effects.length;
     while (first > 0 && isPrivate(this.effects[first - 1]!)) first--;
     const replaced = this.effects.splice(first);
-    // Merging the writes may have dropped a `leaderChanged` effect. The driver then never saw that leader, so the
-    // leader must be announced again.
+    // The merged `persist` effect replaces the earlier ones, and any `leaderChanged` effect between them is dropped
+    // too. The driver never sees a dropped effect, so `leaderChanged` must be emitted again.
     if (replaced.some(({ type }) => type === "leaderChanged")) this.#announced = "";
     this.emit({ type: "persist", state });
   }
@@ -219,7 +219,10 @@ export class Replica {
   }
 }
 
-/** Whether an effect concerns only this process. If it does, a later effect of the same kind may replace it. */
+/**
+ * Whether an effect is invisible to other nodes. Such an effect can be dropped if a later effect of the same step makes
+ * it obsolete.
+ */
 function isPrivate(effect: Effect): boolean {
   return effect.type === "persist" || effect.type === "leaderChanged";
 }

@@ -63,7 +63,7 @@ export interface VoterChange {
   readonly kind: ChangeVoterResponse["type"];
   /** The token of the request that awaits a reply; null if no reply is pending. */
   token: number | null;
-  /** The voter that joins, leaves or changes; null when the set is written to the log unchanged. */
+  /** The voter that is added, removed or updated. Null if the change only writes the current voter set to the log. */
   readonly voter: Voter | null;
   readonly ackWhenCommitted: boolean;
   readonly deadlineMs: number;
@@ -108,7 +108,10 @@ export type RoleState =
   | LeaderState
   | ResignedState;
 
-/** The change to the log that the driver must report before any other event. */
+/**
+ * An append or snapshot installation that raft has requested. The driver must report its result before it sends any
+ * other event.
+ */
 export type PendingWork =
   | {
     readonly kind: "append";

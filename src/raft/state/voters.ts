@@ -18,8 +18,8 @@ export function sameReplica(left: ReplicaKey, right: ReplicaKey): boolean {
 }
 
 /**
- * Whether `entry` identifies exactly the replica `key`. An entry without a directory id does not match, because it may
- * refer to the node's former disk.
+ * Whether the voter entry `entry` has exactly the node id and directory id of `key`. An entry without a directory id
+ * does not match, because the node's disk may have been replaced since the entry was made.
  */
 export function isNamedBy(entry: ReplicaKey, key: ReplicaKey): boolean {
   return entry.id === key.id && entry.directoryId === key.directoryId;
@@ -75,9 +75,9 @@ export class VoterHistory {
   }
 
   /**
-   * Whether the replica is in the current voter set. The previous set also counts while the change may be uncommitted.
-   * So a voter that is being removed can still be a candidate. This is needed because it may have the only log that can
-   * win an election (Raft thesis section 4.2.2).
+   * Whether the replica is in the current voter set, or is being removed by a change that may not be committed yet. A
+   * voter that is being removed must still be able to become a candidate, because it may be the only replica whose log
+   * can win an election (Raft thesis section 4.2.2).
    */
   mayNeed(key: ReplicaKey): boolean {
     return this.#sets.some(({ voters }) => voters.some((voter) => sameReplica(voter, key)));
@@ -102,8 +102,8 @@ export class VoterHistory {
   }
 
   /**
-   * Replaces everything with the content of a snapshot. A snapshot without voters or version belongs to a static
-   * quorum, which keeps its configured values.
+   * Replaces all voter sets and kraft.version values with those of a snapshot. The snapshot of a static quorum has
+   * neither; the configured values are then kept.
    */
   installSnapshot(voters: VotersAt | null, version: KRaftVersionAt | null): void {
     this.#sets = voters === null ? this.#sets.filter(({ offset }) => offset < 0) : [voters];

@@ -25,7 +25,10 @@ export interface MemberProtocol {
   readonly metadata: Uint8Array;
 }
 
-/** A lower bound for the size of a member's metadata in bytes. It holds for whichever protocol is selected. */
+/**
+ * Returns the size in bytes of the smallest metadata among a member's protocols. The member needs at least this much
+ * space, whichever protocol the group selects.
+ */
 export function leastBytesOf(protocols: readonly MemberProtocol[]): number {
   let least = Infinity;
   for (const { metadata } of protocols) least = Math.min(least, metadata.length);
@@ -68,8 +71,8 @@ export interface Member {
   protocols: readonly MemberProtocol[];
   assignment: Uint8Array;
   /**
-   * Whether the member is still waiting for its first JoinGroup response. The session of such a member can expire
-   * during this wait.
+   * Whether the member is still waiting for its first JoinGroup response. Unlike other members, a new member can time
+   * out while it waits for a response.
    */
   isNew: boolean;
   awaitingJoin: Waiting | null;

@@ -133,11 +133,11 @@ function makeRoom(shard: GroupShardState, group: ClassicGroup, { request, protoc
 }
 
 /**
- * Returns whether a joining member's metadata fits into the group's log record. May evict new members to make room.
+ * Returns whether a joining member's metadata fits into the single log record that stores the group. May evict new
+ * members to make room.
  *
- * Only static members and members that have rejoined count toward the size, because the other members may have crashed.
- * So a new member may take the space of a member that has not rejoined. If that member then returns and needs the
- * space, the new member is evicted.
+ * A dynamic member that has not rejoined yet may have crashed, so its metadata is not counted. New members can
+ * therefore use its space. If that member does rejoin and the record is full, new members are evicted.
  */
 function makeRoomInRecord(
   shard: GroupShardState,
@@ -226,9 +226,9 @@ function joinExisting(shard: GroupShardState, group: ClassicGroup, join: Join): 
 function rejoin(shard: GroupShardState, group: ClassicGroup, join: Join, member: Member): void {
   const changed = !sameProtocols(member.protocols, join.protocols);
   if (group.state !== "PreparingRebalance") {
-    // If the leader of a stable group rejoins, a rebalance starts, because topics may have changed. In all other cases,
-    // a member that rejoins with unchanged protocols just gets the current generation. This happens, for example, after
-    // a lost response.
+    // A rejoin by the leader of a stable group starts a rebalance, because the leader may have seen topic changes. Any
+    // other rejoin with unchanged protocols just returns the current generation. A member sends such a request, for
+    // example, when the first response was lost.
     const leads = group.state === "Stable" && group.isLeader(member.memberId);
     if (!changed && !leads) return shard.reply(join.waiting.token, joinedResponse(group, member));
   }
@@ -261,8 +261,8 @@ function addMember(shard: GroupShardState, group: ClassicGroup, join: Join, memb
   member.awaitingJoin = join.waiting;
   group.addMember(member, join.request.protocolType);
   if (group.initialRebalance !== null) group.initialRebalance.newMemberAdded = true;
-  // Starts a timeout for the new member, as the only way to notice that its client is gone. The member cannot send
-  // heartbeats before it knows its id, and the coordinator cannot see disconnections.
+  // Starts a timeout that removes the new member if its client is gone. Nothing else would detect that: the client
+  // sends no heartbeats while it waits for the JoinGroup response, and the coordinator does not see closed connections.
   shard.armSession(member, shard.config.newMemberJoinTimeoutMs);
   const reason = join.request.reason ?? "new member";
   rebalanceOrCompleteJoin(shard, group, `${memberId}: ${reason}`);

@@ -280,9 +280,9 @@ export function setAssignments(
 export function onSessionDeadline(shard: GroupShardState, group: ClassicGroup, memberId: string): void {
   const member = group.members.get(memberId);
   if (member === undefined) return;
-  // A member that is waiting for a response cannot send heartbeats, so its session does not expire. The response
-  // restarts the session. A new member is an exception, because only the session timeout can show that its client is
-  // gone.
+  // A member cannot send heartbeats while it waits for a JoinGroup or SyncGroup response, so it is not removed here.
+  // Its session restarts with the response. A new member is removed even while it waits, because nothing else would
+  // detect that its client is gone.
   if (!member.isNew && (member.awaitingJoin !== null || member.awaitingSync !== null)) return;
   dropMember(shard, group, member, ErrorCode.UNKNOWN_MEMBER_ID);
   rebalanceOrCompleteJoin(shard, group, `session of ${memberId} timed out`);

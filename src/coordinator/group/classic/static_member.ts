@@ -1,7 +1,7 @@
 /**
- * Handles a static member that rejoins without a member id (KIP-345). The member replaces its own former entry in the
- * group. There is no rebalance if nothing changes for the other members. In that case, if the rejoining member is the
- * leader, it is told to skip the assignment (KIP-814).
+ * Handles a restarted static member, which rejoins without a member id (KIP-345). The member gets a new id and replaces
+ * its old entry in the group. If nothing changes for the other members, there is no rebalance. A rejoining leader is
+ * then told not to compute a new assignment (KIP-814).
  */
 
 import { assert } from "../../../core/assert.ts";
@@ -129,7 +129,8 @@ function replacedResponse(
   if (waiting.apiVersion >= SKIP_ASSIGNMENT_FROM) {
     return { ...response, skipAssignment: leads, members: leads ? joinedMembers(group) : [] };
   }
-  // Names the leader by its old member id, so that an older client does not recognize itself as the leader. Otherwise
-  // the client would assign partitions again, and the result would be ignored.
+  // Reports the leader's old member id as the leader, so that a restarted leader believes that it is a follower. Older
+  // clients do not support `skipAssignment`. As the leader, such a client would compute a new assignment that the group
+  // would ignore.
   return { ...response, leader: leaderBefore, members: [] };
 }

@@ -18,8 +18,8 @@ import { groupTombstones } from "./records/tombstones.ts";
 /** Partitions by the id of their topic. */
 export type Assignment = ReadonlyMap<Uuid, readonly number[]>;
 /**
- * A member's partitions. Each has the member epoch in which it was assigned. A commit for a partition is rejected if
- * the commit's epoch is older than that.
+ * A member's partitions, by topic id. Each partition maps to the member epoch in which it was assigned. An offset
+ * commit with an older epoch is rejected for that partition.
  */
 export type Owned = ReadonlyMap<Uuid, ReadonlyMap<number, number>>;
 
@@ -75,8 +75,8 @@ export interface MatchedPattern {
   /** The wall-clock time at which the pattern was last matched against the topic names. */
   timestampMs: number;
   /**
-   * The {@link ConsumerHeartbeat.topicsVersion} at the time of the lookup; null when another coordinator did the
-   * lookup.
+   * The value of {@link ConsumerHeartbeat.topicsVersion} when the pattern was last matched against the topic names.
+   * Null if a previous coordinator did the matching.
    */
   topicsVersion: number | null;
 }
@@ -122,7 +122,10 @@ export class ConsumerGroup implements Group {
   metadataHash: Long = 0;
   /** The group epoch for which the target assignments were computed. */
   assignmentEpoch = 0;
-  /** The wall-clock time at which the target assignments were computed; 0 if the time does not matter. */
+  /**
+   * The wall-clock time at which the target assignments were computed. 0 means that the next assignment need not wait
+   * for the assignment interval.
+   */
   assignmentTimestampMs = 0;
   readonly targets = new Map<string, Assignment>();
   readonly patterns = new Map<string, MatchedPattern>();

@@ -56,7 +56,7 @@ export class Draft {
     return this.#targets.get(memberId) ?? this.group.targets.get(memberId) ?? NO_PARTITIONS;
   }
 
-  /** Replaces a static member that has come back under another id. */
+  /** Replaces the old entry of a static member that has rejoined with the new id `memberId`. */
   replace(before: ConsumerMember, memberId: string): void {
     const target = this.targetOf(before.memberId);
     this.members.delete(before.memberId);

@@ -15,7 +15,10 @@ import type { NamedPartitions } from "./assignment/reconcile.ts";
 /** A member and its group, in their state before the heartbeat. */
 export interface Admitted extends FoundGroup {
   readonly member: ConsumerMember;
-  /** True if the group has no member with this id yet. The member may have been in the group under another id. */
+  /**
+   * True if the group has no member with this member id yet. It is also true for a static member that returns with a
+   * new member id.
+   */
   readonly isNew: boolean;
   /** The static member that this member replaces. */
   readonly replaces: ConsumerMember | null;
@@ -63,8 +66,8 @@ export function findJoining(
   const member = instanceId === null ? known : sameInstance;
   if (member === undefined) return { group, member: blankMember(memberId), isNew: true, replaces: null };
   if (instanceId === null) return { group, member, isNew: false, replaces: null };
-  // Rejects the join if the previous holder of the instance id has not left. The check is skipped if the old or the new
-  // member uses the classic protocol, because such members cannot announce a temporary leave.
+  // Rejects the join if the member that has this instance id has not left the group. The check is skipped if the old or
+  // the new member uses the classic protocol, in which a static member restarts without sending a leave request.
   if (member.epoch !== AWAY_EPOCH && member.classic === null && !isClassic) {
     return refuse(
       ErrorCode.UNRELEASED_INSTANCE_ID,

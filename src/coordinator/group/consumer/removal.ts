@@ -32,8 +32,8 @@ function removalRecords(
 ): GroupRecord[] {
   const { groupId, members } = group;
   const records: GroupRecord[] = memberIds.flatMap((memberId) => memberTombstones(groupId, memberId));
-  // If the topics are not known yet, increases the group epoch and does nothing else. A new coordinator learns the
-  // topics with its first request.
+  // Without the topic metadata, only the group epoch can be increased. A new coordinator gets that metadata with its
+  // first request.
   if (shard.topics === null) records.push(groupRecord(groupId, group.epoch + 1, group.metadataHash));
   else {
     const draft = new Draft(shard, group, shard.topics, records);
@@ -51,7 +51,8 @@ export function onMemberDeadline(shard: GroupShardState, deadline: Deadline<Grou
   const { groupId, members, overdue } = group;
   if (shard.groups.get(groupId) !== group || !members.has(memberId)) return;
   overdue.add(memberId);
-  // Arms the deadline again, in case the log rejects the removal. A successful removal disarms it.
+  // Sets the timer again, so that the removal is retried if the log append fails. A successful removal cancels the
+  // timer.
   shard.armIn(deadline, RETRY_MS);
   if (shard.isWriting(groupId)) return;
   const gone = [...overdue].filter((id) => members.has(id));
@@ -80,8 +81,8 @@ export function awaitRejoin(shard: GroupShardState, group: ConsumerGroup, member
 }
 
 /**
- * Updates a member's session and revocation deadlines after its records are committed. `hasMoved` is true if those
- * records included its assignment.
+ * Updates a member's session and revocation deadlines after its records are committed. `hasMoved` is true if one of the
+ * records stores the member's current assignment.
  */
 export function watchMember(
   shard: GroupShardState,

@@ -1,11 +1,12 @@
 /**
- * OffsetCommit and TxnOffsetCommit store offsets (KIP-98, KIP-345, KIP-447). A commit by a member needs the current
- * generation and counts as a heartbeat. Administrators and consumers with manual assignment commit without a member.
- * Such a commit is allowed only if the group has no members.
+ * Handles OffsetCommit and TxnOffsetCommit (KIP-98, KIP-345, KIP-447).
  *
- * In a transaction, the offsets take effect when the transaction commits. Producers from before KIP-447 do not send a
- * member id. A producer that sends one may commit during a rebalance, because the next owner of the partition waits
- * until the transaction has ended.
+ * A commit by a member must have the current generation, and counts as a heartbeat. Administrators and consumers with
+ * manual assignment commit without a member id. Such a commit is allowed only if the group has no members.
+ *
+ * Transactional offsets take effect when the transaction commits. Producers from before KIP-447 send no member id. A
+ * producer that does send a member id may commit during a rebalance. That is safe, because the partition's next owner
+ * waits for the transaction to end before it gets the offset.
  */
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";

@@ -36,8 +36,8 @@ export function stepOffsetDelete(
         if (subscribed) return { partitionIndex, errorCode: ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC };
         const known = shard.offsets.get(group.groupId, name, partitionIndex) !== undefined ||
           shard.pendingOffsets.has(group.groupId, name, partitionIndex);
-        // Also writes a tombstone if a commit may be in flight. An extra tombstone is harmless, but a missing one would
-        // let that commit survive.
+        // Also writes a tombstone if an offset commit may be in flight. An unnecessary tombstone is harmless. Without
+        // the tombstone, the in-flight offset would remain after the deletion.
         if (known || mayBeInFlight) {
           records.push(offsetTombstone(group.groupId, name, partitionIndex));
         }
@@ -80,8 +80,8 @@ function deleteGroup(shard: GroupShardState, groupId: string, onDone: OnDeleted)
   const group = shard.groups.get(groupId);
   if (group === undefined || group.state === "Dead") return onDone(ErrorCode.GROUP_ID_NOT_FOUND);
   if (group.state !== "Empty") return onDone(ErrorCode.NON_EMPTY_GROUP);
-  // Makes the client retry if the share group still has partition state. The caller has just deleted that state. So the
-  // state exists only if a member has joined and left in the meantime.
+  // The caller deletes a share group's partition state before it deletes the group. If state exists again, a member has
+  // joined and left in between. The retriable error makes the client repeat the whole deletion.
   if (isOfType(group, "share") && group.stateTopics(shard.topics).length > 0) {
     return onDone(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   }

@@ -1,7 +1,7 @@
 /**
  * Holds the offsets that were committed in open transactions (KIP-98). They take effect at the commit marker, and are
- * dropped at an abort marker. If a partition has two offsets, the one that was written to the log later wins. It does
- * not matter which one took effect first.
+ * dropped at an abort marker. If two commits are for the same partition, the commit whose record is later in the log
+ * wins. The position of the transaction markers does not matter.
  */
 
 import type { Long } from "../../../core/bytes/long.ts";
@@ -10,7 +10,10 @@ import type { OffsetCommitKey, OffsetCommitValue } from "../../../protocol/recor
 interface PendingOffset {
   readonly producerId: Long;
   readonly key: OffsetCommitKey;
-  /** Null when a later offset has taken effect already. */
+  /**
+   * The offset to apply when the transaction commits. Null if a commit that is later in the log has already taken
+   * effect for this partition.
+   */
   value: OffsetCommitValue | null;
   /** A sequence number that follows the order of the log. */
   readonly order: number;
@@ -62,8 +65,8 @@ export class PendingOffsets {
   }
 
   /**
-   * Called when an offset takes effect outside a transaction. Pending offsets that are earlier in the log can then no
-   * longer take effect.
+   * Invalidates the pending transactional offsets of a partition, because a commit that is later in the log has taken
+   * effect. Only offsets whose `order` is below `before` are affected.
    */
   supersede(key: OffsetCommitKey, before = Infinity): void {
     for (const pending of this.#byGroup.get(key.group)?.get(nameOf(key.topic, key.partition)) ?? NONE) {

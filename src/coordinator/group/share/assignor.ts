@@ -62,7 +62,8 @@ function spread(
       partitions.flatMap((partition) => byTopic.get(topicId)?.get(partition) ?? [])
     ),
   }));
-  // The members that had the most partitions get the larger shares.
+  // If the partitions cannot be divided evenly, the members that had the most partitions before get one more than the
+  // others.
   const shares = owned.sort((one, other) => other.had.length - one.had.length).map(
     ({ member, had }, index) => {
       const quota = Math.floor(total / members.length) + (index < total % members.length ? 1 : 0);
@@ -93,8 +94,9 @@ function give(share: Share, slot: Slot): void {
 }
 
 /**
- * Assigns the partition `slot` when all members that can take more partitions already have this one. A full member then
- * takes `slot`, and passes one of its other partitions to the member `open`.
+ * Assigns the partition `slot` to one more member. Used when every member with free capacity already has `slot`. A
+ * member without free capacity takes `slot`, and in exchange gives another partition to the member `open`, which has
+ * free capacity.
  */
 function swap(shares: readonly Share[], open: Share, slot: Slot): void {
   const full = shares.find(({ slots }) => !slots.has(slot))!;

@@ -235,7 +235,8 @@ export function watchShareMember(shard: GroupShardState, group: ShareGroup, memb
 }
 
 export function onShareSessionDeadline(shard: GroupShardState, group: ShareGroup, memberId: string): void {
-  // Arms the deadline again, in case the log rejects the removal. A successful removal disarms it.
+  // Sets the timer again, so that the removal is retried if the log append fails. A successful removal cancels the
+  // timer.
   shard.armIn(group.sessions.get(memberId)!, RETRY_MS);
   if (!shard.isWriting(group.groupId) && shard.topics !== null) remove(shard, group, memberId, () => {});
 }

@@ -53,15 +53,18 @@ export class ShareGroup implements Group {
   metadataHash: Long = 0;
   /** The group epoch for which the target assignments were computed. */
   assignmentEpoch = 1;
-  /** The wall-clock time at which the target assignments were computed; 0 if the time does not matter. */
+  /**
+   * The wall-clock time at which the target assignments were computed. 0 means that the next assignment need not wait
+   * for the assignment interval.
+   */
   assignmentTimestampMs = 0;
   readonly members = new Map<string, ShareMember>();
   readonly targets = new Map<string, Assignment>();
   /** The partitions that have state in the share coordinator; null until the group has had a topic. */
   partitions: StatePartitions | null = null;
   /**
-   * The topic metadata that was current when the group last passed its up-to-date check. Heartbeats skip that check
-   * while the metadata is the same. Reset to null after any change of the group.
+   * The topic metadata at the last heartbeat that found nothing to assign or initialize. While the topic metadata stays
+   * the same, later heartbeats skip that work. Reset to null after any change of the group.
    */
   settledTopics: TopicsImage | null = null;
   /** The topics with a share coordinator request in progress, each with its deadline on the monotonic clock. */

@@ -114,7 +114,8 @@ function plan(
   }
   if (busy.length === 0) return { records: [], busy };
   if (change.type === "delete") return { records: [startDeleting(group, busy, topics)], busy };
-  // The new state epoch fences leaders that still have the old offsets in memory (KAFKA-20910).
+  // Increases the group epoch, which becomes the new state epoch. This fences partition leaders that still have the old
+  // offsets in memory (KAFKA-20910).
   const key = { groupId: group.groupId };
   const epoch = group.epoch + 1;
   const records: ShareGroupRecord[] = [
@@ -164,8 +165,9 @@ function startDeleting(group: ShareGroup, partitions: readonly StatePartition[],
 }
 
 /**
- * Updates the partition lists after the share coordinator has responded. If one partition has failed, the change stays
- * in progress for its whole topic. Otherwise the retry would treat the failed partition as newly added.
+ * Updates the group's lists of initializing, initialized and deleting partitions after the share coordinator has
+ * responded. If one partition has failed, all partitions of its topic stay in their current list. Otherwise a retry
+ * would mistake the failed partition for one that was added to the topic later, and would start it at offset 0.
  */
 function finished(before: StatePartitions, change: Extract<StateChange, { done: unknown }>): StatePartitions {
   const { initializing, initialized, deleting } = before;

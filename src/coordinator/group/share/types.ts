@@ -23,10 +23,10 @@ export interface StartingPartition extends StatePartition {
 
 /**
  * A change to the share state of a group's partitions. The share coordinator stores that state; the group only lists
- * the partitions.
- *
- * A change has three steps. The group records its intent, the shard's caller sends a request to the share coordinator,
- * and the caller reports the result as "initialized" or "deleted".
+ * the partitions. A change has three steps:
+ * - The group shard writes a record that marks the change as in progress.
+ * - The shard's caller sends the request to the share coordinator.
+ * - The caller reports the result to the shard, as "initialized" or "deleted".
  */
 export type StateChange =
   /** Changes nothing, and returns the initialized partitions. */

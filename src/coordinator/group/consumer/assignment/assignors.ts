@@ -120,7 +120,8 @@ function level(shares: readonly Share[], byTopic: ReadonlyMap<Uuid, Sharing<Shar
   const sharings = new Set(byTopic.values());
   for (let isLevel = false; !isLevel;) {
     isLevel = true;
-    // Computes the smallest assignment size once per round. This is safe, because a move never lowers the minimum.
+    // Computes the smallest number of partitions per member only once per round. The value stays a valid lower bound,
+    // because no move leaves a member with fewer partitions than that.
     const least = shares.reduce((size, share) => Math.min(size, share.size), Infinity);
     for (const share of shares.toSorted((one, other) => other.size - one.size)) {
       while (share.size >= least + 2 && share.giveOne(byTopic)) {

@@ -77,7 +77,8 @@ function advance(member: ConsumerMember, goal: Goal): ConsumerMember {
 }
 
 /**
- * Partitions of topics that the member no longer subscribes to are removed at once, regardless of the next assignment.
+ * Removes the partitions of topics that the member no longer subscribes to, without waiting for a new target
+ * assignment.
  */
 function dropUnsubscribed(member: ConsumerMember, goal: Goal): ConsumerMember {
   const assigned = new Map(member.assigned);

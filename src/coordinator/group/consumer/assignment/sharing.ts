@@ -5,8 +5,8 @@
 export class Sharing<Share extends { readonly size: number }> {
   readonly #shares: readonly Share[];
   /**
-   * The smallest number of partitions that any member has. The search for a member with this number resumes at index
-   * `#from`.
+   * The smallest number of partitions that any member has. `#from` is the index at which the search for such a member
+   * continues.
    */
   #least = 0;
   #from: number;

@@ -83,9 +83,9 @@ export function upgraded(shard: GroupShardState, classic: ClassicGroup): FoundGr
 }
 
 /**
- * A member may still own partitions that are no longer assigned to anybody. This function marks them as pending
- * revocation, because a cooperative member (KIP-429) keeps reading them until it has revoked them. The partitions
- * become free when the member rejoins without them.
+ * Finds the partitions that a member still owns but that are no longer assigned to anybody, and marks them as pending
+ * revocation. A cooperative member (KIP-429) keeps reading such partitions until it has revoked them. They become free
+ * when the member rejoins and no longer reports them as owned.
  */
 function awaitRevocation(group: ConsumerGroup, member: ConsumerMember, held: NamedPartitions): void {
   const unassigned = held.map(({ topicId, partitions }) => ({
@@ -141,8 +141,8 @@ export function downgrade(
   // Skips the downgrade if the members do not fit into the single record of a classic group. A consumer group has no
   // such limit, because each member has its own records.
   if (sum(Array.from(classic.members.values(), mostBytesOf)) > shard.config.maxRecordBytes) return false;
-  // These assignments do not come from a leader and may omit partitions, so the group needs a rebalance. The record
-  // names no leader. This makes any coordinator that loads the record start a rebalance too.
+  // The group needs a rebalance, because these assignments may omit partitions. So the record is written without a
+  // leader: a coordinator that loads such a record after a failover also starts a rebalance.
   const records = [...group.tombstones(), groupMetadataRecord(classic, assignments, null)];
   shard.write(groupId, records, onSettled, () => {
     // If the consumer group still exists, the append has failed and the downgrade is abandoned.

@@ -144,8 +144,8 @@ export function beatInConsumerGroup(
   if (typeof member === "number") return member;
   keepAlive(shard, group, member);
   const isAlone = group.classicMembers.length === group.members.size;
-  // Downgrades the group if no consumer-protocol member is left. This happens here when the last such member was static
-  // and has rejoined with the classic protocol.
+  // Converts the group back to a classic group if all members use the classic protocol. This case arises when the last
+  // consumer-protocol member was static and has rejoined with the classic protocol.
   if (isAlone && !shard.isWriting(group.groupId) && downgrade(shard, group, [])) {
     return ErrorCode.REBALANCE_IN_PROGRESS;
   }

@@ -46,8 +46,8 @@ export function patternRecord(
   return {
     type: "pattern",
     key: { groupId, regularExpression: pattern },
-    // Writes 0 as `version`. Kafka stores its metadata version in this field. If Kafka takes over the group, Kafka
-    // matches the pattern again.
+    // Kafka uses `version` for the version of the metadata that the pattern was matched against. Sluice writes 0, so a
+    // Kafka broker that loads this record matches the pattern again.
     value: { topics: [...topics], version: 0, timestamp: timestampMs },
   };
 }
@@ -170,8 +170,8 @@ function applyCurrent(
 }
 
 /**
- * Before Kafka 4.3 the assignment epochs were not stored. The member epoch is used instead, because no assignment epoch
- * can be newer than the member epoch.
+ * Reads a member's partitions from its record, each with the epoch in which it was assigned. Records from before Kafka
+ * 4.3 lack these epochs, so the member epoch is used as an upper bound.
  */
 function readPartitions(
   topics: ConsumerGroupCurrentMemberAssignmentValue["assignedPartitions"],
