@@ -59,15 +59,15 @@ export async function complain(context: CliContext, ...errors: readonly string[]
 const STYLES = /(\x1b\[(?:1|2|22|31|32|33|39)m)/;
 
 /**
- * Makes control characters in `text` visible. On a terminal, the escape sequences of this program's own styles are
- * kept.
+ * Escapes the control characters in `text`. On a terminal, the escape sequences that Sluice uses for text styles, such
+ * as bold, are kept.
  */
 export function printable(text: string, { isTerminal }: OutputStream): string {
   if (!isTerminal) return visibleLines(text);
   return text.split(STYLES).map((part, index) => index % 2 === 0 ? visibleLines(part) : part).join("");
 }
 
-/** Sends a terminal a control sequence. */
+/** Writes a control sequence to a terminal. */
 export function steer(stream: OutputStream, sequence: string): Promise<void> {
   return stream.isTerminal ? stream.write(encodeUtf8(sequence)) : Promise.resolve();
 }

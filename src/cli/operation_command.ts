@@ -21,7 +21,8 @@ export function commandOf(operation: AnyOperation, examples: Command["examples"]
   const fields: Shape = operation.input;
   const inPath = pathFields(operation);
   const { summary, description = "", output } = operation;
-  // The prefix prevents a clash between a field such as `user` and the connection option of the same name.
+  // The prefix `input.` prevents name clashes between the operation's fields and the connection options. For example,
+  // both may have a `user`.
   const parsers = Object.entries(fields).map((
     [name, schema],
   ) => [`input.${name}`, parserOf(name, schema, inPath.includes(name))]);

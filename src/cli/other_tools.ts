@@ -46,7 +46,7 @@ export function commandLike(word: string): string | null {
   return Object.hasOwn(COMMANDS, name) ? COMMANDS[name]! : null;
 }
 
-/** Options of other tools that Sluice does not have. In Sluice, their values are given as positional arguments. */
+/** The options with which other tools name a topic. Sluice takes topics as positional arguments instead. */
 const BARE = new Set(["--topic", "--topics", "-t"]);
 
 /**

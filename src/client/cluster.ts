@@ -84,7 +84,7 @@ export class Cluster {
   readonly #topics: RecentMap<string, TopicMetadata>;
   clusterId: string | null = null;
   controllerId = -1;
-  /** A counter that rotates the list of brokers, and so selects the broker that is tried first. */
+  /** Selects the broker that is tried first. Incrementing this counter moves on to the next broker. */
   #turn = 0;
   #closed = false;
   #second: Cluster | null = null;
@@ -162,8 +162,8 @@ export class Cluster {
   }
 
   /**
-   * Switches to another broker for requests that any broker can handle. Call it after stale metadata, because a broker
-   * that is cut off from the controller keeps returning stale metadata.
+   * Switches to another broker for requests that any broker can handle. Call this after receiving stale metadata: a
+   * broker that has lost its connection to the controller keeps returning the same stale metadata.
    */
   askAnother(): void {
     this.#turn++;

@@ -33,8 +33,8 @@ export interface LeaderCall<Place extends TopicPartition, Result> {
 }
 
 /**
- * The maximum back-off between attempts, in milliseconds. A longer back-off would waste the last part of
- * `connectTimeoutMs`, because the last attempt would come much earlier than the timeout.
+ * The maximum back-off between attempts, in milliseconds. It is short, so that attempts continue until shortly before
+ * `connectTimeoutMs` expires.
  */
 const MAX_BACKOFF_MS = 500;
 

@@ -26,8 +26,9 @@ export interface StoreQuery {
   readonly from?: string | undefined;
   readonly to?: string | undefined;
   /**
-   * `sinceMs` and `untilMs` define a period. A window is selected if it starts in this period, and a session is
-   * selected if it ends in this period. In a history query, `untilMs` is the point in time to query.
+   * `sinceMs` and `untilMs` define a time range. For a window store, the query selects the windows that start in this
+   * range. For a session store, it selects the sessions that end in this range. For a store that keeps the history of
+   * its values, it returns the values at the time `untilMs`.
    */
   readonly sinceMs?: number | undefined;
   readonly untilMs?: number | undefined;
@@ -130,9 +131,8 @@ function* messagesIn(fetched: FetchedRecords, prefix: string): Generator<[string
 }
 
 /**
- * Queries the instances of an application for committed rows. Throws {@link QueryError} on failure. The call never
- * returns a partial result. So it also throws if any task that may have matching rows fails to respond within
- * `timeoutMs`.
+ * Queries the instances of a stream application for committed rows. Throws {@link QueryError} on failure. The result is
+ * never partial: the call also throws if a task that may have matching rows does not respond within `timeoutMs`.
  */
 export async function queryStore(
   cluster: Cluster,

@@ -40,8 +40,8 @@ export async function printRules(
   { acls }: { readonly acls: readonly AclRule[] },
 ): Promise<void> {
   await printResult(context, acls, {
-    // Shows the full principal if the user name contains a colon. On its own, such a name would look like a principal
-    // of another type.
+    // Shows the full principal if the user name contains a colon. Otherwise the user `a:b` would look like a principal
+    // of the type `a`.
     USER: ({ user, principal }) => user.includes(":") ? principal : user,
     PERMISSION: (one) => one.permission,
     OPERATION: (one) => one.operation,

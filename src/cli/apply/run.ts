@@ -120,7 +120,7 @@ export async function runExport(options: ExportOptions, context: CliContext): Pr
   await (stdout.isTerminal ? print(context, text) : stdout.write(encodeUtf8(text)));
 }
 
-/** Whether the cluster has schemas, and also reports the address of the registry that serves them. */
+/** Returns true if the cluster has the topic `_schemas` and the address of its schema registry is known. */
 async function hasOwnRegistry({ cluster, schemas, note }: Target): Promise<boolean> {
   await cluster.refresh(["_schemas"]);
   if (cluster.known("_schemas") === undefined) return false;

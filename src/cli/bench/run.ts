@@ -1,4 +1,4 @@
-/** Writes and reads a topic at the same time, and measures both. */
+/** Produces to a topic and consumes from it at the same time, and measures throughput and latency. */
 
 import type { Cluster } from "../../client/cluster.ts";
 import { Fetcher } from "../../client/consumer/fetcher.ts";

@@ -13,8 +13,8 @@ async function run(options: NodeOptions, context: CliContext): Promise<number> {
   ]);
   const load = async (context: CliContext) => {
     const loaded = await loadSettings(options, context);
-    // An ephemeral node rejects the flag --data-dir. The config log.dirs is only ignored, not rejected, because all
-    // nodes may share that config.
+    // An ephemeral node rejects the flag --data-dir. It ignores the config `log.dirs` without an error, because that
+    // config may be shared with other nodes.
     if (options.dataDir !== undefined && loaded.config.get("ephemeral")) {
       throw new UsageError(
         "--ephemeral and --data-dir cannot be used together, because ephemeral data is deleted on exit",

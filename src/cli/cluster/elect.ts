@@ -62,14 +62,14 @@ export const electCommand = defineCommand({
       const outcomes = await electLeaders(cluster, preferred ? "preferred" : "unclean", places);
       const elected = outcomes.filter((one) => one.errorCode === ErrorCode.NONE);
       await showLeaders(cluster, elected, context);
-      // A partition that already has the right leader is not a failure.
+      // ELECTION_NOT_NEEDED is not a failure: the partition already has the right leader.
       const others = outcomes.filter(({ errorCode }) => errorCode !== ErrorCode.ELECTION_NOT_NEEDED);
       return await exitCodeForOutcomes((name) => `elect a leader of ${name}`, others, context);
     });
   },
 });
 
-/** Shows the current leaders. */
+/** Shows the current leader of each partition in `elected`. */
 async function showLeaders(
   cluster: Cluster,
   elected: readonly TopicPartition[],

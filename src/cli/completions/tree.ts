@@ -86,8 +86,8 @@ async function leafWords({ name, brief, load }: Leaf): Promise<WordLeaf> {
   const options = docs.sections.flatMap((section) => section.options).map(optionWords);
   const [argument, ...others] = docs.arguments;
   const values = argument === undefined ? null : valuesNamed(argument.metavar, argument.choices);
-  // Does not offer existing names for `create`, because that command needs a new name. Also offers none if the command
-  // has several different arguments.
+  // Existing resource names are not offered as completions in two cases: the command is `create`, which needs a new
+  // name, or the command has more than one positional argument.
   const isOther = values?.kind === "names" && (name === "create" || others.length > 0);
   return {
     name,

@@ -1,4 +1,4 @@
-/** The resource whose configs a command shows or changes. */
+/** Selects the resource, such as a topic or a broker, whose configs a command shows or changes. */
 
 import { type ConfigResource, ResourceType } from "../../client/admin/configs.ts";
 import { brokerTable, groupTable, type Table, topicTable } from "../../config/table.ts";

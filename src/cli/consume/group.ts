@@ -93,8 +93,8 @@ class GroupReader {
         mayVanish: (topic) => !options.exit && !options.topics.includes(topic),
         onReset: (place, from, to) => {
           tellReset(context, place, { from, to });
-          // The offset reset may have moved the last unfinished partition to its end. If so, closes the consumer, which
-          // could otherwise wait forever for another record.
+          // The offset reset may have skipped to the end of the last partition that was still being read. In that case
+          // the consumer is closed here, because it could wait forever for another record.
           if (this.#endAt(place, to) && this.#isDone) void this.#consumer.close();
         },
       },
@@ -118,8 +118,8 @@ class GroupReader {
         if (fetched === undefined) return ExitCode.INTERRUPTED;
         if (fetched === null) break;
         const upTo = await interrupts.orAsked(this.#take(fetched));
-        // On an interrupt, closes the output instead of waiting for the decoding, which may take long. Only the records
-        // printed so far count as processed.
+        // `upTo` is undefined if the user interrupted the command. The output is then closed at once, because decoding
+        // the remaining records may be slow. Only the records printed so far count as processed.
         if (upTo === undefined) this.#output.close();
         await this.#output.flush();
         this.#consumer.processed(fetched, upTo ?? this.#output.printedUpTo);
@@ -163,8 +163,8 @@ class GroupReader {
     if (places.length > 0) this.#tell("reads", partitions);
     if (!this.#options.exit) return;
     if (places.length > 0) await this.#findEnds(places);
-    // Waits for the next assignment if the first one is empty and the assignor is cooperative-sticky. Such an
-    // assignment is not final, because other members may still have to release partitions.
+    // With the cooperative-sticky assignor, an empty first assignment is not final: other members may still have to
+    // release partitions. So the command waits for the next assignment.
     else if (!this.#hasJoined && this.#options.assignor === "cooperative-sticky") return;
     else if (!this.#hasJoined) {
       await sayLine(this.#context, "all partitions are assigned to other members of the group");

@@ -103,7 +103,10 @@ export class RecordOutput {
     return this.#left <= 0;
   }
 
-  /** Prints records until `isWanted` rejects one. Resolves with the offset up to which records were printed. */
+  /**
+   * Prints records, and stops at the first record for which `isWanted` returns false. Resolves with the offset up to
+   * which records were printed (exclusive).
+   */
   async take(fetched: FetchedRecords, isWanted: (record: ReadableRecord) => boolean): Promise<number> {
     let upTo = fetched.nextOffset;
     this.printedUpTo = fetched.fromOffset;
@@ -134,8 +137,8 @@ export class RecordOutput {
   }
 
   /**
-   * Warns about a key or value that has a decoding problem. Each kind of problem is reported once. Two messages are of
-   * the same kind if they differ only in the values that they quote.
+   * Warns about a key or value that cannot be decoded properly. Each warning is printed only once. Warnings that differ
+   * only in their quoted values count as the same warning.
    */
   #tell(
     { json, schema, problem }: Decoded,
@@ -159,7 +162,8 @@ export class RecordOutput {
 
   async flush(): Promise<void> {
     if (this.#waiting.position === 0) return;
-    // Swaps the buffers, because an interrupted `take` may still add output while the full buffer is being written.
+    // Switches to a spare buffer during the write. After Ctrl-C, a call of `take` may still be running and adding
+    // output.
     const full = this.#waiting;
     this.#waiting = this.#spare ?? new ByteWriter(OUTPUT_BYTES);
     this.#spare = null;

@@ -58,15 +58,15 @@ async function whereToBegin(
   return points.map((one, index) => ({
     ...one,
     offset: Math.min(Math.max(one.offset, one.startOffset), one.endOffset),
-    // With --exit, reading stops at the current log end at the latest. Without --exit, it continues up to the --until
-    // position, because more records may still arrive before that position.
+    // With --exit, reading stops at the --until position or at the current log end, whichever comes first. Without
+    // --exit, the command waits for new records until it reaches the --until position.
     endOffset: options.exit ? Math.min(stops[index]!, one.endOffset) : stops[index]!,
   }));
 }
 
 /**
- * Throws if the start offset is beyond the end of every partition. It is not an error if only some partitions end
- * before that offset; they just have nothing to read yet.
+ * Throws if the --from offset is beyond the end of every partition. If at least one partition reaches that offset,
+ * there is no error; the shorter partitions just have nothing to read yet.
  */
 function refuseMissingOffset(points: readonly StartingPoint[]): void {
   const [first] = points;
@@ -126,8 +126,8 @@ class Reader {
       onReset: (place, from, to) => {
         tellReset(context, place, { from, to });
         this.#endAt(place, to);
-        // The offset reset may have moved the last unfinished partition to its end. If so, closes the fetcher, which
-        // could otherwise wait forever for another record.
+        // The offset reset may have skipped to the end of the last partition that was still being read. In that case
+        // the fetcher is closed here, because it could wait forever for another record.
         if (this.#isDone) this.#fetcher.close();
       },
     });
@@ -175,8 +175,8 @@ class Reader {
   }
 
   /**
-   * Starts a timer for the time given by --until. When it fires, the end offsets are determined. Returns null if there
-   * is no future time to wait for.
+   * Starts a timer for the --until time. When the timer fires, it looks up the offset at which to stop in each
+   * partition. Returns null if the command does not have to wait for a future time.
    */
   #endInTime(): Timer | null {
     if (this.#endOfWaitingMs === Infinity) return null;

@@ -1,4 +1,4 @@
-/** Settings that follow from the options of `sluice consume`. */
+/** Derives the start position, the stop condition and the isolation level from the options of `sluice consume`. */
 
 import type { Position } from "../../client/consumer/positions.ts";
 import type { Isolation } from "../../client/offsets.ts";
@@ -16,8 +16,8 @@ export function endOfWaiting({ exit, until }: ConsumeOptions, nowMs: number): Lo
 }
 
 /**
- * The default start position. A command that ends by itself reads the existing records. A command that keeps running
- * waits for new records.
+ * Returns the default start position. With --exit, --until or --count, the command starts at the oldest record.
+ * Otherwise it reads only new records.
  */
 export function defaultPosition(options: ConsumeOptions): Position {
   return { at: hasEnds(options) || options.count !== undefined ? "start" : "end" };

@@ -48,8 +48,8 @@ export async function clustersOf(
   const clusters = [{ name: first, access }];
   for (const name of names.filter((name) => name !== first)) {
     try {
-      // Clears the login flags, because they are meant for one cluster only. That cluster's password must not be sent
-      // to the other clusters.
+      // Clears the login flags for the other contexts. The flags belong to the first cluster, and its password must not
+      // be sent to other clusters.
       const own = {
         user: undefined,
         passwordFile: undefined,
@@ -113,7 +113,7 @@ function asProblem(error: unknown): never {
 
 /**
  * Returns a function that connects with a dashboard user's own name and password. Throws {@link UsageError} if the
- * cluster does not check passwords. On such a cluster, any user could act as someone else.
+ * cluster does not use password authentication, because a visitor could then log in under any name.
  */
 async function accessForUsers(options: DashboardOptions, context: CliContext): Promise<AccessFor> {
   const settings = clientSettings(options, context);

@@ -161,9 +161,10 @@ interface UnderWay {
 }
 
 /**
- * Forwards a response body. An event stream may end at any time, because its node may be killed or disconnected. The
- * page then reconnects. For any other body, an interruption is an error. The abort signal is applied directly to the
- * body, because aborting the request does not always abort the body.
+ * Forwards a response body from a node to the browser. If the node is killed or disconnected, an event stream ends
+ * without an error, and the dashboard page reconnects. Any other body fails with an error.
+ *
+ * The abort signal also cancels the body directly, because aborting a request does not always abort its response body.
  */
 function passedOn(
   from: ReadableStream<Uint8Array<ArrayBuffer>>,

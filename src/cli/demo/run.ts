@@ -32,8 +32,8 @@ export async function runDemo(options: DemoOptions, context: CliContext): Promis
   }
   const directory = process.makeTemporaryDirectory("sluice-demo-");
   const end = Promise.withResolvers<void>();
-  // Repeated signals are treated as one. The shutdown is too short to be worth interrupting, and an interruption would
-  // leave processes and data behind.
+  // A second signal does not force an exit. The shutdown is short, and interrupting it would leave processes and data
+  // behind.
   const releases = (["SIGINT", "SIGTERM", "SIGHUP"] as const).map((signal) =>
     process.onSignal(signal, () => {
       if (signal !== "SIGHUP" || !process.outlivesTerminal) end.resolve();

@@ -30,15 +30,15 @@ const REVENUE_SCHEMA = {
 };
 
 /**
- * Allows only the sample program. Any user of the machine can write to the demo's topics and so deploy a program. That
- * program would run as the user who started the demo.
+ * Throws for any stream program except the sample program. Every user of this machine can deploy a program by writing
+ * to the demo's topics. Such a program would run with the permissions of the user who started the demo.
  */
 export function checkIsSample({ name, text, flags }: Program): void {
   if (name === REVENUE && text === PROGRAM && JSON.stringify(flags) === JSON.stringify(FLAGS)) return;
   throw new Error('the demo runs only its own program; use "sluice stream run" for others');
 }
 
-/** Registers the schema through a node's HTTP server, and deploys the program. */
+/** Registers the Avro schema of the sample program's output through a node's HTTP server, and deploys the program. */
 export async function deploySampleProgram(
   cluster: Cluster,
   { http, registry, replicas }: {

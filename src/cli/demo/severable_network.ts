@@ -88,8 +88,8 @@ export class SeverableNetwork implements Network {
         if (isCut()) await passes();
         return length;
       },
-      // Writes without any delay while the network is connected, because the caller may close the connection right
-      // after this call.
+      // While the network is connected, nothing is awaited before the write. The caller may close the connection right
+      // after this call, so a delayed write could be lost.
       async write(bytes) {
         if (isCut()) await passes();
         await inner.write(bytes);

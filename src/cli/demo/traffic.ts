@@ -46,8 +46,8 @@ export class Traffic {
   }
 
   /**
-   * Creates the topics, the schema and the program, and throws if that fails. Then sends records until {@link stop} is
-   * called.
+   * Creates the sample topics, registers the schema and deploys the sample stream program. Throws if any of this fails.
+   * Then sends records until {@link stop} is called.
    */
   async start(registry: Address): Promise<void> {
     const admin = this.#connect("demo-admin");

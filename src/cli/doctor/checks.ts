@@ -1,6 +1,6 @@
 /**
- * The checks of `sluice doctor`, one function for each kind of problem. A check that gets no response never reports
- * success.
+ * The checks of `sluice doctor`, one function for each kind of problem. If the cluster does not respond to a check, the
+ * check does not count as passed.
  */
 
 import { describeLogDirs, type LogDirDescription } from "../../client/admin/cluster.ts";
@@ -19,7 +19,10 @@ import { messageOf } from "../../core/errors.ts";
 
 /** A disk is reported as a problem when less than this fraction of it is free. */
 const FREE_SHARE = 0.1;
-/** How long a voter may go without a fetch. A healthy voter fetches at least twice a second. */
+/**
+ * How long a voter may go without fetching from the quorum leader before it is reported, in milliseconds. A healthy
+ * voter fetches at least twice a second.
+ */
 const SILENT_VOTER_MS = 5_000;
 /** How many records a voter may lag behind the leader before it is reported. */
 const MAX_LAG = 1_000;
@@ -176,8 +179,8 @@ function stateOfDisk(
 }
 
 /**
- * Reports stray logs. A broker never deletes the logs that it has set aside, so they use disk space until an operator
- * acts.
+ * Reports stray logs: folders with records that belong to no partition. A broker never deletes these folders, so they
+ * use disk space until an operator removes them.
  */
 function strays(dirs: readonly LogDirDescription[]): Finding[] {
   return dirs.flatMap(({ brokerId, path, strays = [] }): Finding[] => {

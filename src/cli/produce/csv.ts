@@ -107,8 +107,8 @@ async function* textsOf(source: ByteSource, maxBytes: number): AsyncGenerator<st
     try {
       text += strict.decode(chunk, options);
     } catch {
-      // Yields the valid text before the invalid byte, followed by some padding. The parser needs the padding, because
-      // it looks ahead before it completes the last valid row.
+      // Yields the valid text before the invalid byte, followed by padding. The CSV parser looks ahead, so without the
+      // padding it would not emit the last valid row.
       yield `${text}${piece.slice(0, piece.indexOf("\uFFFD"))}????????`;
       throw new UsageError("the input is neither UTF-8 nor UTF-16; save it as UTF-8");
     }

@@ -80,8 +80,8 @@ function isBlank(line: Uint8Array): boolean {
 }
 
 /**
- * Returns a function that converts the key or value part of a line. That function returns bytes, null, or JSON that is
- * later encoded with a schema.
+ * Returns a function that converts the key or the value in an input line. With a schema, the result is JSON that is
+ * encoded later. Without a schema, the result is the raw bytes. In both cases the null marker becomes null.
  */
 function bytesMaker(orNull: (bytes: Uint8Array) => Uint8Array | null, hasSchema: boolean) {
   if (!hasSchema) return orNull;

@@ -51,8 +51,8 @@ export class RecordWriter {
   }
 
   /**
-   * Warns if consumers would resolve the schema id to a different schema. This can happen because a record stores only
-   * the schema id, and not the registry context that the id belongs to.
+   * Warns if consumers would resolve the schema id to a different schema. Schema ids are unique only within one
+   * registry context, and a record stores the id without its context.
    */
   async #warnOfOtherSchema(subject: string, { id, schema }: Writer, part: RecordPart): Promise<void> {
     const { topic } = this.#options;
@@ -67,7 +67,7 @@ export class RecordWriter {
 
   /**
    * Reads a schema from a file and registers it, unless --no-register is given. If the subject already has this schema,
-   * the schema keeps its id.
+   * the existing id is used.
    */
   async #registered(file: string, part: RecordPart): Promise<Writer> {
     const { body, schema } = await schemaOfFile(file, this.#schemas.fence, this.#context);

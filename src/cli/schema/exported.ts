@@ -5,16 +5,19 @@ import { type RegistryClient, RegistryRefusal, type SchemaEntry } from "../share
 import { schemasOf } from "../shared/schemas/schemas.ts";
 
 /**
- * One line of an export. Each line repeats the settings that apply to it, so that any selection of lines can be
- * imported. Files of earlier releases have none of these fields.
+ * One line of a schema export. Each line includes the settings of its subject and registry context, so that any subset
+ * of the lines can be imported. Exports of earlier Sluice releases lack the fields below.
  */
 export interface ExportedSchema extends SchemaEntry {
   readonly deleted?: boolean | undefined;
   /** The subject's own config, as `GET /config/{subject}` returns it. */
   readonly config?: Config | undefined;
-  /** The compatibility level that the subjects of this context have unless they have their own. */
+  /** The default compatibility level of this schema's registry context. It applies to subjects that set no level. */
   readonly defaultLevel?: string | undefined;
-  /** The highest id that this context has ever given out. Its schema may have been deleted permanently. */
+  /**
+   * The highest schema id ever assigned in this schema's registry context. The schema with that id may have been
+   * deleted permanently.
+   */
   readonly maxId?: number | undefined;
 }
 
@@ -37,7 +40,10 @@ export async function exportSchemas(registry: RegistryClient, prefix: string): P
   return exported.sort((a, b) => a.id - b.id);
 }
 
-/** Lists versions, including the soft-deleted ones. It compares two lists, because registries do not mark them. */
+/**
+ * Lists schema versions, including soft-deleted versions. Registries do not mark a version as deleted, so this function
+ * compares the lists with and without deleted versions.
+ */
 export async function versionsOf(registry: RegistryClient, prefix: string): Promise<ExportedSchema[]> {
   const nameOf = ({ subject, version }: SchemaEntry) => `${version} ${subject}`;
   const all = await schemasOf(registry, prefix, { newestOnly: false, withDeleted: true });
@@ -51,7 +57,10 @@ export async function levelOf(registry: RegistryClient, subject: string | null):
   return config.compatibilityLevel;
 }
 
-/** Returns the highest id that was used in the context of a version; undefined if the registry does not report it. */
+/**
+ * Returns the highest schema id ever assigned in the registry context of the given schema; undefined if the registry
+ * does not report it.
+ */
 export async function maxIdOf(
   registry: RegistryClient,
   { id, subject }: SchemaEntry,

@@ -11,12 +11,17 @@ import { type RegistryClient, RegistryRefusal } from "../shared/schemas/registry
 import { versionsPath } from "../shared/schemas/schemas.ts";
 import { configPath, type ExportedSchema, levelOf, maxIdOf, unlessMissing, versionsOf } from "./exported.ts";
 
-/** The subject that exists for a moment to mark an id as used. */
+/**
+ * The name of a temporary subject. The import registers a dummy schema under this subject to mark a schema id as used.
+ */
 const PLACEHOLDER = "sluice-import-placeholder";
 
 type Say = (line: string) => Promise<unknown>;
 
-/** Imports `entries`. `say` receives warnings, and notices of changes beyond the imported subjects. */
+/**
+ * Imports `entries` into the registry. `say` receives warnings, and notices about changes that affect more than the
+ * imported subjects.
+ */
 export async function importSchemas(
   registry: RegistryClient,
   entries: readonly ExportedSchema[],
@@ -63,7 +68,8 @@ class Import {
         await registry.ask("POST", versionsPath(subject), schema);
       }
     }
-    // Configs follow the versions, because a config such as `normalize` would change the imported texts.
+    // Configs are set after the schemas are imported, because a config such as `normalize` would change the schema
+    // texts.
     for (const wanted of bySubject.values()) await this.#configure(wanted.at(-1)!);
     for (const inContext of Map.groupBy(entries, ({ subject }) => contextOf(subject)).values()) {
       await this.#reserveIds(inContext.reduce((a, b) => (b.maxId ?? 0) > (a.maxId ?? 0) ? b : a));
@@ -76,8 +82,9 @@ class Import {
   }
 
   /**
-   * Sets a subject to IMPORT mode, and returns its versions that are kept. The mode is forced if the subject has some of
-   * the `wanted` versions and no other live ones, as after an interrupted import.
+   * Sets a subject to IMPORT mode. After an interrupted import, the subject may have some of the `wanted` versions and
+   * no other live version. In that case the mode change is forced, and the result is the `existing` versions. Otherwise
+   * the result is empty.
    */
   async #allowImport(
     subject: string,
@@ -102,7 +109,10 @@ class Import {
     });
   }
 
-  /** Restores a subject's config. An inherited level becomes the subject's own if it would inherit another one here. */
+  /**
+   * Restores a subject's config. In the exported registry, the subject may have inherited its compatibility level. If
+   * the target registry has a different default, the exported level is set on the subject explicitly.
+   */
   async #configure({ subject, config, defaultLevel }: ExportedSchema): Promise<void> {
     const { compatibilityLevel: compatibility = defaultLevel, ...others } = config ?? {};
     const isInherited = config === undefined &&
@@ -111,8 +121,9 @@ class Import {
   }
 
   /**
-   * Makes sure that new schemas get ids above `maxId`, because records may still name the ids of permanently deleted
-   * schemas. Registries have no request for that, so it imports a schema with that id and deletes it again.
+   * Ensures that new schemas get ids above `maxId`, because records may still contain the ids of permanently deleted
+   * schemas. Registries have no API to reserve ids, so this method imports a dummy schema with the id `maxId` and then
+   * deletes that schema.
    */
   async #reserveIds(entry: ExportedSchema): Promise<void> {
     const { maxId: id } = entry;
@@ -129,7 +140,10 @@ class Import {
     );
   }
 
-  /** Runs a step that needs rights beyond the imported subjects. A refusal only causes a warning. */
+  /**
+   * Runs a step that needs more permissions than those on the imported subjects. If the registry rejects the step,
+   * prints a warning instead of throwing.
+   */
   async #orWarn(warning: string, step: () => Promise<void>): Promise<void> {
     try {
       await step();
@@ -143,7 +157,7 @@ class Import {
   async restoreModes(): Promise<void> {
     const errors: unknown[] = [];
     for (const [subject, mode] of this.#modes) {
-      // A subject has already lost its mode if its last version was deleted.
+      // A 404 response to DELETE is ignored, because deleting a subject's last version also removes the subject's mode.
       const restored = mode === undefined
         ? unlessMissing(this.#registry.ask("DELETE", modePath(subject)))
         : this.#registry.ask("PUT", `${modePath(subject)}?force=true`, { mode });

@@ -9,7 +9,9 @@ import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
 import { RegistryRefusal } from "../shared/schemas/registry_client.ts";
 import { bodyOf, schemaFlags, versionsPath } from "../shared/schemas/schemas.ts";
 
-/** The registry's error code for an unknown subject. Any schema is compatible with such a subject. */
+/**
+ * The registry's error code for an unknown subject. Such a subject has no versions, so any schema counts as compatible.
+ */
 const NO_SUBJECT = 40401;
 
 export const registerCommand = defineCommand({

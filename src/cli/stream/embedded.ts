@@ -84,7 +84,10 @@ class EmbeddedStream implements RunningStream {
   readonly #joined = Promise.withResolvers<void>();
   #running: { readonly instance: StreamInstance; readonly cluster: Cluster } | null = null;
   #ended: Promise<void> = Promise.resolve();
-  /** A pool of clients for queries. Each query waits for its responses on its own connection. */
+  /**
+   * A pool of idle clients for state store queries. Each running query needs its own client, because it waits for
+   * responses with a long poll.
+   */
   readonly #idle: Cluster[] = [];
   readonly #busy = new Set<Cluster>();
 

@@ -96,8 +96,8 @@ function streamOptionsOf(flags: ProgramOptions, config: StreamConfig): Partial<S
 }
 
 /**
- * Opens the state directory. If no directory is usable, logs a warning and returns null; the stores then stay in
- * memory. But if the user chose the directory explicitly and it is unusable, this function throws.
+ * Opens the directory of the state stores. Throws if the user chose a directory that cannot be used. If the default
+ * directory cannot be used, logs a warning and returns null; the stores then stay in memory.
  */
 async function stateDirectoryOf(
   { applicationId }: Topology,

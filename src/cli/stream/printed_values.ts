@@ -33,7 +33,8 @@ export class PrintedValues {
   }
 
   /**
-   * Returns the bytes for the key or value of a line. `found` is the part that {@link jsonRecord} parsed from the line.
+   * Returns the bytes of the key or value of an input line. `found` is that key or value as {@link jsonRecord} parsed
+   * it.
    */
   async bytesOf(
     found: Uint8Array | JsonPart | null,

@@ -76,8 +76,8 @@ async function topicsOf(cluster: Cluster, id: string): Promise<string[]> {
 }
 
 /**
- * Guesses the internal topics of an application that was created with an earlier Sluice release. Matching the name
- * prefix is not enough. For example, the topics of the application "orders-eu" also start with "orders-".
+ * Guesses the internal topics of an application from an earlier Sluice release, which kept no list of them. The name
+ * prefix alone is not enough: the topics of the application "orders-eu" also start with "orders-".
  */
 async function guessedTopics(cluster: Cluster, id: string, existing: readonly string[]): Promise<string[]> {
   const groups = (await listGroups(cluster)).map(({ groupId }) => groupId);

@@ -29,8 +29,8 @@ export async function runStreams(options: StreamRunOptions, context: CliContext)
   if (kept === null) return await runProgram(options, context, null);
   try {
     const platform = withLocalRoutes(context.platform, () => kept.routes);
-    // Copies the client configs from their file into the options, because the file is deleted before the registry
-    // client needs them. An empty `clientConfig` means no file.
+    // Copies the client configs from their temporary file into the options. The file is deleted after startup, but the
+    // schema registry client needs the configs later. An empty `clientConfig` means no file.
     const settled = { ...options, clientConfig: "", set: [...clientSettings(options, context)] };
     return await runProgram(settled, { ...context, platform, process: kept.process }, kept);
   } catch (error) {

@@ -30,9 +30,9 @@ export function registryOf(
 }
 
 /**
- * Parses a schema in this process instead of in the helper process, because a stream program needs decoded values
- * without delay. This is safe because each program runs in its own process, and a deployed program's process has
- * resource limits.
+ * Parses a schema in this process. Other commands use an isolated helper process, but a stream program needs decoded
+ * values without that delay. A harmful schema affects only this program, because each program has its own process. A
+ * deployed program also has resource limits.
  */
 async function parsed(
   found: FoundSchema | null,

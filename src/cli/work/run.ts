@@ -39,8 +39,8 @@ export async function runWork(options: WorkOptions, context: CliContext): Promis
         return outcome;
       },
     });
-    // Kills the running jobs on a second signal. These handlers must be registered before `listenForInterrupts` is
-    // called, because the handler of that function exits the process on a second signal.
+    // These handlers kill the running jobs on a second signal. They must be registered before the call of
+    // `listenForInterrupts`, whose own handler exits the process on a second signal.
     const releases = (["SIGINT", "SIGTERM"] as const)
       .map((signal) => context.process.onSignal(signal, () => interrupts.asked && jobs.kill()));
     const interrupts = listenForInterrupts(context, () => {

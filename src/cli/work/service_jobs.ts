@@ -69,8 +69,8 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
   }
 
   /**
-   * Keeps the record and retries while the service is down. Releasing records would use up the delivery attempts of the
-   * whole queue.
+   * Posts a record. While the service is down, keeps the record and retries. If records were released instead, an
+   * outage would use up the delivery attempts of every record in the queue.
    */
   async function run(delivery: Delivery): Promise<Outcome> {
     const retries = new Retries(platform);
@@ -86,8 +86,8 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
   }
 
   /**
-   * Waits until the service accepts connections. No record is fetched before then. Otherwise, if the worker stopped
-   * during this wait, a fetched record would lose one of its delivery attempts.
+   * Waits until the service accepts connections. The worker fetches no records before that, because each fetch uses up
+   * one of a record's delivery attempts.
    */
   async function ready(): Promise<void> {
     const hasProxy = Object.keys(context.process.environment()).some((name) => PROXY_VARIABLE.test(name));

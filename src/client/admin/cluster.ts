@@ -86,8 +86,8 @@ export interface ReplicaStorage {
   readonly cleanBytes: number | null;
   readonly dirtyBytes: number | null;
   /**
-   * The offset ranges that the replica lacks; `endOffset` is exclusive. A range counts as lost if no copy of it exists.
-   * If a copy may exist, the range is waiting for a repair.
+   * The offset ranges that are missing from the replica; `endOffset` is exclusive. `isLost` is true if no copy of the
+   * records exists. It is false if a copy may exist, so that the range may still be repaired.
    */
   readonly damage: readonly {
     readonly startOffset: number;
@@ -153,9 +153,9 @@ export function replicasByBroker(dirs: readonly LogDirDescription[]): Map<number
 }
 
 /**
- * Returns how far a broker's clock is ahead of the local clock, in milliseconds. The result is negative if the broker's
- * clock is behind. The true difference is at least this large. Returns null if the broker does not respond or does not
- * report its time. Kafka brokers never report it.
+ * Returns how far a broker's clock is ahead of the local clock, in milliseconds; negative if the broker's clock is
+ * behind. The real difference may be larger by up to one round trip. Returns null if the broker does not respond or
+ * does not report its time. Apache Kafka brokers never report their time.
  */
 export async function clockAheadMs(cluster: Cluster, brokerId: number): Promise<number | null> {
   const { clock } = cluster.options;

@@ -20,8 +20,8 @@ export interface PartitionDescription extends PartitionMetadata {
 }
 
 /**
- * Describes some partitions of a topic, with their replicas on disk, grouped by broker. Brokers that do not respond are
- * omitted.
+ * Describes the given partitions of a topic. The field `stored` lists each partition's replicas on disk, sorted by
+ * broker id. It omits replicas whose broker does not respond.
  */
 export async function describePartitions(
   cluster: Cluster,

@@ -130,9 +130,9 @@ export async function removeVoter(cluster: Cluster, voter: VoterKey): Promise<vo
 const UNCHANGED: ReadonlySet<number> = new Set([ErrorCode.DUPLICATE_VOTER, ErrorCode.VOTER_NOT_FOUND]);
 
 /**
- * Whether the voter change has taken effect although the leader rejected the request. This can happen when a controller
- * loses leadership during the change. The request is then repeated, and the new leader rejects it if it already has the
- * change.
+ * Returns true if a voter was added or removed although the response has an error. This happens when the quorum leader
+ * changes during the request. The client then repeats the request, and the new leader rejects it because the change was
+ * already made.
  */
 async function isDone(
   cluster: Cluster,

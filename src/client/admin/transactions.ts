@@ -49,8 +49,8 @@ export function isOpen({ state }: { readonly state: string }): boolean {
 }
 
 /**
- * Lists the transactional ids on all brokers, sorted by name. With `openForMs`, lists only the ids whose transaction
- * began more than `openForMs` milliseconds ago. That transaction must also still be open, unless `states` is given.
+ * Lists the transactional ids on all brokers, sorted by name. `openForMs` selects transactions that began more than
+ * that many milliseconds ago. `states` selects transactions by state; with `openForMs`, it defaults to the open states.
  */
 export async function listTransactions(
   cluster: Cluster,
@@ -107,8 +107,8 @@ export async function describeTransaction(
 }
 
 /**
- * Aborts the open transaction of a transactional id, and fences its producer. The id keeps its timeout. Throws {@link
- * BrokerError}.
+ * Aborts the open transaction of a transactional id, and fences its producer. The id's transaction timeout stays
+ * unchanged. Throws {@link BrokerError}.
  */
 export async function abortTransaction(
   cluster: Cluster,
@@ -145,8 +145,8 @@ export async function findHanging(
     if (!isKnown) hanging.push(one);
   }
   if (hanging.length === 0) return [];
-  // Reads the partitions again, and keeps only the transactions that are still open. The other transactions are not
-  // hanging: they ended normally before their coordinator was asked about them.
+  // Asks the partition leaders again, and keeps only the transactions that are still open. A transaction may have ended
+  // normally between the first request to its leader and the request to its coordinator.
   const still = new Set((await openIn(cluster, places)).map(nameOfOpen));
   return hanging.filter((one) => still.has(nameOfOpen(one)));
 }

@@ -32,8 +32,8 @@ export interface ClientConnectionOptions {
   /** The timeout for connecting, and for each request of the version negotiation and login, in milliseconds. */
   readonly connectTimeoutMs?: number;
   /**
-   * If true, a timeout fails only the request that timed out. Earlier requests keep waiting, but new requests need
-   * another connection. If false, a timeout closes the connection and fails all requests.
+   * If true, a timeout fails only the request that timed out. Pending requests keep waiting, but the connection accepts
+   * no new requests. If false, a timeout closes the connection and fails all its requests.
    */
   readonly timesOutAlone?: boolean;
   /** The SASL login; null or omitted if the broker requires none. */

@@ -3,7 +3,7 @@
 import { DecodeError } from "../../core/errors.ts";
 import { type Connection, NetworkError } from "../../platform/network/network.ts";
 
-/** The size of the read-ahead buffer, for networks that do not deliver chunks. */
+/** The size of the read-ahead buffer. It is used only for connections that lack `takeChunks`. */
 const BUFFER_BYTES = 32 * 1024;
 /**
  * The maximum size to allocate in advance, based only on a frame's length field. Beyond this size, the buffer grows
@@ -11,8 +11,8 @@ const BUFFER_BYTES = 32 * 1024;
  */
 const TRUSTED_BYTES = 4 * 1024 * 1024;
 /**
- * A chunk larger than this is freed at once. The garbage collector would free it much later, when it is no longer in
- * the CPU cache.
+ * The memory of a received chunk above this size is freed right after the chunk is copied. The garbage collector would
+ * free that memory only much later, when it has left the CPU cache.
  */
 const FREED_BYTES = 2048;
 const LENGTH_BYTES = 4;
@@ -35,13 +35,13 @@ export async function readFrames(stream: Connection, receiver: FrameReceiver): P
   const frames = new FrameAssembler(receiver);
   if (stream.takeChunks === undefined) await readInto(stream, frames);
   else await readChunks(stream, frames);
-  // The message says whether the server has never responded. That is unusual, because brokers respond to the first
-  // request of every accepted client, even before its login.
+  // The error message mentions if the server closed the connection without sending any response. That case is worth
+  // reporting, because a broker normally responds to a client's first request even before the login.
   const when = frames.hasRead ? "" : " without a response";
   throw new NetworkError("reset", `the server closed the connection${when}`);
 }
 
-/** Handles each chunk in the turn of the event loop in which it arrives. */
+/** Processes each chunk of the stream synchronously, as soon as it arrives. */
 async function readChunks(stream: Connection, frames: FrameAssembler): Promise<void> {
   let failure: unknown;
   const hasFailed = await stream.takeChunks!((chunk) => {

@@ -36,8 +36,8 @@ export async function fetchOnce(
     action: "fetch",
     ask: async (brokerId) => {
       const { topicId = ZERO_UUID, partitions = [] } = cluster.known(topic) ?? {};
-      // Sends the leader epoch. Without the epoch, a former leader would serve the fetch as a follower (KIP-392),
-      // although it may lack records.
+      // The request includes the leader epoch, so that a former leader rejects it. Without the epoch, that broker would
+      // serve the fetch as a follower (KIP-392), and its log may lack records.
       const leaderEpoch = partitions[partition]?.leaderEpoch ?? -1;
       const place = { topic, topicId, partition, offset: options.offset, leaderEpoch };
       return [await askLeader(cluster, brokerId, place, options)];

@@ -26,7 +26,7 @@ export interface FetchPlace extends TopicPartition {
   readonly lastFetchedEpoch?: number;
 }
 
-/** A request and the highest version that it can be sent at. */
+/** A request, and the highest API version that may be used to send it. */
 export interface BuiltFetch {
   readonly request: Encodable<typeof fetch.request>;
   readonly maxVersion: number;

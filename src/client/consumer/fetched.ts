@@ -108,14 +108,15 @@ export class FetchedRecords implements TopicPartition {
     return batches[partitionPoint(batches.length, (index) => batches[index]!.lastOffset < offset)]!;
   }
 
-  /** The memory that it holds. */
+  /** The size of the memory that this object holds, in bytes. */
   get sizeBytes(): number {
     return this.#sizeBytes;
   }
 
   /**
-   * Calls `visit` for every record, oldest first, as long as it returns true. The cursor is always the same object
-   * and its bytes are views, so copy what you keep. Throws `DecodeError` for a damaged batch.
+   * Calls `visit` for each record, oldest first, until `visit` returns false. Every call gets the same record object,
+   * and its bytes point into a shared buffer. Copy any data that you want to keep. Throws `DecodeError` for a corrupt
+   * batch.
    */
   forEach(visit: (record: FetchedRecord) => boolean): void {
     for (const batch of this.#visibleBatches()) {

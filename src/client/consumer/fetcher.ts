@@ -218,7 +218,8 @@ export class Fetcher {
   #take(reading: Reading, answer: PartitionAnswer): void {
     reading.retries.reset();
     const { epoch, endOffset } = answer.divergingEpoch ?? { epoch: -1, endOffset: -1 };
-    // The new leader lacks some records of the former leader: continue where the two logs diverge.
+    // The new leader lacks some records of the former leader. Reading continues at the offset where the two logs
+    // diverge.
     if (endOffset >= 0 && endOffset < reading.offset) this.#continueAt(reading, endOffset);
     reading.lastFetchedEpoch = epoch;
     if (answer.records === null || answer.records.length === 0) return;

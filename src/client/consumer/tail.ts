@@ -15,8 +15,8 @@ import type { StartingPoint } from "./positions.ts";
 /** The maximum size of one fetch, in bytes. */
 const PIECE_BYTES = 262_144;
 /**
- * Limits the bytes read in the search for the last N records. The total, `all`, is divided equally among the
- * partitions. However, every partition may read at least `each` bytes.
+ * Limits the bytes read in the search for the last N records. Each partition may read an equal share of `all`, or
+ * `each` bytes if that is more.
  */
 const MAX_BYTES = { all: 33_554_432, each: 1_048_576 } as const;
 /** Upper limit of backward steps in the search. Each step covers twice as many offsets as the previous one. */
@@ -87,8 +87,8 @@ async function tailOffset(
     }
     return from;
   } catch (error) {
-    // Returns the best offset so far if reading fails. For example, a user may be allowed to trim a topic or reset a
-    // group, but not to read records.
+    // If reading fails, returns the best estimate so far. Reading can fail for a valid command: a user may be allowed
+    // to trim a topic or reset a group, but not to read records.
     if (error instanceof BrokerError || error instanceof DecodeError) return from;
     throw error;
   }
@@ -113,8 +113,9 @@ class Tail {
   }
 
   /**
-   * Checks whether the offsets from `from` to `to` have no gaps. If the range is long, only its beginning is checked.
-   * Most topics have no gaps, and for them this shortcut avoids reading the range twice.
+   * Returns true if the offsets from `from` to `to` have no gaps and no transactional records. For a long range, only
+   * the beginning is checked. Most topics pass this check, and the caller then need not read the whole range to count
+   * its records.
    */
   async beginsDense(from: number, to: number): Promise<boolean> {
     for (let next = from; next < to && this.#bytes < PIECE_BYTES;) {

@@ -1,6 +1,7 @@
 /**
- * One member of a group that uses the consumer protocol (KIP-848). Its heartbeats receive the assignment, and tell the
- * coordinator which partitions it has released. The consumer sees each new assignment as a cooperative rebalance.
+ * One member of a group that uses the consumer protocol (KIP-848). Heartbeat responses bring the member's assignment.
+ * Heartbeat requests tell the coordinator which partitions the member has released. The consumer handles each new
+ * assignment like a cooperative rebalance.
  */
 
 import { asError, messageOf } from "../../core/errors.ts";
@@ -49,8 +50,8 @@ export class ConsumerMembership implements GroupMembership {
   /** The error of the last heartbeat if it got no response; otherwise null. */
   #outage: unknown = null;
   /**
-   * While true, no heartbeats are sent until {@link join} is called, because the consumer may still be reading
-   * partitions that it has lost.
+   * True while heartbeats are paused; {@link join} resumes them. The pause is needed after the member has lost its
+   * partitions, because the consumer may still be reading those partitions.
    */
   #isPaused = true;
   #hasLeft = false;
@@ -120,8 +121,7 @@ export class ConsumerMembership implements GroupMembership {
     const { coordinator, cluster, options: { groupId, groupInstanceId: instanceId } } = this.#parts;
     const memberEpoch = instanceId === null ? LEAVE_EPOCH : STATIC_LEAVE_EPOCH;
     const request = { groupId, memberId: this.memberId, instanceId, memberEpoch };
-    // Does not retry the leave request if the member has no epoch yet. Such a member is in the group only if its first
-    // heartbeat arrived, and that case does not justify retries.
+    // A member without an epoch is probably not in the group, so its leave request is not retried.
     const timeoutMs = this.generationId === NO_GENERATION ? 0 : LEAVE_TIMEOUT_MS;
     try {
       await coordinator.ask(consumerGroupHeartbeat, request, {
@@ -168,8 +168,8 @@ export class ConsumerMembership implements GroupMembership {
    */
   #send() {
     const { coordinator, options: { groupId, groupInstanceId, rebalanceTimeoutMs } } = this.#parts;
-    // Partitions count as owned once the consumer has received the assignment, because it may begin to read them at
-    // once.
+    // The heartbeat reports a partition as owned as soon as the consumer has been given the assignment, because the
+    // consumer may start reading that partition at once.
     const owned = new Map(this.#reconciled.byId);
     for (const [topicId, added] of minus(this.#given.byId, owned)) {
       owned.set(topicId, [...owned.get(topicId) ?? [], ...added]);

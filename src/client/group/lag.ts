@@ -94,7 +94,7 @@ export async function lagsOf(cluster: Cluster, groups: readonly GroupListing[]):
     }),
   );
   const places = new Map([...committed.values()].flat().map((one) => [keyOf(one), one]));
-  // Fetch the end offsets after the committed offsets, so that no committed offset is ahead of its end offset.
+  // The end offsets are fetched after the committed offsets, so that a committed offset never exceeds its end offset.
   const boundsAt = await boundsOf(cluster, [...places.values()]);
   return groups.map(({ groupId }) =>
     (committed.get(groupId) ?? []).map((one) => {

@@ -106,7 +106,7 @@ export class ProducerBatch {
     return this.#bytes;
   }
 
-  /** Splits the batch in two, for a broker that accepts only smaller batches; the halves keep the sequence numbers. */
+  /** Splits the batch into two halves, after a broker has rejected it. Each record keeps its sequence number. */
   split(compression: CompressionName): readonly [ProducerBatch, ProducerBatch] {
     const view = new BatchCursor(this.bytes);
     assert(view.next() && this.count > 1, "a batch to split holds records");

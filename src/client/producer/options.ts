@@ -46,7 +46,7 @@ export interface ProducerOptions {
   readonly deliveryTimeoutMs: number;
   /** The first back-off before a batch is sent again, in milliseconds. */
   readonly retryBackoffMs: number;
-  /** The transaction that all records belong to. Once a record cannot be stored, no further records are sent. */
+  /** The transaction that all records belong to. After one record has failed, the producer sends no further records. */
   readonly transaction?: Transaction;
   /** Called for every batch that was stored or has failed. */
   readonly onDelivery?: (report: DeliveryReport) => void;

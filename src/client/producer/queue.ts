@@ -41,7 +41,7 @@ export class PartitionQueue {
   #identity: ProducerIdentity | null = null;
   #nextSequence = 0;
   /**
-   * Whether the sequence numbers must restart in a new epoch. This happens with the next batch, once no batch is in
+   * Whether the sequence numbers must restart at 0 in a new producer epoch. The restart waits until no batch is in
    * flight.
    */
   #mustRestart = false;
@@ -101,8 +101,8 @@ export class PartitionQueue {
    * gets one.
    */
   take(identity: ProducerIdentity | null): ProducerBatch {
-    // Does not restart the sequence numbers yet if the broker may already have stored the next batch. If that batch got
-    // a new sequence number, the broker would store it twice.
+    // The restart of the sequence numbers is postponed if an earlier attempt may have stored the next batch. With a new
+    // sequence number, the broker would not detect the duplicate and would store the batch twice.
     if (this.#mustRestart && !this.waiting.first()!.mayBeStored) this.#restart();
     const batch = this.waiting.takeFirst()!;
     if (identity !== null && batch.sequence === null) {
@@ -122,8 +122,8 @@ export class PartitionQueue {
   }
 
   /**
-   * Removes a stored batch from the batches in flight. Also cancels any pending restart of the sequence numbers. No
-   * restart is needed, because the next batch follows the stored one without a gap.
+   * Called when the broker has stored a batch. Removes the batch from the in-flight list. Also cancels a planned
+   * restart of the sequence numbers, because the broker's acceptance shows that they have no gap.
    */
   stored(batch: ProducerBatch): void {
     this.answered(batch);

@@ -9,7 +9,10 @@ import type { ProducerBatch } from "./batch.ts";
 
 /** The last Produce version that identifies topics by name. Later versions use topic ids (KIP-516). */
 const LAST_VERSION_WITH_NAMES = 12;
-/** The last version for which the client itself adds partitions to the transaction (KIP-890). */
+/**
+ * The last Produce version in which the client must add partitions to the transaction. In later versions the broker
+ * adds them (KIP-890).
+ */
 const LAST_TRANSACTION_VERSION = 11;
 
 export interface RequestSettings {
@@ -22,7 +25,7 @@ export interface RequestSettings {
   topicIdOf(topic: string): string | undefined;
 }
 
-/** A request and the highest version that it can be sent at. */
+/** A request, and the highest API version that may be used to send it. */
 export interface BuiltRequest {
   readonly request: Encodable<typeof produce.request>;
   readonly maxVersion: number;

@@ -329,12 +329,13 @@ export class Sender {
     batch.attempts++;
     batch.mayBeStored = why.lostSequence !== true;
     const isLost = why.lostSequence === true && !queue.hasEarlier(batch);
-    // Inside a transaction, it is fatal if the broker has lost the sequence numbers. Restarting them needs a new epoch,
-    // and the epoch cannot change during a transaction.
+    // In a transaction, lost sequence numbers are a fatal error. Restarting the numbers needs a new producer epoch, and
+    // the epoch cannot change during a transaction.
     const isFinal = !why.retriable || (isLost && this.#options.transaction !== undefined);
     if (isFinal || this.#closed) return this.#fail(queue, batch, error, why.answer);
-    // Restarts the sequence numbers only if no earlier batch is pending. If one is pending, the error is expected,
-    // because the broker rejects every batch after a failed batch as out of order.
+    // `isLost` means that the broker rejected the sequence number although no earlier batch is pending. If an earlier
+    // batch is pending, a plain retry is enough: after one batch fails, the broker rejects all later batches as out of
+    // order.
     if (isLost) queue.restartSequences();
     const { retryBackoffMs } = this.#options;
     queue.notBeforeMs = this.#nowMs() +

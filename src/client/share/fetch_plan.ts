@@ -1,7 +1,9 @@
 /**
- * Divides a worker's free job slots among the fetches that it sends to its brokers. A fetch reserves its slots until
- * the response arrives. It also delays acknowledgements on its connection. For these reasons, only an idle worker sends
- * fetches with a long wait.
+ * Plans the fetches of a share group worker. The worker runs a limited number of jobs at once, and divides its free job
+ * slots among the fetches to its brokers.
+ *
+ * A pending fetch keeps its slots reserved, and delays acknowledgements on the same connection. So only an idle worker
+ * sends fetches with a long wait time.
  */
 
 import type { FetchLimits, ShareSession } from "./session.ts";
@@ -17,11 +19,11 @@ const LONG_WAIT_MS = 500;
  * poll the brokers in turn.
  */
 const TURN_WAIT_MS = 50;
-/** While one broker has records, a broker that had none is polled at this interval. */
+/** How often to fetch from a broker that returned no records, while another broker has records. In milliseconds. */
 const PROBE_INTERVAL_MS = 100;
 /**
- * Limits how long a waiting fetch may delay a job's acknowledgement. The limit is this fraction of the time that the
- * job has already run.
+ * A waiting fetch delays the acknowledgements on its connection. So the fetch may wait at most this fraction of the
+ * time that a job has been running.
  */
 const ACKNOWLEDGEMENT_DELAY = 0.25;
 

@@ -104,8 +104,9 @@ export class Queue {
   }
 
   /**
-   * Sets each missing start offset of the group to the start of the partition's log. This is the fallback for a user
-   * who may not change configs. It needs only a worker's permissions, but the group must have no members.
+   * Sets each missing start offset of the group to the log start offset. This is the fallback if the user may not
+   * change the group's configs. It needs only the permissions of a worker, but it works only while the group has no
+   * members.
    */
   async #storeStartOffsets(): Promise<void> {
     const unstarted = async () => (await this.#partitions()).filter(({ startOffset }) => startOffset < 0);

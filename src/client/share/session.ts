@@ -123,8 +123,8 @@ export class ShareSession {
     const hadRecords = this.hasLocks || this.hasAcknowledgements;
     try {
       if (this.renewalMs <= this.#nowMs()) await this.#renew();
-      // Sends the acknowledgements as part of the fetch only if all their partitions are still wanted. Listing an
-      // unwanted partition in a fetch would add it to the session.
+      // Acknowledgements are included in the fetch only if all their partitions are still assigned to this session.
+      // Otherwise the fetch would add a revoked partition to the session again.
       const fitsFetch = limits !== null &&
         this.#acknowledgements.every(({ place }) => this.wanted.has(keyOfPlace(place)));
       if (this.hasAcknowledgements && !fitsFetch) await this.#acknowledge();

@@ -27,8 +27,8 @@ export interface WorkerOptions {
   /** How many jobs may run at once. */
   readonly parallel: number;
   /**
-   * Whether the worker stops once every record is finished. If false, the worker also lets the brokers create a missing
-   * topic.
+   * If true, the worker stops once every record is finished. If false, the worker waits for new records, and brokers
+   * may create the topic automatically if it is missing.
    */
   readonly stopsWhenEmpty: boolean;
   /** The worker acquires no records before this promise resolves. It must not reject. */
@@ -291,8 +291,8 @@ export class ShareWorker {
 
   async #stopIfEmpty(): Promise<number> {
     const sessions = [...this.#sessions.values()].filter(({ wanted }) => wanted.size > 0);
-    // The worker counts as idle only if it has partitions. Without an assignment, it is not yet clear that the group
-    // has accepted the member.
+    // A worker without assigned partitions does not count as idle, because the group may not have accepted the worker
+    // yet.
     const isIdle = this.#assigned.length > 0 && this.#running === 0 &&
       (!this.#mayAcquire || sessions.every(({ isDry }) => isDry));
     try {

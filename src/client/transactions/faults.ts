@@ -4,12 +4,17 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { BrokerError } from "../errors.ts";
 
 /**
- * What an error means for the producer:
- * - `fenced`: another producer has taken over the transactional id (Java's ProducerFencedException); close this one.
- * - `not a member`: the group has rebalanced, so its offsets belong to other members (CommitFailedException,
- *   FencedInstanceIdException); abort, and read the partitions of the new generation.
- * - `fatal`: this producer can do nothing more, such as without the right to the transactional id; close it.
- * - `abortable`: abort, and try again.
+ * What an error means for a transactional producer, and what the caller must do.
+ *
+ * `fenced`: another producer has taken over the transactional id (Java's ProducerFencedException). Close this producer.
+ *
+ * `not a member`: the group has rebalanced, so other members may own the partitions (CommitFailedException,
+ * FencedInstanceIdException). Abort the transaction, and continue with the new assignment.
+ *
+ * `fatal`: the producer cannot continue, for example because it is not authorized to use the transactional id. Close
+ * the producer.
+ *
+ * `abortable`: abort the transaction, and try again.
  */
 export type TransactionFault = "fenced" | "not a member" | "fatal" | "abortable";
 

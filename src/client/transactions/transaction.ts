@@ -1,7 +1,7 @@
 /**
- * A transaction of a producer (KIP-98). Before the first write to a partition, the partition is added to the
- * transaction at the coordinator. At the end, all records are committed or aborted. Later records belong to the next
- * transaction. This continues until another producer takes over the transactional id.
+ * The transactions of one producer, one after another (KIP-98). Before the first write to a partition, the client asks
+ * the coordinator to add the partition to the transaction. After a commit or abort, the same object serves the next
+ * transaction, until another producer takes over the transactional id.
  *
  * In transaction protocol 2 (KIP-890), the brokers add the partitions. Each transaction then has its own epoch, so a
  * late batch cannot become part of the next transaction.
@@ -38,8 +38,8 @@ const END_VERSION = 5;
  */
 const MISSING_TOPIC_ERRORS: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]);
 /**
- * Error codes that are ignored if another partition has a more specific error. The least informative code is listed
- * first.
+ * The AddPartitionsToTxn error codes that explain little, the least informative first. If any partition in the response
+ * has another error, that error is reported instead.
  */
 const WEAKER_REASONS = [
   ErrorCode.NONE,

@@ -17,7 +17,7 @@ export const TEXT: Rule = ["a text that is not empty", (value) => typeof value =
 export const BOOLEAN: Rule = ["true or false", (value) => typeof value === "boolean"];
 export const FUNCTION: Rule = ["a function", (value) => typeof value === "function"];
 export const SIGNAL: Rule = ["an AbortSignal", (value) => typeof Object(value).aborted === "boolean"];
-/** For options that are validated by the code that reads them. */
+/** A rule that accepts any value. It is used for options that are validated elsewhere. */
 export const ANY: Rule = ["anything", () => true];
 
 export function oneOf(...values: readonly string[]): Rule {

@@ -172,8 +172,8 @@ interface JobRunner<V, K> {
 }
 
 /**
- * Decodes one record, runs the handler, and returns the outcome. If the schema registry fails, the promise rejects and
- * the job does not count as failed. Otherwise a registry failure would use up the delivery attempts of every job.
+ * Decodes one record, runs the handler, and returns the outcome. If the schema registry fails, the promise rejects,
+ * which stops the worker. Treating that case as a failed job would use up the delivery attempts of every record.
  */
 async function runJob<V, K>(
   delivery: Delivery,

@@ -43,8 +43,8 @@ const OPTIONS: Readonly<Record<keyof ConsumeOptions, Rule>> = {
   signal: SIGNAL,
 };
 /**
- * How often the consumer commits and handles rebalances in the middle of a fetch's records. This matters when the `for
- * await` loop is slow.
+ * How often the consumer commits and handles rebalances while the application is iterating over the records of one
+ * fetch, in milliseconds. This matters when the application processes records slowly.
  */
 const KEEP_UP_MS = 250;
 
@@ -63,7 +63,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
   /** The consumer's own connections. A waiting fetch would block other requests on a shared connection. */
   readonly #cluster: Cluster;
   #reader: GroupConsumer | TopicsReader | null = null;
-  /** The batch of the current record, and the offset after that record. */
+  /** `#fetched` is the fetch result that contains the current record. `#nextOffset` is the offset after that record. */
   #fetched: FetchedRecords | null = null;
   #nextOffset = 0;
   #hasLoop = false;

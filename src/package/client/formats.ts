@@ -32,7 +32,7 @@ const defaultSerdes: Readonly<Record<RecordPart, AnySerde>> = {
   value: { serialize: plainSerde.serialize, deserialize: guessedValue },
 };
 
-/** Decodes UTF-8, or returns null for invalid bytes. It is faster than `textOf` for texts that do not repeat. */
+/** Decodes UTF-8, or returns null for invalid bytes. For strings that occur only once, this is faster than `textOf`. */
 function utf8Of(bytes: Uint8Array): string | null {
   const text = textOfBytes(bytes);
   return text.includes("\uFFFD") ? textOf(bytes) : text;
@@ -89,8 +89,8 @@ export class ClientFormats {
     if (typeof serde[use] !== "function") {
       throw new UsageError(`the format of the ${part} is missing the function ${use}()`);
     }
-    // Returns every serde unchanged, except the built-in schema serde. The field `schema` alone does not identify that
-    // serde, because a user's serde may have this field too.
+    // Only the built-in schema serde needs the registry; any other serde is returned unchanged. The check also compares
+    // `serialize`, because a user's serde may have a field `schema` too.
     if (serde.schema === undefined || serde.serialize !== serdeOf("schema").serialize) return serde;
     const name = JSON.stringify([part, serde.schema]);
     const known = this.#withSchemas.get(name) ??

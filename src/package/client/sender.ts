@@ -102,8 +102,8 @@ export class RecordSender {
       };
       const encode = () => Array.from(records, (record) => this.#encode(topic, record, serdes));
       const { keySerde, valueSerde } = serdes;
-      // If no schema must be loaded, the records are encoded now, so that the caller may change its objects right after
-      // the call.
+      // If the serdes need no schema, the records are encoded immediately. The caller may then modify its objects right
+      // after calling `send`.
       const encoded = (keySerde.beforeWriting ?? valueSerde.beforeWriting) === undefined ? encode() : null;
       const pass = (): Promise<void> | undefined =>
         (keySerde.beforeWriting?.(topic) ?? valueSerde.beforeWriting?.(topic))?.then(pass) ??

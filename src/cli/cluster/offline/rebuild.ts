@@ -38,8 +38,8 @@ export async function rebuildCluster(
   try {
     checkEmpty(context, directory);
     const positions = await rebuildDirectory(cluster, platform, { directory, nodeId });
-    // Saves the URL of the remote storage in the data directory, so that a mistyped URL is detected when the node
-    // starts. Otherwise the node would use an empty location as its remote storage.
+    // Saves the URL of the remote storage in the data directory. At startup, the node compares the saved URL with its
+    // config. Without this check, a node with a mistyped URL would start with empty remote storage.
     if (await hasObject(store, CLUSTERS + cluster.clusterId)) {
       await new StoreNote(platform.disk, directory).write(from);
     }

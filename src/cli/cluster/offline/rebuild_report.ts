@@ -9,9 +9,7 @@ import { SCHEMAS_TOPIC } from "../../../registry/topic.ts";
 
 /** The maximum number of lines for each kind of loss. */
 const MAX_LINES = 20;
-/**
- * Internal topics that the report leaves out, because their content is either rebuilt or useless to the new cluster.
- */
+/** Internal topics that the report omits. Their content is either rebuilt, or the new cluster does not need it. */
 const RESTORED = new Set(["__consumer_offsets", "__transaction_state"]);
 
 function topicsToTell({ image, schemas }: StoredCluster): TopicImage[] {

@@ -117,8 +117,8 @@ async function showOrRecover(
 }
 
 /**
- * Validates --lost. Each listed node must be a voter, and must not accept a connection. The remaining voters must be
- * too few to elect a leader.
+ * Validates --lost. Each listed node must be a voter, and must be unreachable. The remaining voters must be fewer than
+ * a majority of the quorum.
  */
 async function checkLost(
   { platform: { network } }: CliContext,

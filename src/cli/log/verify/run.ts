@@ -63,8 +63,8 @@ function isInUse(disk: Disk, { dataDirectory }: VerifyPlan): boolean {
     disk.lockDirectory(dataDirectory).release();
     return false;
   } catch (error) {
-    // Only the error "locked" shows that a broker is using the directory. Locking can also fail because the file system
-    // is read-only, but no broker can run there.
+    // Only the error code "locked" means that a broker is using the directory. Locking also fails on a read-only file
+    // system, but a broker cannot run on such a file system.
     return error instanceof DiskError && error.code === "locked";
   }
 }

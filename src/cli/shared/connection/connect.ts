@@ -18,7 +18,10 @@ import { outputFlags } from "../terminal/output.ts";
 const DEFAULT_BOOTSTRAP: readonly Address[] = [{ host: "127.0.0.1", port: 9092 }];
 /** How long brokers may be unreachable before a command gives up, in milliseconds. */
 const CONNECT_TIMEOUT_MS = 3_000;
-/** Below this timeout, a connection error includes a hint that the user probably meant seconds. */
+/**
+ * If --timeout is below this many milliseconds, the user probably meant seconds. A connection error then includes a
+ * hint about the unit.
+ */
 const SHORT_TIMEOUT_MS = 100;
 const REQUEST_TIMEOUT_MS = 30_000;
 
@@ -81,7 +84,10 @@ async function accessFor(options: ConnectionOptions, context: CliContext): Promi
   return await accessOf(options, context);
 }
 
-/** Adds the client config file to the options: the file in SLUICE_CLIENT_CONFIG, or the file of the current context. */
+/**
+ * Adds the path of the client config file to the options. The default is the file in SLUICE_CLIENT_CONFIG, or else the
+ * file of the current context.
+ */
 export async function withClientConfig<O extends ConnectionOptions>(options: O, context: CliContext) {
   const { process } = context;
   if (options.context !== undefined) {

@@ -27,7 +27,7 @@ export function jaasOfUser(user: string, password?: string): string {
   }${secret};`;
 }
 
-/** The possible sources of a user's password. */
+/** Returns the sources from which a user's password may be read. */
 export function placeOfPassword(user: string, { passwordFile }: AccessOptions): PasswordPlace {
   const question = `Password of ${user}: `;
   return { file: passwordFile, flag: "--password-file", variable: "SLUICE_PASSWORD", question };
@@ -79,8 +79,8 @@ export async function loginOf(
 }
 
 /**
- * Caches passwords, because a command may log in to brokers and to a schema registry. The cache key includes the
- * command that supplies the password, because two contexts may have the same user with different passwords.
+ * Caches passwords, because one CLI command may log in to both the brokers and a schema registry. The cache key
+ * includes `sasl.password.command`, because two contexts may have the same user name with different passwords.
  */
 const knownPasswords = new WeakMap<CliContext["process"], Map<string, string>>();
 

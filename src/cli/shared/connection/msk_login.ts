@@ -1,4 +1,7 @@
-/** The IAM login of Amazon MSK: OAUTHBEARER with a token that is a signed URL. Nothing is sent to that URL. */
+/**
+ * The IAM login of Amazon MSK. It uses SASL OAUTHBEARER, and the token is a presigned URL. The client never sends a
+ * request to that URL.
+ */
 
 import { toBase64 } from "../../../core/bytes/base64.ts";
 import { awsSettings } from "../../../config/sources/aws_variables.ts";

@@ -52,7 +52,10 @@ export async function passwordFromCommand(command: string): Promise<string> {
   return password;
 }
 
-/** Splits at white space outside of quotes. Backslashes stay, because they are part of paths on Windows. */
+/**
+ * Splits a command line into words at white space outside quotes. A backslash is not an escape character, because
+ * Windows paths contain backslashes.
+ */
 export function commandWords(command: string): string[] {
   const word = /(?:[^\s"']|"[^"]*"|'[^']*')+/g;
   const words = command.match(word) ?? [];

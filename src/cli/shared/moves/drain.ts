@@ -43,8 +43,8 @@ export async function setCordon(cluster: Cluster, node: number, isCordoned: bool
 }
 
 /**
- * Returns the running reassignments that move a replica off the broker. Until they finish, the broker may still have
- * the only copy.
+ * Returns the running reassignments that move a replica off the broker. Until such a reassignment finishes, the broker
+ * may have the only copy of that partition.
  */
 async function runningMoves(cluster: Cluster, { node, givenUp }: DrainOptions): Promise<TopicPartition[]> {
   return (await listReassignments(cluster))

@@ -18,7 +18,10 @@ import { CommandError } from "../../exit.ts";
 import { counted } from "../terminal/output.ts";
 import { drain, drainFlags } from "./drain.ts";
 
-/** Moves everything away from a node and unregisters it from the cluster. Resolves with the exit code. */
+/**
+ * Moves all replicas off a node, removes the node from the quorum's voters, and unregisters it. Resolves with the exit
+ * code.
+ */
 export async function takeOut(
   cluster: Cluster,
   options: ValuesOf<typeof drainFlags> & { readonly yes: boolean },
@@ -45,7 +48,7 @@ export async function takeOut(
     if (code !== ExitCode.DONE) return code;
   }
   if (isVoter) await removeFromQuorum(cluster, node);
-  // Removes the cordon, because another node may reuse the id later.
+  // Uncordons the broker. Otherwise a new node that reuses this id would be cordoned too.
   if (broker?.isFenced === false) await cordonBroker(cluster, node, false);
   const removed = await removeNode(cluster, node);
   if (removed.errorCode === ErrorCode.INVALID_REPLICA_ASSIGNMENT) {

@@ -1,4 +1,4 @@
-/** Runs a node until a signal ends it. Can also run several brokers on the cores of this machine. */
+/** Runs a node until it receives a stop signal. With `broker.cores`, runs several brokers on this machine. */
 
 import type { Planner } from "../../../admin/cluster_file/section.ts";
 import type { BrokerConfig } from "../../../config/broker_config.ts";
@@ -29,9 +29,9 @@ export interface Run {
   readonly lastSteps: (() => void)[];
   /** The link to the parent process if this is one of several supervised brokers on a machine; otherwise null. */
   readonly kept: KeptBroker | null;
-  /** Throws for a deployed program that this node must not run. */
+  /** Checks a deployed stream program before it starts. Throws if this node must not run the program. */
   readonly checkProgram?: (program: Program) => void;
-  /** Plans the changes of the cluster file that `--apply` names. */
+  /** Computes the changes that are needed to apply the cluster file given with `--apply`. */
   readonly clusterFile?: Planner;
 }
 

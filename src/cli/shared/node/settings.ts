@@ -43,7 +43,10 @@ function protocolOf({ tls, users }: Pick<NodeOptions, "tls" | "users">): string 
   return tls === undefined ? "SASL_PLAINTEXT" : "SASL_SSL";
 }
 
-/** Returns the configs for --users, which require a login from clients, other nodes and HTTP users. */
+/**
+ * Returns the broker configs that --users implies. With these configs, Kafka clients, other nodes and HTTP users must
+ * all log in.
+ */
 function loginSettings(options: NodeOptions, file: string): [string, string][] {
   const protocol = protocolOf(options);
   const settings: [string, string][] = [["cluster.first.users.file", file], ["http.login", "true"]];
@@ -66,8 +69,8 @@ function loginSettings(options: NodeOptions, file: string): [string, string][] {
 }
 
 /**
- * Returns the configs for --tls, which enable TLS on all connections of a node with one PEM file. Explicit configs take
- * precedence.
+ * Returns the broker configs that --tls implies. These configs enable TLS on all connections of a node, using one PEM
+ * file. Configs that the user sets explicitly take precedence.
  */
 function tlsSettings({ config, listen, http }: NodeOptions, file: string): [string, string][] {
   const settings: [string, string][] = [

@@ -7,8 +7,9 @@ import { encodeUtf8Into } from "../../../core/bytes/utf8.ts";
 import type { ByteSource } from "./lines.ts";
 
 /**
- * Wraps `source` so that it yields UTF-8 without a byte order mark. Input without a mark is normally unchanged. The
- * exception is JSON in UTF-16, which is recognized by its zero bytes and converted.
+ * Wraps `source` so that it yields UTF-8 without a byte order mark. Input without a mark is passed through unchanged.
+ * With `isJson`, UTF-16 is detected and converted even without a mark, because such JSON has a zero in its first two
+ * bytes.
  */
 export function withoutMark(source: ByteSource, { isJson = false } = {}): ByteSource {
   let current: ByteSource | null = null;

@@ -139,8 +139,9 @@ function jsonPrinter(show: ShowBytes): RecordPrinter {
 }
 
 /**
- * Embeds a value as JSON if it is an object, array, number or boolean. A JSON string or `null` is printed as text
- * instead. If they were embedded, `produce` would read the string back as different bytes, and `null` as a tombstone.
+ * Embeds a record's value as JSON if the value is a JSON object, array, number or boolean. Any other value is printed
+ * as text. This includes the JSON texts `"abc"` and `null`: if they were embedded, `sluice produce` would read them
+ * back as `abc` without quotes and as a tombstone.
  */
 function embeddedJson(name: string, bytes: Uint8Array | null): object {
   const fields = jsonBytes(name, bytes);

@@ -46,8 +46,8 @@ export function jsonLines(input: ByteSource, maxBytes: number): Lines {
 }
 
 /**
- * Returns a source that yields `first` and then `rest`. One read is always enough for `first`, because it is only a
- * sample and every reader's buffer is larger.
+ * Returns a source that yields `first` and then `rest`. `first` is returned in a single read. It always fits, because
+ * it is a small sample and all callers read into larger buffers.
  */
 function startingWith(first: Uint8Array, rest: ByteSource): ByteSource {
   let isRead = false;

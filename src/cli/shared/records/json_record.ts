@@ -36,8 +36,8 @@ export type WithSchemas = Readonly<Record<RecordPart, boolean>>;
 export const NO_SCHEMAS: WithSchemas = { key: false, value: false };
 
 /**
- * Fields that `sluice consume --format json` prints in addition to the record's data. The input may contain them. They
- * are ignored, except that the decoded fields are used if there is a schema.
+ * Extra fields that `sluice consume --format json` prints. They are allowed in the input, but are not copied to the
+ * record. `decodedKey` and `decodedValue` are read only when the record is written with a schema.
  */
 const ignored: ReadonlySet<string> = new Set(
   [
@@ -115,8 +115,8 @@ function jsonPartOf(fields: Readonly<Record<string, unknown>>, name: RecordPart)
   }
   const value = fields[name] ?? null;
   if (value === null) return null;
-  // If a string looks like a JSON object or array, also keeps the string's content as a fallback. When a JSON value has
-  // no schema, `consume` prints it as a string.
+  // A string may itself contain a JSON object or array, because `sluice consume` prints JSON without a schema as a
+  // string. So the string's content is kept as a fallback, in case the string does not match the schema.
   return new JsonPart(printExact(value), typeof value === "string" && /^\s*[[{]/.test(value) ? value : null);
 }
 

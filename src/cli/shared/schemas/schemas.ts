@@ -39,7 +39,7 @@ function parseReference(text: string): Reference {
 
 export const subject = argument(string({ metavar: "SUBJECT" }));
 
-/** The flag --version. `fallback` tells the help's reader what the command does without it. */
+/** Declares the flag --version. `fallback` describes the default version in the help text. */
 export function versionFlag(fallback: string) {
   return optional(option("--version", integer({ min: 1, metavar: "NUMBER" }), {
     description: [{ type: "text", text: `The version (default: ${fallback}).` }],

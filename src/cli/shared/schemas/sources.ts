@@ -107,8 +107,8 @@ function registrySchemas(registry: RegistryClient, schemas: ParsedSchemas): Sche
       const query = `subject=${encodeURIComponent(usual)}`;
       const entry = await get<SchemaEntry>(`${path}?${query}`) ?? await get<SchemaEntry>(path);
       if (entry === null) return null;
-      // Skips the lookup of subjects if the schema is identified by a GUID. The bytes of a record without a schema can
-      // match a numeric id by accident, but not a GUID.
+      // A string `name` is a GUID, and needs no lookup of subjects. That lookup guards against false matches: the first
+      // bytes of a record without a schema can match a numeric id by accident, but not a GUID.
       if (typeof name === "string") return await found(entry, entry.id ?? -1, [usual]);
       const subjects = await get<string[]>(`${path}/subjects?deleted=true&${query}`);
       return await found(entry, name, Array.isArray(subjects) ? subjects : []);

@@ -9,9 +9,8 @@ import { CommandError } from "../../exit.ts";
 import { parsePair } from "./options.ts";
 
 /**
- * Checks the name of a config. An unknown name is passed on to the broker, because a newer broker may know it. But if
- * the name looks like a typo, this function throws {@link CommandError}. A rejection by the broker would cause the same
- * kind of error.
+ * Checks the name of a config, and returns the name. Throws {@link CommandError} if the name looks like a misspelling
+ * of a known config. Other unknown names are accepted, because a newer broker may know them.
  */
 export function configName(name: string, table: Table): string {
   const near = misspelling(name, table);

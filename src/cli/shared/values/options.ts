@@ -26,7 +26,7 @@ export function valueOf<T>(metavar: NonEmptyString, parse: (text: string) => T):
   return {
     mode: "sync",
     metavar,
-    // The library requires a placeholder, but uses it only in interactive parsers.
+    // The command-line library requires this field, but reads it only for interactive prompts.
     placeholder: undefined as T,
     format: String,
     parse(input) {

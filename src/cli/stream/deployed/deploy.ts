@@ -15,7 +15,7 @@ import { withStreamConfig } from "../instance.ts";
 import { loadProgram, programText } from "../load_program.ts";
 import { applicationIdOf } from "../run.ts";
 
-/** How long to wait for the first broker, in milliseconds. */
+/** How long to wait until a broker has started the deployed program, in milliseconds. */
 const START_TIMEOUT_MS = 30_000;
 const FOLLOW_MS = 500;
 /** How long to wait for the topic of deployed programs to appear, and how often to check for it, in milliseconds. */

@@ -36,8 +36,8 @@ export async function balanceFacts(cluster: Cluster): Promise<BalanceFacts> {
       id,
       rack,
       host: machine,
-      // A cordoned broker does not count as alive, so that the planner moves no replica to it. Moving its existing
-      // replicas away is left to the drain.
+      // A cordoned broker is marked as not alive, so that the planner moves no replica to it. Its existing replicas are
+      // moved only by `sluice cluster drain`.
       isAlive: !isFenced && !cordoned.has(id),
     })),
     partitions: topics.flatMap(({ name, partitions }) =>

@@ -43,7 +43,8 @@ export function emptyAssignments(members: readonly AssignorMember[]): Map<string
 
 /**
  * Sorts members as all of Kafka's assignors do: first the static members by instance id, then the others by member id.
- * A restart changes the member id but not the instance id, so static members keep their partitions across restarts.
+ * A static member keeps its instance id after a restart, so it keeps its place in this order and gets the same
+ * partitions.
  */
 export function inOrder(members: readonly AssignorMember[]): AssignorMember[] {
   return [...members].sort((a, b) => {

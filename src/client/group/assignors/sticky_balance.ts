@@ -55,9 +55,9 @@ function dealOut(owners: Owners, loads: Int32Array, fair: number, extras: number
 }
 
 /**
- * Assigns partitions to members with different subscriptions, as evenly as possible. The result is a global optimum, so
- * a second rebalance cannot improve it. That rebalance only assigns the revoked partitions and moves no others, and the
- * group becomes stable.
+ * Assigns partitions as evenly as possible to members with different subscriptions. The result is optimal. This matters
+ * for cooperative rebalancing: the follow-up rebalance finds nothing to improve, so it only assigns the revoked
+ * partitions, and the group becomes stable.
  */
 export function balanceUnequal(ownership: Ownership): Owners {
   const { members, previous, topics } = ownership;

@@ -72,8 +72,8 @@ export class Commits {
   /** The member's identity for a commit. Throws {@link BrokerError} when the member is not in the group. */
   committer(): Committer {
     const { membership: { memberId, generationId }, options: { groupId, groupInstanceId } } = this.#parts;
-    // Never commits without a generation. The coordinator would treat that as an administrator's commit, and might
-    // accept it.
+    // A member without a generation must not commit. The coordinator would treat such a request as a commit from an
+    // admin client, and might accept it.
     if (generationId === NO_GENERATION) throw notAMember(groupId);
     return { groupId, memberId, generationId, groupInstanceId };
   }

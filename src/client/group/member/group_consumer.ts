@@ -1,7 +1,7 @@
 /**
- * A consumer in a group. It joins, reads its partitions from the committed offsets, commits the processed offsets, and
- * follows every rebalance. Everything that affects the caller happens inside {@link GroupConsumer.next}. Only
- * heartbeats run in the background.
+ * A consumer in a group. It joins the group, reads its partitions from the committed offsets, commits the processed
+ * offsets, and handles rebalances. Only heartbeats run in the background. Assignment changes and listener calls happen
+ * while the caller waits in {@link GroupConsumer.next}.
  */
 
 import { messageOf } from "../../../core/errors.ts";
@@ -81,8 +81,8 @@ export class GroupConsumer {
   #topicsDueMs = Infinity;
   #running: Promise<unknown> = Promise.resolve();
   /**
-   * True while the consumer is waiting for records. When it is false, the caller or the listener is processing. That
-   * processing may take at most the rebalance timeout.
+   * True while the consumer is waiting for records. False while the application or its rebalance listener is running.
+   * If it stays false for longer than the rebalance timeout, the member leaves the group.
    */
   #isIdle = false;
   #lastIdleMs: number;
@@ -165,8 +165,9 @@ export class GroupConsumer {
   }
 
   /**
-   * Commits offsets and follows rebalances while the caller is still processing the last records from {@link next}.
-   * Resolves with true if this member should still process the remaining records. Rejects like {@link next}.
+   * Commits offsets and handles rebalances. Call it while processing the result of {@link next} takes a long time.
+   * Resolves with true if the caller should continue with the rest of those records, and with false if it must drop
+   * them. Rejects like {@link next}.
    */
   async keepUp(): Promise<boolean> {
     if (this.#closed) return false;
@@ -223,8 +224,8 @@ export class GroupConsumer {
    * {@link BrokerError} if the member is not in the group.
    */
   progress(): { readonly committer: Committer; readonly offsets: readonly OffsetToCommit[] } {
-    // Checks `#isMember` and not only the generation. After a rejoin the member has a valid generation, but may still
-    // hold positions of partitions that it has lost.
+    // A valid generation is not enough here. A member that was removed and has joined again has a valid generation, but
+    // may still hold offsets of the partitions that it lost.
     if (!this.#isMember) throw notAMember(this.#options.groupId);
     return { committer: this.#commits.committer(), offsets: this.#positions.uncommitted() };
   }
@@ -281,8 +282,8 @@ export class GroupConsumer {
   async #followGroup(): Promise<void> {
     const { rejoinReason, isCooperative, losses } = this.#membership;
     if (this.#joined?.losses !== losses) this.#joined = null;
-    // Joins again only after the assignment of the last generation has been applied. Otherwise the next rebalance would
-    // move the newly assigned partitions to other members (KIP-429).
+    // The member joins again only after it has applied its last assignment. Otherwise it would not report its new
+    // partitions as owned, and the rebalance would move them to other members (KIP-429).
     if (this.#joined === null && this.#joining === null && rejoinReason !== null) await this.#startJoin();
     if (this.#joining !== null && (!isCooperative || this.#owned.size === 0)) await this.#joining;
     if (this.#joinError !== null) await this.#onJoinError();
@@ -525,8 +526,8 @@ export class GroupConsumer {
   }
 
   /**
-   * Schedules a wake-up at `dueMs`, unless an earlier one is already scheduled. In that case, the later time is
-   * scheduled again after the earlier wake-up.
+   * Schedules a wake-up at `dueMs`. Does nothing if an earlier wake-up is already scheduled, because the caller calls
+   * this method again after that wake-up.
    */
   #wakeAt(dueMs: number): void {
     if (dueMs >= this.#wakeAtMs || this.#closed) return;

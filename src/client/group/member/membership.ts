@@ -97,7 +97,7 @@ export interface MembershipParts {
 type JoinResponse = Decoded<typeof joinGroup.response>;
 
 const LEAVE_TIMEOUT_MS = 5_000;
-/** How long a leaving member waits for its assignment, if it has already joined a generation. */
+/** How long a member that is about to leave waits for the response to a pending SyncGroup request, in milliseconds. */
 const SYNC_TIMEOUT_MS = 2_000;
 
 export class Membership {
@@ -206,8 +206,9 @@ export class Membership {
   }
 
   /**
-   * Cancels a running join; call this only before leaving. A JoinGroup that waits for other members is aborted at once.
-   * A SyncGroup gets some time to finish, because the group accepts no commit until the SyncGroup has finished.
+   * Cancels a running join. Call this only before leaving the group. A pending JoinGroup request is aborted at once. A
+   * pending SyncGroup request gets a short time to finish, because the coordinator rejects the member's final commit
+   * while the group is syncing.
    */
   stopJoining(): void {
     const { coordinator, cluster } = this.#parts;
@@ -254,10 +255,9 @@ export class Membership {
 
   /**
    * Sends JoinGroup. The response arrives only when all members have joined, which may take the whole rebalance
-   * timeout.
-   *
-   * Meanwhile the request is resent after each request timeout, because the coordinator may have crashed and been
-   * replaced. Resending is safe: the coordinator identifies the member by its id, and responds to the last request.
+   * timeout. While waiting, the member resends the request after each request timeout, in case the coordinator has
+   * crashed. Resending is safe, because the coordinator identifies the member by its id and responds to the latest
+   * request.
    */
   #sendJoin(voice: MemberVoice, reason: string | null): Promise<JoinResponse> {
     const { coordinator, options } = this.#parts;

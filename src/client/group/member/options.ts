@@ -34,8 +34,8 @@ export const defaultMembershipOptions: Omit<MembershipOptions, "groupId"> = {
  */
 export interface RebalanceListener {
   /**
-   * Called before the member joins again. The member keeps its partitions until {@link onAssigned} or {@link onRevoked}
-   * is called. Until then, commits may be rejected, because the generation can end at any time.
+   * Called before the member joins the group again. The member still owns its partitions. However, commits may be
+   * rejected until {@link onAssigned} or {@link onRevoked} is called, because the generation can end at any time.
    */
   onJoining?(): void | Promise<void>;
   /** Called with the partitions that were newly assigned to the member. */

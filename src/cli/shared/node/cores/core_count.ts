@@ -1,4 +1,4 @@
-/** The configured number of brokers on this machine. */
+/** Determines how many brokers to run on this machine, from the config `broker.cores`. */
 
 import type { BrokerConfig } from "../../../../config/broker_config.ts";
 import { UsageError } from "../../../../core/errors.ts";
@@ -12,13 +12,13 @@ export function wantedCores(config: BrokerConfig, { process }: Pick<CliContext, 
 }
 
 /**
- * Whether the node needs several processes. It does if it is configured for more than one broker, or if additional
- * brokers from an earlier run still have data. Throws {@link UsageError} if such data exists and `broker.cores` is not
- * set.
+ * Whether this machine needs several broker processes. That is the case if `broker.cores` is above 1, or if the data
+ * directories still hold data of additional brokers from an earlier run. Throws {@link UsageError} if such data exists
+ * and `broker.cores` is not set.
  */
 export function needsSeveral(config: BrokerConfig, context: CliContext): boolean {
   if (!config.get("process.roles").includes("broker")) {
-    // A controller-only node rejects the flag --cores. The config `broker.cores` is only ignored, not rejected, because
+    // A controller-only node rejects the flag --cores. It ignores the config `broker.cores` without an error, because
     // the node may share a config file with brokers.
     if (config.statics.get("broker.cores")?.origin !== "flag") return false;
     throw new UsageError("--cores requires a node with the broker role");

@@ -15,7 +15,7 @@ import { MEMBER_VARIABLE, type MemberPlace, withSettings } from "./member_settin
 export type KeeperWord =
   /** Sent only to the first broker: the HTTP addresses of the other brokers, by node id. */
   | { readonly neighbours: readonly (readonly [number, Address])[] }
-  /** The routes to all brokers of this machine. */
+  /** The local routes to all brokers of this machine. A route maps an advertised address to a local address. */
   | { readonly routes: readonly LocalRoute[] }
   /** The broker must leave its cluster permanently. */
   | "leave"
@@ -41,7 +41,7 @@ export class KeptBroker {
   readonly leaving: Promise<void>;
   /** The other brokers of this machine, which share one HTTP port with this broker. */
   readonly neighbours: Neighbours;
-  /** The current routes to the brokers of this machine. */
+  /** The current local routes to the brokers of this machine. A route maps an advertised address to a local address. */
   routes: readonly LocalRoute[];
   readonly #place: MemberPlace;
   readonly #addresses = new Map<number, Address>();

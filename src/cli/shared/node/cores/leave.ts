@@ -14,12 +14,15 @@ import { LEFT } from "./kept_broker.ts";
 import { logsIn } from "./member_data.ts";
 
 /**
- * A marker file in a broker's first directory. It means that the broker has begun to leave, and has received no new
- * replicas since then.
+ * The name of a marker file in a broker's first data directory. The file means that the broker has begun to leave the
+ * cluster, and gets no new replicas.
  */
 const LEAVING = ".sluice_leaving";
 
-/** Allows new replicas again on a broker that had begun to leave but must now stay. */
+/**
+ * Uncordons a broker that had begun to leave the cluster but is now configured to stay. The broker can then get new
+ * replicas again.
+ */
 export async function stayAfterAll(
   node: Pick<Node, "id" | "openClient">,
   run: Run,
@@ -62,8 +65,8 @@ export async function leaveForGood(
   const { platform: { disk, timers } } = context;
   let isStopping = false;
   void run.stopped.then(() => isStopping = true);
-  // Passes the drain a `Process` that ignores signal handlers. Otherwise Ctrl-C would print a hint on how to keep
-  // waiting. The moves continue after this process ends.
+  // `takeOut` gets a `Process` on which signal handlers have no effect. Otherwise Ctrl-C would print a hint that is
+  // meant for users of the CLI commands. The replica moves continue even if this process exits.
   const process = { ...context.process, onSignal: () => () => {} };
   const options = { node: node.id, fewerReplicas: true, throttle: undefined, yes: false };
   const cluster = node.openClient("sluice-broker");
@@ -79,8 +82,8 @@ export async function leaveForGood(
   try {
     await disk.writeFileAtomic(`${run.directories[0]}/${LEAVING}`, new Uint8Array(0));
   } catch (error) {
-    // A failure is only logged as a warning. The marker file is needed only if the broker later has to stay in the
-    // cluster.
+    // The broker can leave without the marker file, so a warning is enough. The file is needed only to uncordon the
+    // broker if the removal is cancelled.
     run.logger.warn("failed to record that this broker is leaving", { reason: messageOf(error) });
   }
   run.logger.info("moving all replicas to other brokers before leaving the cluster");

@@ -36,9 +36,12 @@ export class Machine {
   readonly #ports: Ports;
   readonly #key: string;
   readonly #members = new Map<number, Member>();
-  /** The ready messages of the brokers, by core. */
+  /** The message that each broker printed when it became ready, by the broker's number on this machine. */
   readonly #facts = new Map<number, Ready>();
-  /** The routes to the brokers, by core. */
+  /**
+   * The local routes to each broker, by the broker's number on this machine. A route maps an advertised address to a
+   * local address.
+   */
   readonly #routes = new Map<number, readonly LocalRoute[]>();
   /** Whether the first start of every broker has been attempted. Brokers that failed to start are retried. */
   #isStarted = false;
@@ -81,9 +84,10 @@ export class Machine {
   }
 
   /**
-   * Chooses the ports of all brokers in advance, or throws `UsageError`. The ports must be known early, because stream
-   * programs get their routes only once, when they start. The first broker starts its programs before the other brokers
-   * are serving.
+   * Chooses the ports of all brokers before any broker starts. Throws `UsageError` if that fails.
+   *
+   * A deployed stream program receives the brokers' local addresses only once, when it starts. The first broker starts
+   * its programs before the other brokers are running, so their ports must already be known.
    */
   #planRoutes(): void {
     const hostName = this.#context.process.hostName();
@@ -94,8 +98,8 @@ export class Machine {
   }
 
   /**
-   * Starts the brokers that are not running yet. These are the brokers that the config asks for, and any surplus
-   * brokers that still have data.
+   * Starts the brokers that are not running yet. This includes brokers beyond `broker.cores` if they still have data
+   * from an earlier run.
    */
   async #grow(): Promise<void> {
     if (this.#isStopping) return;
@@ -105,11 +109,11 @@ export class Machine {
     await Promise.allSettled(missing.map((core) => this.#add(core).start()));
   }
 
-  /** Removes surplus brokers in reverse order, and then deletes their data. */
+  /** Removes the brokers beyond `broker.cores` from the cluster, the highest number first, and deletes their data. */
   async shrink(): Promise<void> {
     const { logger } = this.#run;
     for (const [core, member] of [...this.#members].reverse()) {
-      // Checks the wanted count each time, because the configuration may change while a broker leaves.
+      // Reads `broker.cores` again for each broker, because the config may be reloaded while a broker is leaving.
       if (core <= wantedCores(this.#config, this.#context)) continue;
       await member.leave();
       if (!this.#members.delete(core)) continue;
@@ -178,7 +182,7 @@ export class Machine {
     const { process, platform } = this.#context;
     const { logger } = this.#run;
     const hostName = process.hostName();
-    /** The config of the broker's current process. */
+    /** The config with which this broker's process was last started. */
     let own = this.#config;
     const member = new Member(core, {
       process,
@@ -218,8 +222,8 @@ export class Machine {
   }
 
   /**
-   * Updates the routes to one broker, and then sends the complete list of routes to every broker. A new route replaces
-   * an old one only if both have the same advertised address.
+   * Adds local routes for one broker, and then sends all routes to every broker. An old route of that broker is kept
+   * unless a new route has the same advertised address.
    */
   #route(core: number, routes: readonly LocalRoute[]): void {
     const isReplaced = (old: LocalRoute) =>

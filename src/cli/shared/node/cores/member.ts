@@ -51,8 +51,8 @@ export class Member {
   /** Resolves when the broker has left its cluster permanently; null unless it was asked to leave. */
   #left: PromiseWithResolvers<void> | null = null;
   /**
-   * Pending while the broker is applying the cluster file, and null at other times. If applying fails, it resolves with
-   * the error message. On success, it resolves with null.
+   * Set while the broker is applying the cluster file; otherwise null. The promise resolves with null on success, or
+   * with the error message.
    */
   #applied: PromiseWithResolvers<string | null> | null = null;
   /** Resolves the next time that the broker becomes ready. Rejects if its first start fails. */
@@ -69,9 +69,11 @@ export class Member {
   }
 
   /**
-   * Starts the process, and restarts it whenever it ends. Resolves when the broker is ready, and throws if the initial
-   * start fails. The machine's first broker is not restarted after a failed initial start, because it has the
-   * configured ports and the other brokers need it.
+   * Starts the broker's process, and restarts the process whenever it exits. Resolves when the broker is ready. Throws
+   * if the initial start fails.
+   *
+   * After a failed initial start, only additional brokers are retried. If the machine's first broker fails, the whole
+   * startup fails, because that broker has the configured ports and the other brokers depend on it.
    */
   async start(): Promise<void> {
     const { platform, closeTimeoutMs, logger } = this.#parts;
@@ -123,10 +125,7 @@ export class Member {
     void this.#child?.write(encodeUtf8(`${JSON.stringify(word)}\n`));
   }
 
-  /**
-   * Stops the broker cleanly, but only after the promise `turn` has resolved. Automatic restarts are disabled
-   * immediately.
-   */
+  /** Disables automatic restarts at once. Then waits for the promise `turn`, and stops the broker gracefully. */
   async stop(turn?: Promise<unknown>): Promise<void> {
     this.#supervisor?.retire();
     if (turn !== undefined) await turn;

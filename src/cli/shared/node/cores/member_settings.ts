@@ -14,14 +14,15 @@ export type MemberSettings = Readonly<Record<string, string | null>>;
 
 /** The settings of a broker process, as JSON in an environment variable. */
 export interface MemberPlace {
-  /**
-   * The broker's number on this machine. Number 1 is the main node. If only one broker is configured, it is number 1.
-   */
+  /** The broker's number on this machine, starting at 1. Broker 1 always exists, and the other brokers join it. */
   readonly core: number;
   readonly settings: MemberSettings;
   /** Whether the configuration includes this broker. If not, the broker will be asked to leave the cluster. */
   readonly isWanted: boolean;
-  /** The routes to the brokers of this machine that are known when this broker starts. */
+  /**
+   * The local routes to this machine's brokers, as known when this broker starts. A route maps an advertised address to
+   * a local address.
+   */
   readonly routes: readonly LocalRoute[];
   /** The secret that the brokers of this machine share. */
   readonly key: string;
@@ -41,8 +42,9 @@ export function withSettings(config: BrokerConfig, settings: MemberSettings): Br
 }
 
 /**
- * Returns the config overrides of the first broker. They set the ports that the system has assigned to it. For an
- * ephemeral node, they also set the temporary directory.
+ * Returns the config overrides of the machine's first broker. If the operating system chose the broker's ports, the
+ * overrides keep these ports across restarts. For an ephemeral node, the overrides also name the temporary data
+ * directory.
  */
 export function firstSettings(config: BrokerConfig, ports: Ports): MemberSettings {
   const settings: Record<string, string | null> = {};
@@ -68,8 +70,9 @@ export function listenerSettings(config: BrokerConfig, core: number, ports: Port
     port: ports.of(core, one),
   }));
   const advertised = listeners.flatMap(({ name, address, advertised, port }) =>
-    // Adds the same offset to the advertised port as to the listening port, because users forward a range of
-    // consecutive ports. A port that the system chooses is skipped, because it cannot be forwarded.
+    // If this broker listens N ports above the configured port, its advertised port is also raised by N. This suits
+    // users who forward a range of consecutive ports. A listener with port 0 gets no advertised address, because a
+    // random port cannot be forwarded.
     advertised === null || address.port === 0
       ? []
       : [`${name}://${formatAddress({ ...advertised, port: advertised.port + port - address.port })}`]

@@ -1,4 +1,7 @@
-/** The routes by which the brokers of a machine reach each other, regardless of their advertised addresses. */
+/**
+ * Builds local routes, which map a broker's advertised address to a local address. The brokers of one machine use these
+ * routes to connect to each other directly.
+ */
 
 import type { BrokerConfig } from "../../../../config/broker_config.ts";
 import {

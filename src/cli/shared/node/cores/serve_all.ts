@@ -38,8 +38,8 @@ export async function serveAll(config: BrokerConfig, run: MachineRun, context: C
 }
 
 /**
- * Whether a SIGHUP means that the terminal was closed. If it does not, for example in a service, the signal is a
- * request to restart.
+ * Returns true if a SIGHUP means that the terminal was closed. Returns false if a SIGHUP is a request to restart, as it
+ * is for a system service.
  */
 export function hasLostTerminal(
   { stdin, stdout, stderr, outlivesTerminal }: Pick<
