@@ -120,8 +120,8 @@ export function parsePosition(text: string): Position {
 
 function noPosition(text: string): InvalidValue {
   return new InvalidValue(
-    `"${text}" is not a position; expected earliest, latest, an offset, -N for N records before the end, ` +
-      `@ and Unix milliseconds, or a time such as 2026-01-31T12:00:00Z`,
+    `invalid position "${text}"; expected earliest, latest, an offset, -N (N records before the end), ` +
+      "@MILLISECONDS (Unix time), or a time such as 2026-01-31T12:00:00Z",
   );
 }
 

@@ -168,7 +168,7 @@ function programChange(
       if (found === undefined) {
         throw new OperationError(
           "missing",
-          `no program "${program}" is deployed; "sluice stream list" shows all`,
+          `program "${program}" is not deployed; run "sluice stream list" to see the deployed programs`,
         );
       }
       await storePrograms(cluster, recordsFor(found));

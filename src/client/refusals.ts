@@ -18,7 +18,7 @@ const meanings: Readonly<Partial<Record<number, string>>> = {
     "'_' and '-'",
   [ErrorCode.NOT_ENOUGH_REPLICAS]: "fewer replicas are in sync than min.insync.replicas requires",
   [ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND]:
-    "written, but to fewer replicas than min.insync.replicas requires",
+    "the records were written, but to fewer replicas than min.insync.replicas requires",
   [ErrorCode.TOPIC_AUTHORIZATION_FAILED]: `${NOT_ALLOWED} for the topic`,
   [ErrorCode.GROUP_AUTHORIZATION_FAILED]: `${NOT_ALLOWED} for the group`,
   [ErrorCode.CLUSTER_AUTHORIZATION_FAILED]: `${NOT_ALLOWED} for the cluster`,

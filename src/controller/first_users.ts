@@ -58,7 +58,7 @@ export function firstUserRecords(
   const file = config.get("cluster.first.users.file");
   if (file !== null && users.length === 0) {
     throw new UsageError(
-      `cluster.first.users.file (${file}): contains no user; expected lines of NAME:PASSWORD`,
+      `cluster.first.users.file: ${file} contains no user; add one NAME:PASSWORD line per user`,
     );
   }
   return users.map(
@@ -90,8 +90,8 @@ export function tellLateUsers(
   }
   if (users.length === 0) return;
   logger.warn(
-    "the cluster has no users: initial users are created only with a new cluster, and this cluster " +
-      "already existed",
+    "the configured initial users were not created, because that happens only in a new cluster; this " +
+      "cluster has no users",
     {
       users: [...new Set(users.map(({ name }) => name))].join(", "),
       do: "sluice user create NAME, over a listener without authentication",

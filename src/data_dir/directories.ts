@@ -57,7 +57,8 @@ export function nodeDirectories(config: BrokerConfig, { disk, logger }: Director
   }
   if (missing.size === logs.length) {
     throw new UsageError(
-      `log.dirs: ${[...missing.keys()].join()} had replicas and cannot be used: ${problemOf(disk, logs[0]!)}`,
+      `log.dirs: no log directory is usable; ${[...missing.keys()].join()} held replicas before, but ` +
+        `cannot be used now: ${problemOf(disk, logs[0]!)}`,
     );
   }
   return { logs, metadata, missing };
@@ -157,8 +158,8 @@ export function checkMetadataPlace({ logs, metadata }: NodeDirectories, disk: Di
   const actual = logs.find((directory) => disk.exists(`${directory}/${METADATA_LOG}`));
   if (actual !== undefined) {
     throw new UsageError(
-      `metadata.log.dir: the metadata log is in ${actual}, not in ${metadata}; expected ` +
-        `metadata.log.dir=${actual}, or that directory first in log.dirs`,
+      `metadata.log.dir: the metadata log is in ${actual}, not in ${metadata}; set ` +
+        `metadata.log.dir=${actual}, or put ${actual} first in log.dirs`,
     );
   }
   const partitions = logs.reduce((count, directory) => count + partitionCount(disk, directory), 0);

@@ -87,7 +87,7 @@ export class LogReports {
     if (event.kind === "offline") return this.#logger.error("a log is offline", fields);
     if (event.kind === "damaged") return this.#logger.error("a log is damaged", fields);
     if (event.kind === "repaired") return this.#logger.warn("repaired a log", fields);
-    if (event.kind === "lost") return this.#logger.error("records are lost", fields);
+    if (event.kind === "lost") return this.#logger.error("a log has permanently lost records", fields);
     if (event.kind === "uncleanable") return this.#logger.warn("a log cannot be compacted", fields);
     if (event.kind === "compacted") return this.#logger.debug("compacted a log", fields);
     if (event.kind === "unflushed") {
@@ -99,7 +99,9 @@ export class LogReports {
     if (event.kind === "moved") {
       return this.#logger.warn("moved a log, but failed to delete its old files", fields);
     }
-    if (event.kind === "rebuilt") return this.#logger.warn("rebuilt a file of a log", fields);
+    if (event.kind === "rebuilt") {
+      return this.#logger.warn("rebuilt or ignored an auxiliary file of a log", fields);
+    }
     this.#recovered++;
     this.#scannedBytes += event.scannedBytes;
     if (event.cutBytes === 0) this.#logger.debug("recovered a log", fields);

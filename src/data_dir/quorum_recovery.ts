@@ -42,7 +42,7 @@ export interface Remains {
 export async function readRemains(machine: Machine, directory: string, logger: Logger): Promise<Remains> {
   const meta = readMetaProperties(machine, directory);
   if (meta === null || !machine.disk.exists(`${directory}/${METADATA_LOG}`)) {
-    throw new UsageError(`"${directory}" has no metadata log: expected the data directory of a controller`);
+    throw new UsageError(`"${directory}" has no metadata log; pass the data directory of a controller`);
   }
   return await withMetadataLog(machine, { directory, logger }, async (log) => {
     const { voterSets, logEndOffset, epochStarts, logStartEpoch } = await log.summarize(
@@ -53,7 +53,8 @@ export async function readRemains(machine: Machine, directory: string, logger: L
     const seat = voters.find((voter) => sameReplica(voter, key));
     if (voters.length === 0) {
       throw new UsageError(
-        `node ${meta.nodeId} in "${directory}" has no list of voters; expected a controller`,
+        `the metadata log of node ${meta.nodeId} in "${directory}" has no list of voters; pass the data ` +
+          "directory of a controller",
       );
     }
     return {

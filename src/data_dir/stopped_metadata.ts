@@ -39,7 +39,7 @@ export function readStoppedImage(machine: Machine, directories: readonly string[
   const meta = directory === undefined ? null : readMetaProperties(machine, directory);
   if (directory === undefined || meta === null) {
     throw new UsageError(
-      `no metadata log found in ${directories.join(", ")}; expected all directories of a node`,
+      `no metadata log found in ${directories.join(", ")}; pass all data directories of the node`,
     );
   }
   return withMetadataLog(

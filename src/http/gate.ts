@@ -119,10 +119,17 @@ function tooBusy({ maxRequests }: GateLimits): Problem {
 function checkSize({ headers }: Request, { maxBodyBytes, maxHeaderBytes }: GateLimits): void {
   const length = Number(headers.get("content-length") ?? 0);
   if (length > maxBodyBytes) {
-    throw new Problem(413, `the body has ${length} bytes; http.max.body.bytes allows ${maxBodyBytes}`);
+    throw new Problem(
+      413,
+      `the request body is too large: it has ${length} bytes, and http.max.body.bytes is ${maxBodyBytes}`,
+    );
   }
   const bytes = headerBytes(headers);
   if (bytes > maxHeaderBytes) {
-    throw new Problem(431, `the headers have ${bytes} bytes; http.max.header.bytes allows ${maxHeaderBytes}`);
+    throw new Problem(
+      431,
+      `the request headers are too large: they have ${bytes} bytes, and http.max.header.bytes is ` +
+        `${maxHeaderBytes}`,
+    );
   }
 }

@@ -161,7 +161,8 @@ export class HttpLoad {
     if (this.#bytes < this.#maxBytes) return;
     throw new Problem(
       503,
-      `other requests and responses use ${this.#bytes} bytes; http.max.queued.bytes allows ${this.#maxBytes}`,
+      `the server is busy: other requests and responses use ${this.#bytes} bytes, and ` +
+        `http.max.queued.bytes is ${this.#maxBytes}; try again later`,
     );
   }
 }

@@ -266,7 +266,7 @@ export class LogManager {
     const usable = open.length > 0 ? open : working;
     let directory = usable[0];
     if (directory === undefined) {
-      throw new DiskError("io", name, `create log ${name}: every log directory is offline`);
+      throw new DiskError("io", name, `cannot create log ${name}: every log directory is offline`);
     }
     for (const each of usable) if (each.logs.size < directory.logs.size) directory = each;
     const preferred = this.#preferred.get(name);

@@ -337,7 +337,9 @@ export class PartitionLog {
     if (offset <= this.logEndOffset) return;
     this.integrity.expectedEnd = Math.max(this.integrity.expectedEnd, offset);
     this.integrity.isEndProven = false;
-    this.reportDamage(`its end is missing, at least ${rangeText({ from: this.logEndOffset, to: offset })}`);
+    this.reportDamage(
+      `records are missing at its end: at least ${rangeText({ from: this.logEndOffset, to: offset })}`,
+    );
   }
 
   /** Notifies the operator and the log's owner of the damage that is recorded in {@link integrity}. */

@@ -37,8 +37,9 @@ async function remoteStorageOf(
   if (url === null) {
     if (note.url === null) return null;
     throw new UsageError(
-      `remote.storage.url: is not set, but this node has stored records in ${note.url} that consumers ` +
-        `could no longer read; set it again, or remove ${note.path} if no topic needs them`,
+      `remote.storage.url is not set, but this node has uploaded records to ${note.url}, and consumers ` +
+        "cannot read them without it. Set remote.storage.url again; if no topic needs those records, " +
+        `delete ${note.path} instead`,
     );
   }
   if (options.remoteStorage !== undefined) return options.remoteStorage({ url, note });

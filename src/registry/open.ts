@@ -48,10 +48,13 @@ export function openRegistry(
         maxMemoryBytes: config.get("schema.job.max.memory.bytes"),
       },
       onLimit: (job, reason) =>
-        limitLog.write("warn", "a schema job was stopped at its limit", { job, reason }),
+        limitLog.write("warn", "stopped processing a schema, because it exceeded the time or memory limit", {
+          job,
+          reason,
+        }),
       onUnfenced: () =>
         logger.warn(
-          "schema jobs run without time and memory limits, because this process may not start " +
+          "schemas are processed without time and memory limits, because this process may not start " +
             "child processes",
         ),
     }),

@@ -154,7 +154,9 @@ export class SchemasTopic {
     const { clock, timers } = this.#parts.reading().options;
     const deadlineMs = clock.monotonicMs() + TIMEOUT_MS;
     for (await this.read(); !this.hasWritten; await this.read()) {
-      if (clock.monotonicMs() > deadlineMs) throw new UnreachableError("a committed record cannot be read");
+      if (clock.monotonicMs() > deadlineMs) {
+        throw new UnreachableError("timeout while reading a committed record back from _schemas");
+      }
       await timers.sleep(CHECK_INTERVAL_MS);
     }
   }

@@ -129,7 +129,8 @@ function versionsAndCiphers(configs: SslConfigs): Pick<TlsMaterial, "minVersion"
   if (minVersion === undefined) {
     const set = `${enabled.join(",")} with ssl.protocol=${newest} and ssl.cipher.suites=${suites.join(",")}`;
     throw new UsageError(
-      `ssl.enabled.protocols: ${set} leaves no TLS version; expected ${TLS_VERSIONS.join(" or ")}`,
+      `no TLS version is usable with ssl.enabled.protocols=${set}; change these configs to allow ` +
+        `${TLS_VERSIONS.join(" or ")}`,
     );
   }
   return { minVersion, maxVersion: allowed.at(-1) as TlsVersion, ciphers: suites.map(opensslName) };

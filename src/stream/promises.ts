@@ -25,6 +25,7 @@ export function refusePromise(value: unknown, what: string): void {
   if (!isPromise(value)) return;
   value.then(undefined, () => {});
   throw new UsageError(
-    `${what} is a promise, which is not awaited; in a stream program, use mapAsync or mapValuesAsync`,
+    `${what} is a promise, but Sluice does not await it there; use mapAsync or mapValuesAsync for ` +
+      "asynchronous code",
   );
 }

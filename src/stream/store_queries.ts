@@ -50,7 +50,7 @@ export function* rowsOf(store: Store, query: RowQuery, keyOf: KeyOfText): Genera
   } else if (store instanceof VersionedStore) {
     refuse(
       key === undefined ? true : sinceMs,
-      "a query of a store with a history takes one key and one time",
+      "a query of a versioned store requires exactly one key, and does not support a time range",
     );
     const wanted = keyOf(key!, store.keys);
     const row = store.get(wanted, untilMs);

@@ -435,7 +435,8 @@ export class PartitionTier {
     const to = Math.min(firstOffset, this.#owner.log.logStartOffset);
     if (to <= this.#start || isFirstOffsetCertain || this.#schedule.hasWaited) return;
     throw new StoreError(
-      `cannot list ${this.#name}: no segment from offset ${this.#start} to ${to} is listed yet`,
+      `the listing of ${this.#name} in remote storage may be incomplete: it has no segment for offsets ` +
+        `${this.#start} to ${to} yet`,
     );
   }
 
@@ -478,7 +479,8 @@ export class PartitionTier {
     // again.
     if (log.copiedTo >= copied.endOffset || log.isBusy || !this.#isReconciled) return true;
     throw new StoreError(
-      `${this.#name}: the upload up to offset ${copied.endOffset} is ignored because of its leader epochs`,
+      `${this.#name}: the segment uploaded up to offset ${copied.endOffset} is ignored, because its ` +
+        "leader epochs do not match the log",
     );
   }
 

@@ -38,7 +38,7 @@ for (const holder of runtimes) {
         const first = await claim(holder, directory);
         assert.equal(first.said, "held\n");
         const second = await claim(challenger, directory);
-        assert.match(second.said, /^locked: lock .*: process \d+ is using it\n$/);
+        assert.match(second.said, /^locked: cannot lock .*: process \d+ is using it\n$/);
         assert(second.said.includes(`process ${first.child.pid} `), second.said);
         assert.equal((await end(second.child)).code, 1);
         assert.equal((await end(first.child)).code, 0);

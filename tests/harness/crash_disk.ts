@@ -409,7 +409,7 @@ export class CrashDisk implements Disk {
 
   lockDirectory(path: string): DirectoryLock {
     if (this.#locks.has(path)) {
-      throw new DiskError("locked", path, `lock ${path}: another process is using it`);
+      throw new DiskError("locked", path, `cannot lock ${path}: another process is using it`);
     }
     this.#locks.add(path);
     return { release: () => void this.#locks.delete(path) };

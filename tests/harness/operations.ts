@@ -212,7 +212,7 @@ async function transactions(ask: Operator): Promise<void> {
 async function connections(ask: Operator): Promise<void> {
   const { connections, total, unlisted } = await ask.done("GET", "/cluster/connections?match=no-such-client");
   assert.deepEqual([connections, total], [[], 0]);
-  for (const { reason } of unlisted) assert.match(reason, /not a Sluice broker/);
+  for (const { reason } of unlisted) assert.match(reason, /only Sluice brokers of this version support that/);
   await ask.refused(404, "GET", "/cluster/connections?broker=77");
 }
 

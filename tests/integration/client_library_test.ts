@@ -182,7 +182,7 @@ Deno.test("client: invalid arguments are refused by name, without secrets", asyn
   await refused(() => kafka.send("t", { value: 1, partition: -1 }), /partition is -1; expected an integer/);
   await refused(() => kafka.send("t", { value: 1, headers: { n: 1 as never } }), /header "n" is 1/);
   await refused(() => kafka.consume("t", { groupId: "g" } as never), /unknown option "groupId"/);
-  await refused(() => kafka.consume("t", { autoCommit: false }), /requires a group/);
+  await refused(() => kafka.consume("t", { autoCommit: false }), /requires the option "group"/);
   await refused(() => kafka.work("t", { parallel: 0 }, () => {}), /parallel is 0/);
   await refused(() => kafka.work("t", { timeout: 0 }, () => {}), /timeout: invalid duration "0"/);
   await refused(() => kafka.admin.createTopic({ topic: "t", size: 1 } as never), /size is an unknown field/);

@@ -149,15 +149,15 @@ cluster("a cluster that is not there ends all of them with 3", async () => {
 
 cluster("wrong words end with 2 and say what was wanted", async () => {
   const cases = [
-    ["reassign", /missing option; expected --partition/],
+    ["reassign", /missing option; pass --partition/],
     ["reassign -p orders", /invalid partition "orders"; expected TOPIC:PARTITION=ID/],
     ["reassign -p orders:0=1,1", /duplicate broker in/],
-    ["reassign -p orders:0", /missing brokers for orders:0; expected/],
+    ["reassign -p orders:0", /missing broker ids for partition orders:0; pass/],
     ["reassign -p orders:0=1 --throttle fast", /invalid rate "fast"; expected bytes per second/],
-    ["elect orders", /expected either --preferred or --unclean/i],
-    ["elect --preferred", /missing partitions; expected/],
-    ["elect --preferred --all orders", /missing partitions; expected/],
-    ["quorum add", /missing controller id for "add"; expected/],
+    ["elect orders", /exactly one of --preferred and --unclean is required/i],
+    ["elect --preferred", /either name the partitions .* or pass --all/],
+    ["elect --preferred --all orders", /either name the partitions .* or pass --all/],
+    ["quorum add", /missing controller id; run "sluice cluster quorum add NODE"/],
   ] as const;
   for (const [words, wanted] of cases) {
     const { code, stderr } = await runCommand(["cluster", ...words.split(" ")]);
@@ -200,7 +200,7 @@ cluster("reassign shows a plan, does it, and takes its throttle away", async () 
 
   const unknown = await run(nodes, "cluster reassign -p orders:0=1,9 --execute");
   assert.equal(unknown.code, 1);
-  assert.match(unknown.stderr, /unknown broker 9; the cluster has 1, 2, 3/);
+  assert.match(unknown.stderr, /unknown broker 9; the brokers of the cluster are 1, 2, 3/);
   const missing = await run(nodes, "cluster reassign -p orders:7=1");
   assert.match(missing.stderr, /topic "orders" has no partition 7; its last one is 0/);
 });
@@ -274,9 +274,9 @@ cluster("quorum shows who leads and follows, and takes votes and gives them", as
   assert.equal(await voters(), "1,2");
   const again = await run(nodes, "cluster quorum remove 3");
   assert.equal(again.code, 1);
-  assert.match(again.stderr, /node 3 is not a voter; expected one of 1, 2/);
+  assert.match(again.stderr, /node 3 is not a voter; the voters are 1, 2/);
   const nowhere = await run(nodes, "cluster quorum add 3");
-  assert.match(nowhere.stderr, /the address of controller 3 is unknown; expected --address HOST:PORT/);
+  assert.match(nowhere.stderr, /the address of controller 3 is unknown; pass --address HOST:PORT/);
   await done(nodes, `cluster quorum add 3 --address ${host}:${port}`);
   assert.equal(await voters(), "1,2,3");
   assert.match((await run(nodes, "cluster quorum add 9")).stderr, /node 9 is not an observer of the quorum/);

@@ -94,7 +94,7 @@ Deno.test("a file is applied once, refused as a whole, pruned on request, and ex
     const { stderr } = await run("apply", saved(FILE));
     assert.match(
       stderr,
-      /:21: users.alice.password: the existing secret stays, because it cannot be compared/,
+      /:21: users.alice.password: the existing secret is not changed, because it cannot be read for comparison/,
     );
   });
 

@@ -203,7 +203,7 @@ Deno.test("cores: one HTTP port tells of every broker", async () => {
   assert.deepEqual([await voters(""), await voters("?node=2")], ["1", "0"]);
   const stranger = await ask("/health?node=7");
   assert.equal(stranger.status, 404);
-  assert.match(stranger.text, /not on this machine; expected one of 1, 2/);
+  assert.match(stranger.text, /not on this machine; the nodes on this machine are 1, 2/);
 });
 
 Deno.test("cores: SIGHUP restarts one broker after the other, and no acknowledged record is lost", async () => {
@@ -244,7 +244,7 @@ Deno.test("cores: a single node grows by a broker that takes its share, and shri
   const { stderr } = await broker.stop();
 
   broker.args = [];
-  await assert.rejects(broker.start(), /has the data of 2 brokers; use --cores 2 .* or --cores 1/, stderr);
+  await assert.rejects(broker.start(), /has the data of 2 brokers; pass --cores 2 .* or --cores 1/, stderr);
   broker.args = ["--cores", "1"];
   await broker.start();
   await eventually(async () => assert.deepEqual((await brokersOf(broker)).map(({ id }) => id), [1]), 60_000);
@@ -323,7 +323,10 @@ Deno.test("cores: the certificate needs only the advertised name, not that of th
 Deno.test("cores: options that cannot work with several brokers are refused at once", async () => {
   for (
     const [flags, reason] of [
-      [["--read-only-from", "file:///absent"], /broker\.cores=2 is not supported on a node that only reads/],
+      [
+        ["--read-only-from", "file:///absent"],
+        /broker\.cores=2 is not supported with remote\.storage\.read\.only=true/,
+      ],
       [["--advertise", "127.0.0.1:65535"], /advertised\.listeners: invalid listener .*:655\d\d"/],
     ] as const
   ) {

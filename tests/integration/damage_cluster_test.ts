@@ -106,8 +106,10 @@ Deno.test("damage: a replica gets back whatever it lost while it was stopped", a
   await cluster.start(2);
   await cluster.start(3);
   for (const topic of Object.keys(damages)) await assertWhole(cluster, topic, [2, 3]);
-  await eventually(() => assert.match(cluster.node(2).stderr, /log last-0 has its missing end again/));
-  assert.doesNotMatch(cluster.node(2).stderr, /records are lost/);
+  await eventually(() =>
+    assert.match(cluster.node(2).stderr, /missing at the end of log last-0 are restored/)
+  );
+  assert.doesNotMatch(cluster.node(2).stderr, /has permanently lost records/);
   assert.doesNotMatch(cluster.node(3).stderr, /truncat(ed|ing) a log/);
 });
 

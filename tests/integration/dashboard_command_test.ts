@@ -178,6 +178,6 @@ Deno.test("a cluster that checks no passwords lets nobody log in", async () => {
       "--set",
       setting,
     ]);
-    assert.deepEqual([code, stderr.includes(`when the cluster has ${setting}`)], [2, true], stderr);
+    assert.deepEqual([code, stderr.includes(`because the cluster uses ${setting}`)], [2, true], stderr);
   }
 });

@@ -73,9 +73,12 @@ Deno.test("what cannot be had of listeners is refused with its name", async () =
   using client = await WireClient.connect(insideOf(node));
   const taken = insideOf(node).port;
   const cases: [Record<string, string>, RegExp][] = [
-    [{ "listeners": "OUTSIDE://:0,CONTROLLER://127.0.0.1:0" }, /INSIDE is the inter-broker listener/],
-    [{ "listeners": FIXED.replace(":0,", ":1,") }, /INSIDE is the inter-broker listener/],
-    [{ "listeners": "INSIDE://127.0.0.1:0" }, /CONTROLLER is a controller listener/],
+    [
+      { "listeners": "OUTSIDE://:0,CONTROLLER://127.0.0.1:0" },
+      /remove INSIDE .* it is the inter-broker listener/,
+    ],
+    [{ "listeners": FIXED.replace(":0,", ":1,") }, /remove INSIDE .* it is the inter-broker listener/],
+    [{ "listeners": "INSIDE://127.0.0.1:0" }, /remove CONTROLLER .* it is a controller listener/],
     [{ "listeners": `${FIXED},NEW://127.0.0.1:${taken}` }, new RegExp(`127.0.0.1:${taken}`)],
     [{ "listeners": `${FIXED},OTHER://127.0.0.1:0` }, /"OTHER" has no security protocol/],
     [{ "listeners": `${FIXED},NEW` }, /"NEW"; expected NAME:\/\/HOST:PORT/],

@@ -62,7 +62,7 @@ Deno.test("a metadata log in another of the directories is not taken for a missi
   const other = temporaryDirectory();
   await assert.rejects(startNode({ "log.dirs": `${other},${directory}` }), {
     name: "UsageError",
-    message: new RegExp(`metadata log is in ${directory}, .*expected metadata\\.log\\.dir=${directory}`),
+    message: new RegExp(`metadata log is in ${directory}, .*set metadata\\.log\\.dir=${directory}`),
   });
   await using node = await startNode({
     "log.dirs": `${other},${directory}`,

@@ -314,7 +314,9 @@ Deno.test("adoption: a directory of a newer Kafka is refused with the reason, no
     [
       encodeMetadataRecord({ type: "FeatureLevelRecord", data: feature }, LATEST_METADATA_VERSION),
       new RegExp(
-        `at metadata\\.version ${newest + 1}, but this version of Sluice supports only up to ${newest}`,
+        `uses metadata\\.version level ${
+          newest + 1
+        }, but this version of Sluice supports only levels up to ${newest}`,
       ),
     ],
     // Frame version 1, a type that nobody has yet, version 0.

@@ -102,7 +102,7 @@ Deno.test("cluster upgrade raises the features that are below what the brokers s
   assert.deepEqual(await json("cluster upgrade transaction.version=1"), [{ ...transaction, to: 1 }]);
   assert.match(
     (await run("cluster upgrade group.version=7")).stderr,
-    /invalid level in "group.version=7"; expected 0 to 1/,
+    /invalid feature level in "group.version=7"; expected a level from 0 to 1/,
   );
   assert.match((await run("cluster upgrade groups")).stderr, /unknown feature "groups"/);
   assert.equal((await run("cluster upgrade")).code, 0);
@@ -119,7 +119,7 @@ Deno.test("cluster log-level changes what a broker logs", async () => {
   assert.match((await run("cluster log-level warning --broker 1")).stdout, /1\s+warning\n$/);
   assert.match(
     (await run("cluster log-level debug --broker 2")).stderr,
-    /broker 2 is not running; expected one of 1/,
+    /broker 2 is not running; the running brokers are 1/,
   );
   assert.doesNotMatch((await broker.stop()).stderr, /"stopping"/);
 });

@@ -101,7 +101,10 @@ Deno.test("cli schema: another registry takes over the schemas with their ids", 
   const exported = await from.done(["export"]);
   assert.equal(exported.trim().split("\n").length, 2);
   const damaged = await to.run(["import"], exported.replace(/"references":\[/, "$&null,"));
-  assert.match(damaged.stderr, /line 2: expected an object with subject, version, id and schema/);
+  assert.match(
+    damaged.stderr,
+    /line 2 is invalid; expected a JSON object with the fields subject, version, id and schema/,
+  );
   await to.done(["import"], exported.trim().split("\n").reverse().join("\n"));
   assert.equal(await to.done(["export"]), exported);
   assert.match(exported, /"id":2/);

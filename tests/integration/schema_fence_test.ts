@@ -65,7 +65,7 @@ Deno.test("fence: a record that passes a limit costs only itself, over HTTP and 
     body: { value: "slow", valueSchema: { id } },
   });
   assert.match(refused.detail, /cannot be checked: .*schema.job.max.ms/);
-  assert.match(node.log.join("\n"), /a schema job was stopped at its limit.*writing t/);
+  assert.match(node.log.join("\n"), /stopped processing a schema, because it exceeded.*writing t/);
 
   for (const json of [`"slow"`, "5"]) {
     await node.rest.done("POST", "/topics/t/produce", {
@@ -112,7 +112,10 @@ Deno.test("cli: keys are read as the user says, and never as the numbers of anot
       (await run(`consume accounts -n 1 --key-as ${folder}/long.avsc --format %k`)).stdout,
       "8192\n",
     );
-    assert.match((await run("consume accounts -n 1 --key-as lnog")).stderr, /unknown type or file/);
+    assert.match(
+      (await run("consume accounts -n 1 --key-as lnog")).stderr,
+      /neither a known type nor an existing schema file/,
+    );
     assert.equal(
       (await node.rest.done("GET", "/topics/accounts/records?keyAs=long")).records[0].decodedKey,
       25198593,

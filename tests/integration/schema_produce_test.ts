@@ -144,7 +144,7 @@ Deno.test("cli produce: schemas that are not to be had are told before anything 
   const port = freePort();
   await done("produce a --schema DIR/order.avsc", `{"id":1}`);
   const refused = [
-    ["--schema b-value", 1, /"b-value" is neither a file nor a subject that has a schema/],
+    ["--schema b-value", 1, /schema "b-value" not found: no file and no registry subject/],
     ["--schema DIR/order.json", 1, /a-value/],
     [`--schema a-value --registry http://127.0.0.1:${port}`, 3, /no schema registry can be reached/],
     [
@@ -241,5 +241,8 @@ Deno.test("cli produce: warns when readers would take the id for a schema of ano
   const [own, foreign] = [await produce("a"), await produce("b")];
   assert.deepEqual([own.code, foreign.code], [0, 0]);
   assert.doesNotMatch(own.stderr, /warning/);
-  assert.match(foreign.stderr, /id 1 of ":.team:a-value" is also the id of a schema in another context/);
+  assert.match(
+    foreign.stderr,
+    /id 1 of ":.team:a-value" also identifies a different schema in another registry context/,
+  );
 });

@@ -239,7 +239,7 @@ Deno.test("rest: what does not fit a schema is refused with its place, and nothi
   assert.match(await refused(422, many), /\/records\/1\/value .*id: expected long/);
   const transaction = { topics: { t: [{ value: wrong, valueSchema }] } };
   assert.match(await refused(422, transaction, "/transactions"), /topics\.t\[0\].*id: expected long/);
-  assert.match(await refused(422, { valueBase64: "AA==", valueSchema }), /expected value as JSON/);
+  assert.match(await refused(422, { valueBase64: "AA==", valueSchema }), /send the data as JSON in "value"/);
   const headers = { __value_schema_id: "x" };
   assert.match(await refused(422, { value, valueSchema, headers }), /conflicts with valueSchema/);
   assert.match(await refused(422, { value, valueSchema: {} }), /expected id or subject or schema/);

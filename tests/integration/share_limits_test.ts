@@ -148,7 +148,7 @@ Deno.test("the broker's configs give groups their defaults and limits", async ()
   await client.send(deleteRecords, 2, { topics, timeoutMs: 10_000 });
   assert.deepEqual(await one.take(), ["250-299#1"]);
   await until(
-    () => /deleted before a share group had finished them.*"offsets":2(49|50)/.test(broker.stderr),
+    () => /deleted before a share group had finished processing them.*"offsets":2(49|50)/.test(broker.stderr),
     "the warning",
   );
 

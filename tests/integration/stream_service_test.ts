@@ -181,7 +181,7 @@ Deno.test("code that blocks for longer than the session timeout ends the program
   const block = () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_000);
   await using run = await w.start(() => stream(w.input).peek(block).to(w.output), { sessionTimeout: "1s" });
   await run.says(
-    /\.in-0 at offset 0: the program took \d+ ms, and its results could not be committed in 3 attempts/,
+    /failed to commit the results of .*\.in-0 at offset 0 in 3 attempts, because processing took \d+ ms/,
   );
 });
 
@@ -218,7 +218,7 @@ Deno.test("topics that are joined but were partitioned by different hashes are w
   await produce(w.cluster, w.input, records);
   const byCrc32 = (key: Uint8Array) => (extendCrc32(0, key, 0, key.length) >>> 0) % 3;
   await produce(w.cluster, other, records.map((record) => ({ ...record, partition: byCrc32(record.key!) })));
-  await run.says(/partitioned differently.*\.in" by murmur2 .*\.other" by CRC32/);
+  await run.says(/use different partitioners.*\.in" by murmur2 .*\.other" by CRC32/);
 });
 
 Deno.test("stores of two instances are queried by either, by the command and over HTTP", async () => {
@@ -271,5 +271,5 @@ Deno.test("a result that a broker refuses ends the program, which names the reco
   await using run = await w.start(() =>
     stream(w.input).mapValues(() => "x".repeat(2_000_000)).to(() => w.output)
   );
-  await run.says(/a result of .*\.in-0 at offset 0 was rejected: .*\.out-0/);
+  await run.says(/rejected an output record .* from .*\.in-0 at offset 0: .*\.out-0/);
 });

@@ -153,7 +153,7 @@ Deno.test("remote.storage.*: the store is told who gives it credentials, unless 
   assert.deepEqual([withKeys.webIdentity, withKeys.container, withKeys.instanceEndpoint], [null, null, null]);
   assert.throws(
     () => sourcesOf({ "remote.storage.web.identity.token.file": "/token" }),
-    /remote\.storage\.role\.arn is not set; expected the role to assume with the token in \/token/,
+    /remote\.storage\.role\.arn is not set; set it to the role to assume with the web identity token in \/token/,
   );
 });
 
@@ -256,6 +256,6 @@ Deno.test("rsm.config.encryption.*: a broker stores what only those with the key
   assert.equal(Deno.readTextFileSync(stored!).includes("......"), false);
   assert.throws(
     () => storeSettings(BrokerConfig.of({ "rsm.config.encryption.enabled": true })),
-    /rsm\.config\.encryption\.key\.pair\.id: is not set, expected one of/,
+    /rsm\.config\.encryption\.key\.pair\.id is not set; set it to one of/,
   );
 });

@@ -31,13 +31,13 @@ Deno.test("handover: refuses a node that runs or was killed, and a store that is
   const { node, directory, handOver, assertRefused } = await startFilled();
   await assertRefused(/a node is using .*: stop it first/);
   await node[Symbol.asyncDispose]();
-  await assertRefused(/the remote storage has no marker of cluster/, temporaryDirectory());
+  await assertRefused(/the remote storage does not belong to cluster/, temporaryDirectory());
   assert.match(
     (await handOver()).stdout,
     /^orders-0: offsets 0 to 29 are in remote storage\nKafka can start now/,
   );
   Deno.removeSync(`${directory}/.kafka_cleanshutdown`);
-  await assertRefused(/has not stopped cleanly/);
+  await assertRefused(/was not shut down cleanly/);
 });
 
 Deno.test("handover: says how to create Kafka's topic where it is missing", async () => {

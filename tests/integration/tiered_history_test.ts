@@ -210,7 +210,7 @@ Deno.test("history: a node that joins refuses a store without the cluster's mark
   await using second = await run(other, temporaryDirectory(), {
     ...{ "node.id": 2, "cluster.join": bootstrapOf(first.node.address) },
   });
-  await untilLogged(second.node, "it differs from the storage of node 5");
+  await untilLogged(second.node, "this is not the storage that node 5 uses");
   assert.deepEqual([...Deno.readDirSync(other)], []);
 });
 

@@ -93,6 +93,6 @@ Deno.test("remote.storage.url: a node that has used remote storage does not star
   }
   await assert.rejects(
     startNode(settings),
-    /remote\.storage\.url: is not set, but .*file:\/\/.*; set it again/,
+    /remote\.storage\.url is not set, but .*file:\/\/.*\. Set remote\.storage\.url again/,
   );
 });

@@ -278,7 +278,7 @@ Deno.test("recover: refuses a directory with data, and storage without a cluster
     assert.match(stderr, expected);
     assert.notEqual(code, 0);
   };
-  await refused(recover(full), /is not empty \(it contains meta\.properties\); expected an empty/);
+  await refused(recover(full), /is not empty \(it contains meta\.properties\); use an empty/);
   const free = `${full}/new`;
   await refused(recover(free), /no cluster metadata: it is empty/);
   Deno.mkdirSync(`${storage}/photos`);

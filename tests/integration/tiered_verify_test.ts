@@ -50,7 +50,7 @@ Deno.test("verify: remote storage that is sound, and what is damaged, missing or
   const expected = [
     /^0: offsets 10 to 19 are missing$/,
     /^0{20}-.*\.log: crc mismatch/,
-    /^0{18}20-.*\.log: .*10 bytes at 0, expected \d+$/,
+    /^0{18}20-.*\.log: .*got only 10 of \d+ bytes at position 0$/,
     /^0{18}30-.*\.indexes: is missing, but its manifest exists$/,
     /\.checkpoint: /,
   ];

@@ -145,7 +145,10 @@ Deno.test("work: --delay needs a unit and warns of retention, and --exit says th
     runCommand(["produce", "far", "--delay", delay, "-b", bootstrapOf(shared.address)], { input: "job\n" });
   assert.match((await produce("5")).stderr, /expected a number with a unit/);
   assert.doesNotMatch((await produce("1h")).stderr, /deleted/);
-  assert.match((await produce("30d")).stderr, /may be deleted before they are due.*retention.ms=604800000/);
+  assert.match(
+    (await produce("30d")).stderr,
+    /may delete the delayed records before their delivery time.*retention.ms=604800000/,
+  );
   const work = startWork("far", "--exit", "--", "true");
   await until(() => work.process.stderr.text.includes("waiting for unfinished records"), "the note");
   work.process.signal("SIGTERM");

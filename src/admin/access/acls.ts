@@ -152,7 +152,9 @@ export function aclsOf({ user, operations, resources, deny, host = WILDCARD }: {
   readonly host?: string | undefined;
 }): Acl[] {
   if (operations.includes(AclOperation.ANY)) {
-    throw new UsageError('the operation "any" is only for filters; expected "all"');
+    throw new UsageError(
+      'invalid operation "any" for an ACL: it is valid only in filters; use "all" instead',
+    );
   }
   // Rejects an empty user name or an invalid host. Like Kafka, the brokers would store such an ACL, but it would never
   // match a client.
@@ -168,7 +170,11 @@ export function aclsOf({ user, operations, resources, deny, host = WILDCARD }: {
   }
   const permissionType = deny ? PermissionType.DENY : PermissionType.ALLOW;
   return resources.flatMap(({ resourceName, ...resource }) => {
-    if (resourceName === null) throw new UsageError('an ACL needs a resource; "any" is only for filters');
+    if (resourceName === null) {
+      throw new UsageError(
+        'invalid resource "any" for an ACL: it is valid only in filters; name a resource, such as topic:orders',
+      );
+    }
     return operations.map((operation) => ({
       ...resource,
       resourceName,

@@ -73,7 +73,7 @@ export const listConnections = operation({
     if (broker !== undefined && !running.includes(broker)) {
       throw new OperationError(
         "missing",
-        `broker ${broker} is not running; expected one of ${running.join(", ")}`,
+        `broker ${broker} is not running; the running brokers are ${running.join(", ")}`,
       );
     }
     const results = await Promise.all(
@@ -104,7 +104,7 @@ async function connectionsOf(
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error;
     const reason = error instanceof NotServedError
-      ? "it is not a Sluice broker of this version, and Kafka's protocol has no API that lists connections"
+      ? "this broker cannot list its connections: only Sluice brokers of this version support that"
       : error.message;
     return { broker, reason };
   }

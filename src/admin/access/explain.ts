@@ -44,7 +44,7 @@ export const explainAccess = operation({
   async run(cluster, { user, resource }) {
     const { resourceName = null } = resource ?? {};
     if (user === undefined && resourceName === null) {
-      throw new UsageError("missing user or resource; expected one of them");
+      throw new UsageError("missing user and resource; specify at least one of them");
     }
     const everything = {
       principal: null,

@@ -26,7 +26,7 @@ function partsOf({ user, clientId, ip }: ShapeOf<typeof entity>): client.QuotaPa
 export function requiredParts(input: ShapeOf<typeof entity>): client.QuotaPart[] {
   const parts = partsOf(input);
   if (parts.length === 0) {
-    throw new UsageError("missing quota target; expected a user, a client id or an address");
+    throw new UsageError("missing quota target; specify a user, a client id or an address");
   }
   return parts;
 }

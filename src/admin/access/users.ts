@@ -40,7 +40,7 @@ export async function expectUser(
     );
   }
   if (!exists && expected === "existing") {
-    throw new OperationError("missing", `there is no user "${name}"; "sluice user create" creates one`);
+    throw new OperationError("missing", `there is no user "${name}"; create it with "sluice user create"`);
   }
 }
 

@@ -25,7 +25,9 @@ const PER_REQUEST = 5_000;
 
 function readRule(rule: Field): Acl[] {
   const fields = rule.fields(["user", "principal", "operations", "resources", "deny", "host"]);
-  if (fields.user && fields.principal) throw rule.invalid("expected either user or principal");
+  if (fields.user && fields.principal) {
+    throw rule.invalid('"user" and "principal" cannot be used together; remove one of them');
+  }
   const user = (fields.user ?? fields.principal ?? rule.missing("user")).read(aclUser);
   if (fields.principal && !user.includes(":")) throw fields.principal.invalid("expected TYPE:NAME");
   const operationOf = (field: Field) => field.read(addAcls.input.operations);

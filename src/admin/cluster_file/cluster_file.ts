@@ -76,7 +76,7 @@ export async function exportCluster(target: Target, names: readonly SectionName[
       if (("size" in section ? section.size : section.length) > 0) content.set(name, section);
     } catch (error) {
       if (!(error instanceof NotServedError)) throw error;
-      target.note(`${name} are not exported: ${error.message}`);
+      target.note(`cannot export the section "${name}": ${error.message}`);
     }
   }
   const document = new Document(content, { aliasDuplicateObjects: false });

@@ -77,7 +77,7 @@ export class WantedConfigs {
       const near = misspelling(name, table);
       if (near !== null) throw field.invalid(`unknown config; did you mean ${near}?`);
       if (field.isBlank) {
-        throw field.invalid('missing value; write null for the default, or "" for an empty text');
+        throw field.invalid('missing value; write null for the default, or "" for an empty string');
       }
       const isSecret = field.isMap || definitionIn(table, baseName(name))?.type === "password";
       const text = () => field.oneOrMore().map((one) => one.text()).join();

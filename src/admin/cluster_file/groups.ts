@@ -10,7 +10,7 @@ const resourceOf = (name: string) => ({ type: ResourceType.GROUP, name });
 
 async function configuredGroups({ cluster, note }: Target): Promise<string[]> {
   const names = await groupsWithConfigs(cluster);
-  if (names === null) note("the configs of groups are left out: brokers before Kafka 4.1 cannot list them");
+  if (names === null) note("group configs are skipped: brokers before Kafka 4.1 cannot list them");
   return names ?? [];
 }
 

@@ -50,7 +50,9 @@ function readVersion(
   { file, schema, type, references }: Partial<Record<(typeof VERSION_KEYS)[number], Field>>,
   { subject, field, sources }: { readonly subject: string; readonly field: Field; readonly sources: Sources },
 ): WantedSubject["versions"][number] {
-  if ((file === undefined) === (schema === undefined)) throw field.invalid("expected either file or schema");
+  if ((file === undefined) === (schema === undefined)) {
+    throw field.invalid('exactly one of "file" and "schema" is required');
+  }
   if (schema?.isMap) throw schema.invalid('expected the schema as text; put it in quotes, or after "|"');
   const text = file === undefined ? schema!.text() : fileText(file, sources);
   if (text.trim() === "") throw field.invalid("the schema is empty");
@@ -69,7 +71,12 @@ function readSubject(subject: string, field: Field, sources: Sources): WantedSub
   const { compatibility, versions, ...single } = field.fields(["compatibility", "versions", ...VERSION_KEYS]);
   const isSingle = Object.keys(single).length > 0;
   if (subject === ALL) field.fields(["compatibility"]);
-  if (isSingle && versions !== undefined) throw field.invalid("expected either versions or a single schema");
+  if (isSingle && versions !== undefined) {
+    throw field.invalid(
+      '"versions" cannot be used together with the fields of a single schema; move those fields into ' +
+        '"versions"',
+    );
+  }
   return {
     field,
     level: choiceOf(compatibility, COMPATIBILITY_LEVELS),
@@ -179,7 +186,10 @@ function exportedVersions(versions: readonly StoredSchema[], { note }: Target): 
     note(`subject "${subject}" has deleted versions; in a new registry its versions get other numbers`);
   }
   if (versions.some(({ metadata, ruleSet }) => metadata !== null || ruleSet !== null)) {
-    note(`the metadata and rules of subject "${subject}" are not exported; "sluice schema export" has them`);
+    note(
+      `the metadata and rules of subject "${subject}" are not exported; use "sluice schema export" to ` +
+        "export them",
+    );
   }
   return versions.map(({ schemaType, schema, references }) => ({
     type: schemaType,

@@ -35,10 +35,16 @@ export class Secret {
     this.#field = field;
     if (!field.isMap) {
       this.value = field.text();
-      if (/^\$\{.*\}$/.test(this.value)) throw field.invalid("variables are written as { env: NAME }");
+      if (/^\$\{.*\}$/.test(this.value)) {
+        throw field.invalid(
+          "unsupported variable syntax; write { env: NAME } to use an environment variable",
+        );
+      }
     } else {
       const { env, file } = field.fields(["env", "file"]);
-      if ((env === undefined) === (file === undefined)) throw field.invalid("expected either env or file");
+      if ((env === undefined) === (file === undefined)) {
+        throw field.invalid('exactly one of "env" and "file" is required');
+      }
       this.#variable = env?.text();
       this.value = file === undefined
         ? sources.env(this.#variable!) || null
@@ -61,8 +67,8 @@ export class Secret {
     if (resetSecrets) return true;
     const reason = this.value === null
       ? `${this.#variable} is not set`
-      : 'it cannot be compared; "sluice apply --reset-secrets" sets it';
-    note(`${this.#field.place}: the existing secret stays, because ${reason}`);
+      : 'it cannot be read for comparison; run "sluice apply --reset-secrets" to overwrite it';
+    note(`${this.#field.place}: the existing secret is not changed, because ${reason}`);
     return false;
   }
 }

@@ -109,7 +109,7 @@ export const usersSection: Section = {
       const superUsers = others.length === 0 ? [] : await section.requested(superUsersOf(cluster));
       const details = superUsers.length > 0
         ? []
-        : ["warning: may be a super user or the login of the brokers"];
+        : ["warning: this user may be a super user, or the user that the brokers log in with"];
       for (const user of others) {
         if (user === cluster.options.login?.who?.user) {
           throw section.impossible(

@@ -71,7 +71,7 @@ export const resetGroup = operation({
   waitsFor: "coordinator",
   async run(cluster, { group, topics, to, shift, share, dryRun }, caller) {
     if ((to === undefined) === (shift === undefined)) {
-      throw new OperationError("invalid", "expected either to or shift");
+      throw new OperationError("invalid", 'exactly one of "to" and "shift" is required');
     }
     for (const { topic } of topics ?? []) caller.demand(TopicRight.READ, topic);
     const admin = new GroupAdmin(cluster, group);

@@ -79,7 +79,7 @@ export async function parseFilter(text: string): Promise<Filter> {
   } catch (error) {
     throw invalid(
       `${messageOf(error)}${
-        /[^=!<>]=[^=>]/.test(text) ? "; a single = is not supported, == compares values" : ""
+        /[^=!<>]=[^=>]/.test(text) ? "; a single = is not supported: use == to compare values" : ""
       }`,
     );
   }
@@ -159,14 +159,18 @@ class Compiler {
         return (scope) => elements.map((element) => element(scope));
       }
       case "Compound":
-        throw invalid("expected one expression; && and || combine conditions");
+        throw invalid("the filter must be exactly one expression; combine conditions with && or ||");
       default:
         throw invalid(`unsupported syntax: ${node.type}`);
     }
   }
 
   #literal({ value, raw }: jsep.Literal): Evaluate {
-    if (value instanceof RegExp) throw invalid(`a regular expression needs a test, as in ${raw}.test(key)`);
+    if (value instanceof RegExp) {
+      throw invalid(
+        `a regular expression cannot be used alone; call its test method, as in ${raw}.test(key)`,
+      );
+    }
     const constant = typeof value === "number"
       ? numberOf(raw)
       : typeof value === "string"
@@ -257,7 +261,7 @@ class Compiler {
 
   /** Compiles `Date.parse(text)`. A time without a time zone is read as UTC. */
   #time(owner: Node, argument: Node): Evaluate {
-    if (owner["name"] !== "Date") throw invalid("parse is only a method of Date");
+    if (owner["name"] !== "Date") throw invalid("parse can be called only on Date, as in Date.parse(text)");
     if (argument.type === "Literal") {
       const ms = parseMoment(String(argument["value"]));
       if (ms === null) {
@@ -272,7 +276,7 @@ class Compiler {
   /** Compiles `/pattern/.test(text)`. Uses RE2, whose run time is linear in the length of the text. */
   #test({ value }: Node, argument: Node): Evaluate {
     if (!(value instanceof RegExp)) {
-      throw invalid("test is only a method of a regular expression, as in /^eu-/.test(key)");
+      throw invalid("test can be called only on a regular expression, as in /^eu-/.test(key)");
     }
     if (/[^imsu]/.test(value.flags)) {
       throw invalid(`unsupported flags "${value.flags}"; expected i, m, s or u`);

@@ -51,8 +51,9 @@ export class Scope {
   spend(cost: number): void {
     if ((this.#cost += cost) <= MAX_COST) return;
     throw new UsageError(
-      `the filter is too expensive for the record at offset ${this.record.offset} of partition ${this.partition}; ` +
-        "simplify it, or begin with a cheaper condition such as offset != N",
+      `the filter is too expensive to evaluate for the record at offset ${this.record.offset} of ` +
+        `partition ${this.partition}; simplify the filter, or skip this record by starting the filter ` +
+        `with "offset != ${this.record.offset} &&"`,
     );
   }
 

@@ -120,7 +120,7 @@ export const alterTopic = operation({
   async run(cluster, { topic, partitions, configs = {} }, caller) {
     const changes = changesOf(configs);
     if (changes.length === 0 && partitions === undefined) {
-      throw new OperationError("invalid", "nothing to change; expected partitions or configs");
+      throw new OperationError("invalid", 'nothing to change; specify "partitions" or "configs"');
     }
     const action = `change topic "${topic}"`;
     if (changes.length > 0) {

@@ -314,7 +314,10 @@ export class BrokerLifecycle {
       }, { timeoutMs: isFarewell ? FAREWELL_TIMEOUT_MS : Math.max(heartbeatIntervalMs * 2, 1_000) });
       if (response.errorCode === ErrorCode.STALE_BROKER_EPOCH && !isFarewell) {
         if (await this.#wasRemoved() && !this.#mayReturn()) {
-          this.#complain("this broker is no longer part of the cluster", "it was removed; it can be stopped");
+          this.#complain(
+            "this broker is no longer part of the cluster",
+            "it was removed from the cluster; you can stop it",
+          );
           return heartbeatIntervalMs;
         }
         await this.#register();

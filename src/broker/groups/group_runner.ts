@@ -74,10 +74,14 @@ export class GroupRunner extends ShardRunner<GroupEvent, GroupRequest, GroupReco
   #tellTooLarge(group: string, now: Moment): void {
     if (this.#tooLarge.next(group, now.monotonicMs) === null) return;
     const { logger, config } = this.#parts;
-    logger.warn("a group is too large: the metadata and assignments of its members must fit in one record", {
-      group,
-      limit: `max.message.bytes=${config.maxRecordBytes} of ${this.partition.topic}`,
-    });
+    logger.warn(
+      "cannot store a consumer group: the metadata and assignments of its members are too large for one " +
+        "record",
+      {
+        group,
+        limit: `max.message.bytes=${config.maxRecordBytes} of ${this.partition.topic}`,
+      },
+    );
   }
 
   protected override replay(batch: BatchCursor): number {

@@ -52,7 +52,10 @@ async function acceptLoss(
     return ErrorCode.NONE;
   } catch (error) {
     if (!(error instanceof DiskError || error instanceof StoreError)) throw error;
-    logger.error("could not record an accepted loss", { log: partition.log.name, reason: error.message });
+    logger.error("failed to save that an operator has accepted the loss of records", {
+      log: partition.log.name,
+      reason: error.message,
+    });
     return ErrorCode.KAFKA_STORAGE_ERROR;
   }
 }

@@ -26,8 +26,8 @@ const MAX_RATIO: Readonly<Record<CompressionName, number>> = {
 };
 
 const TOO_LARGE =
-  "produce: the batch exceeds max.message.bytes in the topic's codec, or max.decompressed.batch.bytes " +
-  "when decompressed";
+  "produce: the batch is too large: it exceeds max.message.bytes with the topic's compression, or " +
+  "max.decompressed.batch.bytes when decompressed";
 
 /** The settings of a recompression. */
 export interface Recompression {

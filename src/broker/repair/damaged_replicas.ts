@@ -230,7 +230,11 @@ function leaveToStore(log: PartitionLog): void {
 function endShortage({ integrity, context, name }: PartitionLog): void {
   integrity.expectedEnd = 0;
   if (integrity.isLossAccepted || integrity.needsRepair) return;
-  context.report({ kind: "repaired", log: name, message: `log ${name} has its missing end again` });
+  context.report({
+    kind: "repaired",
+    log: name,
+    message: `the records that were missing at the end of log ${name} are restored`,
+  });
 }
 
 /** The offsets that a log lacks, ascending. */

@@ -265,10 +265,13 @@ export class ReplicaManager {
       this.#setAside(partition.topic, partition.partition);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      this.#parts.logger.error("failed to rename a stray partition", {
-        log: log.name,
-        reason: error.message,
-      });
+      this.#parts.logger.error(
+        "failed to rename the directory of a stray partition that is unknown to the cluster",
+        {
+          log: log.name,
+          reason: error.message,
+        },
+      );
     }
   }
 

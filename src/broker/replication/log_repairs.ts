@@ -190,7 +190,7 @@ export class LogRepairs {
     if (log.logEndOffset > logEndOffset) {
       logger.warn("truncating a log to the leader's log end offset", { ...fields, to: logEndOffset });
     } else if (log.logEndOffset < logStartOffset) {
-      logger.info("clearing a log, which continues at the leader's log start offset", {
+      logger.info("truncating a log fully, because it ends before the leader's log start offset", {
         ...fields,
         to: logStartOffset,
       });

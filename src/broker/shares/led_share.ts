@@ -118,7 +118,7 @@ export class LedShare implements FetchWaiter {
     const deleted = state?.onLogStart(this.partition.toldStartOffset) ?? 0;
     if (deleted === 0) return state;
     this.#parts.broker.shares.counters.deleted += deleted;
-    this.warn("records were deleted before a share group had finished them", { offsets: deleted });
+    this.warn("records were deleted before a share group had finished processing them", { offsets: deleted });
     this.flush();
     return state;
   }

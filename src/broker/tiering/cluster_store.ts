@@ -132,12 +132,12 @@ export class ClusterStore {
       id !== nodeId && image.brokers.has(id as typeof nodeId)
     );
     if (user !== undefined) {
-      return `it differs from the storage of node ${user}; mount that disk, or set the same ` +
+      return `this is not the storage that node ${user} uses; mount the same disk, or set the same ` +
         "remote.storage.url as on that node";
     }
     const first = [...image.brokers.keys()].find((id) => isAlive(image, id));
     const isLate = platform.clock.monotonicMs() - this.#beganMs >= times.listingMs;
-    return first === nodeId || isLate ? null : `node ${first} has not written it yet`;
+    return first === nodeId || isLate ? null : `waiting for node ${first} to write that object`;
   }
 
   #checkAfter(delayMs: number): Timer {

@@ -161,7 +161,11 @@ async function append(partition: Partition, tier: PartitionTier, store: ObjectSt
     const records = before.batchesFrom(offset, { maxBytes: Infinity, minOneBatch: true });
     if (records.length === 0) continue;
     const { error } = log.appendAsFollower(records);
-    if (error !== null) throw new StoreError(`cannot follow ${partition.topic}-${partition.index}: ${error}`);
+    if (error !== null) {
+      throw new StoreError(
+        `cannot append records from remote storage to ${partition.topic}-${partition.index}: ${error}`,
+      );
+    }
     partition.onLeaderHighWatermark(log.logEndOffset);
   }
 }

@@ -98,7 +98,7 @@ export class Leftovers {
       }
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
-      logger.warn("could not look for deleted topics in remote storage", { reason: messageOf(error) });
+      logger.warn("failed to check remote storage for data of deleted topics", { reason: messageOf(error) });
     }
   }
 

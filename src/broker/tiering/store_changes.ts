@@ -68,7 +68,11 @@ export class ChangesWriter {
       if (!(error instanceof StoreError)) throw error;
       const reason = error.message;
       if (reason !== this.#reason) {
-        logger.warn("failed to upload the change list for read-only nodes", { reason });
+        logger.warn(
+          "failed to upload the list of recent changes to remote storage; read-only nodes may see new " +
+            "data late",
+          { reason },
+        );
       }
       this.#reason = reason;
     }

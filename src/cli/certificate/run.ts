@@ -13,7 +13,10 @@ export async function makeCertificates(options: CertificateOptions, context: Cli
   const { nodes, clients, directory, days } = options;
   const { disk, clock } = context.platform;
   if (nodes.length + clients.length === 0) {
-    throw new UsageError("expected the hosts of a node, such as node-1,10.0.0.1, or --client NAME");
+    throw new UsageError(
+      "nothing to create a certificate for; pass the hosts of a node (such as node-1,10.0.0.1) or " +
+        "--client NAME",
+    );
   }
   const holders = [
     ...nodes.map((text) => {
@@ -48,7 +51,8 @@ async function authorityIn(directory: string, context: CliContext): Promise<Iden
   }
   if (disk.exists(certificatePath)) {
     throw new UsageError(
-      `${keyPath}: missing key of the CA in ${certificatePath}; it is required to sign certificates`,
+      `cannot sign certificates: the private key ${keyPath} of the CA certificate ${certificatePath} is ` +
+        "missing",
     );
   }
   const authority = await makeAuthority("Sluice", { fromMs: clock.wallMs(), days: AUTHORITY_DAYS });

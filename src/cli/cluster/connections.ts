@@ -47,7 +47,10 @@ export const connectionsCommand = defineCommand({
       SENT: (one) => sizeCell(one.sentBytes, context),
     });
     if (total > connections.length) {
-      await sayLine(context, `${connections.length} of ${total} connections are listed; --limit lists more`);
+      await sayLine(
+        context,
+        `${connections.length} of ${total} connections are listed; raise --limit to see more`,
+      );
     }
     const [first] = unlisted;
     if (first === undefined) return;

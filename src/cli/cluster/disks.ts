@@ -50,7 +50,7 @@ export const disksCommand = defineCommand({
   async run(options, context) {
     const { moves, throttle, wait } = options;
     if (moves.length === 0 && (wait || throttle !== undefined)) {
-      throw new UsageError("missing option --move");
+      throw new UsageError("--wait and --throttle require --move");
     }
     return await withCluster(options, context, async (cluster) => {
       await cluster.refresh([]);

@@ -53,10 +53,14 @@ export const electCommand = defineCommand({
   async run(options, context) {
     const { topics, partitions, preferred, unclean, all } = options;
     if (preferred === unclean) {
-      throw new UsageError("missing election type; expected either --preferred or --unclean");
+      throw new UsageError("exactly one of --preferred and --unclean is required");
     }
     const isNamed = topics.length > 0 || partitions.length > 0;
-    if (all === isNamed) throw new UsageError("missing partitions; expected topics, --partition or --all");
+    if (all === isNamed) {
+      throw new UsageError(
+        "either name the partitions (with topic names or --partition) or pass --all, but not both",
+      );
+    }
     return await withCluster(options, context, async (cluster) => {
       const places = all ? null : [...partitions, ...await chosenPartitions(cluster, topics, [])];
       const outcomes = await electLeaders(cluster, preferred ? "preferred" : "unclean", places);

@@ -55,7 +55,7 @@ export const upgradeCommand = defineCommand({
       FROM: (one) => one.from,
       TO: (one) => one.to,
     });
-    if (changes.length === 0) await tell(context, "there is no feature to raise");
+    if (changes.length === 0) await tell(context, "no feature needs an upgrade");
     else if (options.dryRun) await tell(context, "nothing was changed: this is a dry run");
   },
 });
@@ -73,5 +73,7 @@ function namedChange(text: string, features: readonly Feature[]) {
   if (to >= feature.level && to <= feature.supportedLevel) {
     return { name: feature.name, from: feature.level, to };
   }
-  throw new UsageError(`invalid level in "${text}"; expected ${feature.level} to ${feature.supportedLevel}`);
+  throw new UsageError(
+    `invalid feature level in "${text}"; expected a level from ${feature.level} to ${feature.supportedLevel}`,
+  );
 }

@@ -30,7 +30,7 @@ export const logLevelCommand = defineCommand({
       const running = [...cluster.brokers.keys()].sort((a, b) => a - b);
       if (options.broker !== undefined && !running.includes(options.broker)) {
         throw new CommandError(
-          `broker ${options.broker} is not running; expected one of ${running.join(", ")}`,
+          `broker ${options.broker} is not running; the running brokers are ${running.join(", ")}`,
         );
       }
       return await Promise.all(

@@ -44,7 +44,7 @@ export const quorumCommand = defineCommand({
     const { action, node } = options;
     if (action !== undefined && node === undefined) {
       throw new UsageError(
-        `missing controller id for "${action}"; expected "sluice cluster quorum ${action} NODE"`,
+        `missing controller id; run "sluice cluster quorum ${action} NODE"`,
       );
     }
     await withCluster(options, context, async (cluster) => {
@@ -75,7 +75,7 @@ async function add(cluster: Cluster, node: number, at: Address | undefined): Pro
   const name = quorum.replicas.find((one) => one.endpoint !== null)?.endpoint?.name ?? "CONTROLLER";
   const endpoint: ControllerEndpoint | null = at === undefined ? replica.endpoint : { name, ...at };
   if (endpoint === null) {
-    throw new CommandError(`the address of controller ${node} is unknown; expected --address HOST:PORT`);
+    throw new CommandError(`the address of controller ${node} is unknown; pass --address HOST:PORT`);
   }
   await addVoter(cluster, replica, [endpoint]);
 }

@@ -70,14 +70,15 @@ export const reassignCommand = defineCommand({
     }
     if (wanted.length === 0) {
       if (!options.wait) {
-        throw new UsageError("missing option; expected --partition, --file, --cancel or --wait");
+        throw new UsageError("missing option; pass --partition, --file, --cancel or --wait");
       }
       return await withCluster(options, context, (cluster) => waitForMoves(cluster, null, context));
     }
     const complete = wanted.map(({ topic, partition, replicas }) => {
       if (replicas !== null) return { topic, partition, replicas };
       throw new UsageError(
-        `missing brokers for ${topic}:${partition}; expected --partition ${topic}:${partition}=ID,...`,
+        `missing broker ids for partition ${topic}:${partition}; pass --partition ` +
+          `${topic}:${partition}=ID,...`,
       );
     });
     return await withCluster(options, context, async (cluster) => {

@@ -29,7 +29,7 @@ export function chosenResource(
   if (allBrokers) found.push({ type: ResourceType.BROKER, name: "" });
   if (group !== undefined) found.push({ type: ResourceType.GROUP, name: group });
   if (found.length === 1) return found[0]!;
-  throw new UsageError("missing resource; expected one of --topic, --broker, --all-brokers or --group");
+  throw new UsageError("exactly one of --topic, --broker, --all-brokers and --group is required");
 }
 
 /** Returns the table of known configs for the type of a resource. */

@@ -33,7 +33,7 @@ export const setCommand = defineCommand({
       return { name, value };
     });
     if (new Set(changes.map(({ name }) => name)).size < changes.length) {
-      throw new UsageError("a config is given twice");
+      throw new UsageError("the same config is specified more than once; specify each config only once");
     }
     const configs = Object.fromEntries(changes.map(({ name, value }) => [name, value]));
     await withCluster(options, context, (cluster) => setConfigs(cluster, resource, configs));

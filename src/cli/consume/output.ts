@@ -91,7 +91,8 @@ export class RecordOutput {
     if (type !== undefined) return type;
     if (!this.#context.platform.disk.exists(text)) {
       throw new UsageError(
-        `--${part}-as: unknown type or file "${text}"; expected ${PLAIN_TYPES.join(", ")} or a schema file`,
+        `--${part}-as: "${text}" is neither a known type nor an existing schema file; the types are ` +
+          `${PLAIN_TYPES.join(", ")}`,
       );
     }
     const { schemaOfFile } = await import("../shared/schemas/file_schema.ts");

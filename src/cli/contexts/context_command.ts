@@ -65,7 +65,7 @@ async function keptSettings(options: AccessOptions, context: CliContext): Promis
     // Validates the command: this throws for unpaired quotes.
     commandWords(command);
     if (options.passwordFile === undefined) return settings;
-    throw new UsageError("expected either --password-file or sasl.password.command");
+    throw new UsageError("--password-file and sasl.password.command cannot be used together");
   }
   if (user === undefined) return settings;
   const { jaasOfUser, placeOfPassword } = await import("../shared/connection/login.ts");
@@ -102,7 +102,9 @@ export const setCommand = defineCommand({
       settings.set("bootstrap.servers", options.bootstrap.map(formatAddress).join());
     }
     if (!settings.has("bootstrap.servers")) {
-      throw new UsageError("missing cluster address; expected --bootstrap, or bootstrap.servers in --config");
+      throw new UsageError(
+        "missing cluster address; pass --bootstrap, or set bootstrap.servers in the --config file",
+      );
     }
     context.process.writeOwnFile(contextFile(options.name, context), formatProperties(settings));
     forgetBrokers(options.name, context);

@@ -105,7 +105,8 @@ function asProblem(error: unknown): never {
   if (error instanceof HiddenRegistry) {
     throw new Problem(
       403,
-      'this user may not look up the schema registry; "sluice dashboard --registry URL" names it',
+      'this user is not authorized to look up the address of the schema registry; pass it with "sluice ' +
+        'dashboard --registry URL"',
     );
   }
   throw new Problem(404, `no schema registry is configured; use "sluice dashboard --registry URL"`);
@@ -126,8 +127,9 @@ async function accessForUsers(options: DashboardOptions, context: CliContext): P
     : `sasl.mechanism=${mechanism}`;
   if (obstacle !== null) {
     throw new UsageError(
-      `password login is not supported when the cluster has ${obstacle}; expected a loopback address, or ` +
-        "--no-login, which lets every visitor use this command's login",
+      `the dashboard cannot check the passwords of visitors, because the cluster uses ${obstacle}. ` +
+        "Listen on a loopback address, or pass --no-login to let every visitor use this command's " +
+        "credentials",
     );
   }
   const accessFor: AccessFor = (name, password) => {

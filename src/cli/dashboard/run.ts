@@ -20,7 +20,9 @@ const STOP_GRACE_MS = 1_000;
 export async function runDashboard(options: DashboardOptions, context: CliContext): Promise<void> {
   const { platform, process } = context;
   if (platform.http === undefined) throw new UsageError("HTTP is not supported on this platform");
-  if (options.login && options.noLogin) throw new UsageError("expected either --login or --no-login");
+  if (options.login && options.noLogin) {
+    throw new UsageError("--login and --no-login cannot be used together");
+  }
   const address = options.http ?? DEFAULT_ADDRESS;
   const isOpen = !isLoopback(address.host);
   const hasLogin = options.login || (isOpen && !options.noLogin);

@@ -26,8 +26,8 @@ export async function runDemo(options: DemoOptions, context: CliContext): Promis
   if (platform.http === undefined) throw new CommandError("this platform has no HTTP server");
   if (options.http !== undefined && !isLoopback(options.http.host)) {
     throw new UsageError(
-      `--http ${formatAddress(options.http)}: anyone who can reach the demo can kill its nodes; expected ` +
-        "a loopback address, such as 127.0.0.1:8080",
+      `--http ${formatAddress(options.http)} is not allowed, because anyone who can reach the demo can ` +
+        "kill its nodes; use a loopback address, such as 127.0.0.1:8080",
     );
   }
   const directory = process.makeTemporaryDirectory("sluice-demo-");
@@ -106,7 +106,7 @@ class Demo {
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error;
       if (http === USUAL_HTTP) return await this.#listen({ ...http, port: 0 });
-      throw new CommandError(`${messageOf(error)}; --http 127.0.0.1:0 picks a free port`);
+      throw new CommandError(`${messageOf(error)}; pass --http 127.0.0.1:0 to use any free port`);
     }
   }
 

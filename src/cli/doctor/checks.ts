@@ -58,7 +58,8 @@ export async function findingsOf(
 function controllers({ quorum }: ClusterOverview): Finding[] {
   const check = "controllers";
   if (quorum === null) {
-    const detail = "no leader, or no response; a majority of the controllers must be running for any change";
+    const detail =
+      "the controllers have no leader or do not respond; a majority of them must be running for any change";
     return [{ status: "wrong", check, detail }];
   }
   const voters = quorum.replicas.filter(({ isVoter }) => isVoter);
@@ -84,8 +85,8 @@ function controllers({ quorum }: ClusterOverview): Finding[] {
       status: "note",
       check: `node ${id}`,
       detail:
-        `it is running, but was removed from the cluster; "sluice cluster remove ${id} --cancel" admits ` +
-        "it again",
+        'it is running, but was removed from the cluster; to admit it again, run "sluice cluster remove ' +
+        `${id} --cancel"`,
     })),
   ];
 }
@@ -134,10 +135,11 @@ function records(dirs: readonly LogDirDescription[]): Finding[] {
         status: "wrong",
         check: `records of ${topic}-${partition}`,
         detail: isLost
-          ? `broker ${brokerId} has lost ${offsets}, and no replica has a copy; ${command} accepts the loss`
-          : `broker ${brokerId} is missing ${offsets} and is waiting for a copy; at the end of a log, more may be ` +
-            "missing. Start all brokers, or " +
-            `accept the loss with ${command}`,
+          ? `broker ${brokerId} has lost ${offsets}, and no replica has a copy; to accept the loss, run ` +
+            `${command}`
+          : `broker ${brokerId} is missing ${offsets} and is waiting for a copy from another replica. ` +
+            "If these offsets are at the end of the log, later ones may be missing too. Start all " +
+            `brokers, or accept the loss with ${command}`,
       };
     })
   );

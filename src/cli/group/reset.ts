@@ -43,7 +43,7 @@ export const resetCommand = defineCommand({
   ],
   async run(options, context) {
     if (options.allTopics === (options.topics.length > 0)) {
-      throw new UsageError("expected either --topic or --all-topics");
+      throw new UsageError("exactly one of --topic and --all-topics is required");
     }
     const { name: group, to, share, dryRun } = options;
     const target = to.at === "shift"

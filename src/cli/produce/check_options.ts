@@ -39,11 +39,14 @@ function checkSchemas(options: ProduceOptions): void {
     );
   }
   if (options.unregistered && ((schema ?? keySchema) === undefined || registry !== undefined)) {
-    refuse("--no-register", "--schema or --key-schema, and no --registry");
+    refuse("--no-register", "--schema or --key-schema, and cannot be used with --registry");
   }
   const hasKeys = format === "json" || tombstone ||
     (keySeparator ?? options.key ?? options.keyColumn) !== undefined;
   if (keySchema !== undefined && !hasKeys) {
-    refuse("--key-schema", "--key-separator, --tombstone or --format json, or else --key or --key-column");
+    refuse(
+      "--key-schema",
+      "records with keys; pass one of --key, --key-column, --key-separator, --tombstone or --format json",
+    );
   }
 }

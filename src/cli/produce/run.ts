@@ -202,7 +202,7 @@ async function sendLines(sending: Sending, maxRecordBytes: number, input: Input)
     onRetry: (reason, attempts) => {
       if (attempts < TOLD_AFTER_ATTEMPTS || tally.isRetryTold) return;
       tally.isRetryTold = true;
-      cluster.options.logger.warn("the records are not stored yet; retrying", { reason: reason.message });
+      cluster.options.logger.warn("failed to produce records; retrying", { reason: reason.message });
     },
   });
   if (isTyped(options, context)) {
@@ -243,7 +243,7 @@ async function warnOfRetention({ topic, delayMs }: ProduceOptions, cluster: Clus
   const valueOf = async (config: string) => (await topicConfigValues(cluster, [topic], config)).get(topic);
   const retentionMs = Number(await valueOf("retention.ms") ?? -1);
   if (retentionMs < 0 || delayMs < retentionMs || await valueOf("cleanup.policy") === "compact") return;
-  cluster.options.logger.warn("the records may be deleted before they are due", {
+  cluster.options.logger.warn("retention may delete the delayed records before their delivery time", {
     reason: `--delay is ${delayMs} ms, and topic "${topic}" has retention.ms=${retentionMs}`,
   });
 }

@@ -41,7 +41,9 @@ export class RecordWriter {
     const found = this.#options.unregistered || this.#context.platform.disk.exists(name)
       ? await this.#registered(name, part)
       : await this.#schemas.newest(name);
-    if (found === null) throw new CommandError(`"${name}" is neither a file nor a subject that has a schema`);
+    if (found === null) {
+      throw new CommandError(`schema "${name}" not found: no file and no registry subject has this name`);
+    }
     const writer = { id: found.id, schema: found.schema, message };
     await checkWriter(writer, PARTY).catch((error) => {
       throw error instanceof SchemaError ? new UsageError(error.message) : error;
@@ -60,8 +62,9 @@ export class RecordWriter {
     if (read === null || JSON.stringify(read.schema.source) === JSON.stringify(schema.source)) return;
     await sayLine(
       this.#context,
-      `warning: id ${id} of "${subject}" is also the id of a schema in another context; ` +
-        `readers of "${topic}" use that one unless they are given the context or the schema`,
+      `warning: schema id ${id} of "${subject}" also identifies a different schema in another registry ` +
+        `context; consumers of "${topic}" will use that other schema unless you give them the context or ` +
+        "the schema",
     );
   }
 

@@ -28,7 +28,7 @@ export function entityOf({ subject, clientId, ip }: EntityOptions) {
 /** Like {@link entityOf}, but throws if the options name no entity. */
 export function neededEntity(options: EntityOptions) {
   if ((options.subject ?? options.clientId ?? options.ip) === undefined) {
-    throw new UsageError("expected --for, --client-id or --ip");
+    throw new UsageError("missing quota target; pass --for, --client-id or --ip");
   }
   return entityOf(options);
 }

@@ -130,7 +130,8 @@ class Import {
     if (id === undefined || id <= (await maxIdOf(this.#registry, entry) ?? 0)) return;
     const subject = subjectSeenFrom(contextOf(entry.subject), PLACEHOLDER);
     await this.#orWarn(
-      `new schemas may get ids up to ${id}, which the exported registry has used`,
+      `cannot reserve the schema ids up to ${id}, which the source registry has used; new schemas may ` +
+        "reuse them",
       async () => {
         await this.#allowImport(subject, [], []);
         await this.#registry.ask("POST", versionsPath(subject), { id, version: 1, schema: `"null"` });

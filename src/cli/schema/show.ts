@@ -27,7 +27,7 @@ export const showCommand = defineCommand({
   ],
   async run({ subject, version, id, ...options }, context) {
     if ((subject === undefined) === (id === undefined) || (id !== undefined && version !== undefined)) {
-      throw new UsageError("expected either a subject or --id");
+      throw new UsageError("pass either a subject (with an optional version) or --id");
     }
     const registry = await openRegistry(options, context);
     const path = subject === undefined

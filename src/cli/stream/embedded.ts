@@ -39,7 +39,9 @@ function instanceOptionsOf(options: StartOptions): InstanceOptions {
     throw new UsageError(`start: unknown guarantee "${guarantee}"; expected exactly-once or at-least-once`);
   }
   if (standbyReplicas !== undefined && !(Number.isInteger(standbyReplicas) && standbyReplicas >= 0)) {
-    throw new UsageError(`start: standbyReplicas is ${standbyReplicas}; expected a non-negative integer`);
+    throw new UsageError(
+      `start: invalid standbyReplicas ${standbyReplicas}; expected a non-negative integer`,
+    );
   }
   const ms = (name: keyof StartOptions) =>
     options[name] === undefined ? undefined : msOf(options[name] as Duration, name);
@@ -66,7 +68,7 @@ export async function startProgram(program: Program, options: StartOptions): Pro
   const applicationId = checkedApplicationId(options.applicationId, "the option applicationId");
   if (program.nodes.length === 0) {
     throw new UsageError(
-      "start: the program declares no stream; expected a function that calls stream() or table()",
+      "start: the program declares no stream; call stream() or table() in the function that you pass",
     );
   }
   const context = { platform: await currentPlatform(), process: await currentProcess(), command: "start" };
@@ -179,7 +181,9 @@ class EmbeddedStream implements RunningStream {
 
   async #ask(query: StoreQuery): Promise<PlacedRow[]> {
     if (this.#isOver) {
-      throw new UsageError(`cannot query store "${query.store}": the instance has ${this.state}`);
+      throw new UsageError(
+        `cannot query store "${query.store}": the state of this instance is "${this.state}"`,
+      );
     }
     const cluster = this.#idle.pop() ?? new Cluster(this.#running!.cluster.options);
     this.#busy.add(cluster);

@@ -107,7 +107,8 @@ async function stateDirectoryOf(
   const { platform, process } = context;
   const inMemory = (reason: string) => {
     logger.warn(
-      `stores are in memory, up to ${stateBytes} bytes, and are restored from the cluster at each start`,
+      `cannot keep the state stores on disk; they are kept in memory (at most ${stateBytes} bytes) and ` +
+        "restored from the cluster at each start",
       { reason },
     );
     return null;

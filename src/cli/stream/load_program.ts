@@ -65,7 +65,9 @@ export async function loadProgram(file: string, context: CliContext, code = file
     ]);
   }
   if (program.nodes.length > 0) return program;
-  throw new UsageError(`"${file}" declares no stream; expected a file that calls stream() of "${LIBRARY}"`);
+  throw new UsageError(
+    `"${file}" declares no stream; import stream() from "${LIBRARY}" and call it in this file`,
+  );
 }
 
 /** If an error was thrown in the user's code, adds its location in that code. Returns other errors unchanged. */

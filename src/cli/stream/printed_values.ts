@@ -73,8 +73,8 @@ export class PrintedValues {
     this.#hasWarned = true;
     await sayLine(
       this.#context,
-      'quoted digits stay strings here, but "sluice stream run" reads 64-bit Protobuf integers as ' +
-        `numbers: ${reason.split("\n")[0]}; use --bootstrap or --registry to load the schemas`,
+      `cannot load the schemas (${reason.split("\n")[0]}), so 64-bit Protobuf integers stay strings ` +
+        'here, while "sluice stream run" reads them as numbers; pass --bootstrap or --registry',
     );
   }
 }

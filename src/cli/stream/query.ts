@@ -77,7 +77,7 @@ export const queryCommand = defineCommand({
       );
     }
     if (found.length > limit) {
-      await sayLine(context, `there are more than ${limit} rows; --limit N prints more`);
+      await sayLine(context, `there are more than ${limit} rows; pass --limit N to print more`);
     }
     if (key !== undefined && rows.length === 0) throw new CommandError(`store "${store}" has no key ${key}`);
     return ExitCode.DONE;

@@ -35,7 +35,7 @@ export const alterCommand = defineCommand({
     const { configs, connection } = splitConfigs(options);
     const changes = [...configs, ...options.deleteConfigs.map((config) => [config, null] as const)];
     if (partitions === undefined && changes.length === 0) {
-      throw new UsageError("missing option; expected --partitions, --config or --delete-config");
+      throw new UsageError("missing option; pass --partitions, --config or --delete-config");
     }
     const input = { topic: name, partitions, configs: distinctConfigs(changes) };
     await withCluster(connection, context, (cluster) => alterTopic.run(cluster, input));

@@ -33,7 +33,7 @@ export const analyzeCommand = defineCommand({
   ],
   async run(options, context) {
     const { lastMs } = options;
-    if (lastMs === 0) throw new UsageError("--last: expected a duration above 0");
+    if (lastMs === 0) throw new UsageError("invalid --last 0; expected a duration above 0, such as 1h");
     const from = { at: "time", timestampMs: Math.floor(context.platform.clock.wallMs()) - lastMs } as const;
     const found = await withCluster(options, context, async (cluster) => {
       const places = await chosenPartitions(cluster, await matchingTopics(cluster, options.names), []);

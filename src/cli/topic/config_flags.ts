@@ -34,7 +34,7 @@ export function splitConfigs<O extends ConnectionOptions & { readonly configs: r
   const files = options.configs.flatMap((one) => "file" in one ? [one.file] : []);
   const [clientConfig = options.clientConfig] = files;
   if (files.length + (options.clientConfig === undefined ? 0 : 1) > 1) {
-    throw new UsageError(`"${files.at(-1)}" is a second file of client configs; expected only one`);
+    throw new UsageError(`only one client config file is allowed, but "${files.at(-1)}" is a second one`);
   }
   return { configs, connection: { ...options, clientConfig } };
 }

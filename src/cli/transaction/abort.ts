@@ -29,7 +29,7 @@ export const abortCommand = defineCommand({
   async run(options, context) {
     const { names, hanging } = options;
     if (hanging === (names.length > 0)) {
-      throw new UsageError("expected either transactional ids or --hanging");
+      throw new UsageError("pass either transactional ids or --hanging");
     }
     const refusals = await withCluster(
       options,

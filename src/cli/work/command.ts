@@ -21,7 +21,7 @@ import {
 function parseServiceUrl(text: string): URL {
   const url = URL.canParse(text) ? new URL(text) : null;
   if (url !== null && /^https?:$/.test(url.protocol)) return url;
-  throw new UsageError("invalid URL; expected one that begins with http:// or https://");
+  throw new UsageError("invalid URL; it must begin with http:// or https://");
 }
 
 const flags = {

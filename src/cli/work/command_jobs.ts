@@ -34,7 +34,7 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
   const { jobTimeoutMs, rejectCode = REJECT_CODE } = options;
   const { process, platform: { timers } } = context;
   if (rejectCode > 255) {
-    throw new UsageError(`--reject-code is ${rejectCode}; expected an exit code up to 255`);
+    throw new UsageError(`invalid --reject-code ${rejectCode}; expected an exit code of at most 255`);
   }
   // Checks the command in advance, because a mistyped command would use up a record's delivery attempts.
   const obstacle = whyNotRunnable(words[0]!);
@@ -70,7 +70,8 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
     const bytes = sum(variables.map((pair) => encodeUtf8(pair.join("=")).length));
     if (bytes > MAX_VARIABLE_BYTES) {
       const reason =
-        `the key and headers have ${bytes} bytes as variables; expected at most ${MAX_VARIABLE_BYTES}`;
+        `the record's key and headers are too large for environment variables: ${bytes} bytes, and the ` +
+        `limit is ${MAX_VARIABLE_BYTES}`;
       return { type: "reject", reason };
     }
     const decoder = new TextDecoder();

@@ -13,8 +13,8 @@ import type { Jobs } from "./jobs.ts";
 import { serviceJobs } from "./service_jobs.ts";
 
 const WAITING =
-  "waiting for unfinished records: they are not due yet, are waiting for a retry or for the dead-letter topic, " +
-  "or are held by other workers";
+  "waiting for unfinished records; each is delayed, held by another worker, or waiting to be retried or " +
+  "written to the dead-letter topic";
 
 export async function runWork(options: WorkOptions, context: CliContext): Promise<void> {
   const jobs = jobsOf(options, context);
@@ -62,12 +62,14 @@ export async function runWork(options: WorkOptions, context: CliContext): Promis
 
 function jobsOf(options: WorkOptions, context: CliContext): Jobs {
   const { post, words, jobTimeoutMs, group } = options;
-  if (jobTimeoutMs === 0) throw new UsageError("--timeout is 0; expected a duration such as 30s");
-  if (group === "") throw new UsageError("--group is empty; expected the id of a share group");
+  if (jobTimeoutMs === 0) {
+    throw new UsageError("invalid --timeout 0; expected a duration above 0, such as 30s");
+  }
+  if (group === "") throw new UsageError("--group is empty; pass the id of a share group");
   if (post !== undefined && words.length > 0) {
     throw new UsageError("--post and a command cannot be used together");
   }
   if (post !== undefined) return serviceJobs(post, options, context);
-  if (words.length === 0) throw new UsageError('missing command; expected "-- COMMAND" or --post URL');
+  if (words.length === 0) throw new UsageError('missing command; pass "-- COMMAND" or --post URL');
   return commandJobs(words, options, context);
 }

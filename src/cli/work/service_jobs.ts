@@ -34,7 +34,7 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
   const { http, timers } = platform;
   if (http === undefined) throw new CommandError("HTTP is not supported on this platform");
   if (rejectCode < 300) {
-    throw new UsageError(`--reject-code is ${rejectCode}; expected an HTTP status from 300 on`);
+    throw new UsageError(`invalid --reject-code ${rejectCode}; expected an HTTP status of 300 or higher`);
   }
   const { url, login } = withoutLogin(given);
   const host = url.hostname.replaceAll(/[[\]]/g, "");
@@ -118,7 +118,9 @@ function withoutLogin(given: URL): { readonly url: URL; readonly login: [string,
     const login = encodeUtf8(decodeURIComponent(`${given.username}:${given.password}`));
     return { url, login: [["authorization", `Basic ${toBase64(login)}`]] };
   } catch {
-    throw new UsageError("--post: invalid percent-encoding in the login; expected %25 for a percent sign");
+    throw new UsageError(
+      "--post: invalid percent-encoding in the user name or password of the URL; write a percent sign as %25",
+    );
   }
 }
 

@@ -294,7 +294,7 @@ export class ClientConnection {
     const correlationId = reader.readInt32();
     const pending = this.#pending.shift();
     if (pending?.correlationId !== correlationId) {
-      pending?.reject(new DecodeError("cannot read response: unexpected response"));
+      pending?.reject(new DecodeError("cannot read response: its correlation id does not match the request"));
       throw new DecodeError(`cannot read response: unexpected correlation id ${correlationId}`);
     }
     pending.resolve(reader);

@@ -62,7 +62,7 @@ export class LeaderLookup {
       if (isComplete) this.#retries.reset();
       else await this.#retries.next();
     } catch (error) {
-      logger.warn("cannot look up the leaders", { reason: messageOf(error) });
+      logger.warn("failed to look up the partition leaders", { reason: messageOf(error) });
       await this.#retries.next();
     } finally {
       this.#isAsking = false;

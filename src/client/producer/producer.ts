@@ -225,7 +225,7 @@ export class Producer {
       : new BrokerError(
         `${name}-${partition}`,
         ErrorCode.MESSAGE_TOO_LARGE,
-        `a record of about ${bytes} bytes is larger than ${maxRequestBytes}`,
+        `a record of about ${bytes} bytes exceeds the maximum request size of ${maxRequestBytes} bytes`,
       );
     if (transaction !== undefined) transaction.failure ??= error;
     this.#options.onDelivery?.({ topic: name, partition, count: 1, baseOffset: -1, error });

@@ -120,7 +120,8 @@ export class Queue {
       this.#cluster.options.logger.warn(
         "cannot set the group's start offset, so existing records may be skipped",
         {
-          reason: `it has other members, and this user is not authorized to set its ${OFFSET_RESET}`,
+          reason: "the group has other members, and this user is not authorized to set the group config " +
+            `${OFFSET_RESET}`,
         },
       );
     }

@@ -301,7 +301,8 @@ export class ShareSession {
     const connection = await ClientConnection.open(address, this.#cluster.options);
     if ((connection.versionsOf(shareFetch)?.max ?? 0) >= LEAST_VERSION) return connection;
     connection.close();
-    const reason = `broker ${brokerId} is too old; expected Sluice, or Kafka 4.2 or later`;
+    const reason =
+      `broker ${brokerId} is too old for this share consumer, which requires Sluice, or Kafka 4.2 or later`;
     throw new BrokerError(`fetch for share group "${groupId}"`, ErrorCode.UNSUPPORTED_VERSION, reason);
   }
 

@@ -231,7 +231,9 @@ export class ShareWorker {
     if (!due || !(Number(textOf(due)) > clock.wallMs() + CLOCK_SKEW_MS)) return;
     this.#isEarlyTold = true;
     logger.warn("delayed records were delivered before their due time", {
-      reason: `group "${this.#groupId}" needs ${DELAYED_DELIVERY}=true, which Apache Kafka does not have`,
+      reason:
+        `delayed delivery requires ${DELAYED_DELIVERY}=true on group "${this.#groupId}"; Apache Kafka ` +
+        "does not support this config",
     });
   }
 
@@ -276,7 +278,9 @@ export class ShareWorker {
     } catch (error) {
       if (this.#isStopping) return null;
       if (!isRetriable(error)) this.#fail(error);
-      else this.#cluster.options.logger.warn("cannot look up the leaders", { reason: messageOf(error) });
+      else {this.#cluster.options.logger.warn("failed to look up the partition leaders", {
+          reason: messageOf(error),
+        });}
     }
     return LOOKUP_PAUSE_MS;
   }

@@ -62,7 +62,8 @@ export function withVariables(
         if (value !== undefined) return value;
         if (valueOf === undefined) {
           throw new UsageError(
-            `${setting}: unsupported provider "${className}", which ${name} needs; expected one of ` +
+            `${setting}: unsupported config provider class "${className}" (used by ${name}); expected ` +
+              "one of " +
               [...classes.keys()].join(", "),
           );
         }

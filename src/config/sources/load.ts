@@ -64,7 +64,7 @@ const MAX_SUGGESTIONS = 20;
 function unknownName(name: string, suggests: boolean): string {
   const topicRow = definitionIn(topicTable, name);
   if (topicRow?.broker !== undefined) {
-    return `${name}: is a topic config; the broker-wide default for it is ${topicRow.broker}`;
+    return `${name} is a topic config; to set its default for all topics, use ${topicRow.broker}`;
   }
   const suggestion = suggests ? nearest(name, Object.keys(brokerTable)) : null;
   return `${name}: unknown config` + (suggestion === null ? "" : `; did you mean ${suggestion}?`);
@@ -136,7 +136,8 @@ class Layers {
     const name = "remote.log.storage.system.enable";
     if (this.settings.get(name)?.text !== "true" || this.settings.has("remote.storage.url")) return;
     this.problems.push(
-      `${name}: is true, but remote.storage.url is missing; set it to the location of the remote storage`,
+      `${name} is true, but remote.storage.url is missing; set remote.storage.url to the location of ` +
+        "the remote storage",
     );
   }
 

@@ -50,7 +50,7 @@ export function withoutPluginStorage(
 function urlOf(found: ReadonlyMap<string, string>): string | null {
   const prefix = found.get("key.prefix") ?? "";
   if (prefix !== "" && !prefix.endsWith("/")) {
-    throw new UsageError(`rsm.config.key.prefix: invalid value "${prefix}"; expected a trailing slash`);
+    throw new UsageError(`rsm.config.key.prefix: invalid value "${prefix}"; it must end with a slash`);
   }
   const [bucket, folder] = [found.get("storage.s3.bucket.name"), found.get("storage.root")];
   if (bucket !== undefined) return `s3://${bucket}/${prefix.slice(0, -1)}`;

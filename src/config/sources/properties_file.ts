@@ -68,7 +68,7 @@ export function withoutQuotes(
     if (inner === undefined || (inner.includes(quote!) && !isJaas)) continue;
     if (isJaas || !mayHaveQuotes(name, value.trim())) result.entries.set(name, inner);
     else {result.warnings.push(
-        `${name}: the quotes are part of the value, as in Java; remove them unless you mean that`,
+        `${name}: the quotes are part of the value, as in Java; remove them if that is not intended`,
       );}
   }
   return result;

@@ -29,7 +29,7 @@ export function kraftUpgrade(controller: ControllerContext): UpkeepTask {
       if (!isSupportedByAll) return RETRY_MS;
       const refusal = await upgradeKRaftVersion(controller, DYNAMIC, TIMEOUT_MS);
       if (refusal === null) {
-        logger.info("controllers can now be added and removed");
+        logger.info("upgraded to a dynamic quorum: controllers can now be added and removed");
         return null;
       }
       logger.debug("kraft.version cannot be raised yet", { reason: refusal.message });

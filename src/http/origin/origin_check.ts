@@ -106,8 +106,8 @@ export class OriginCheck {
     if (method === "OPTIONS" || (method === "GET" && isLink(headers))) return;
     throw new Problem(
       403,
-      `requests from "${origin ?? "another site"}" are not allowed; http.allowed.origins lists the ` +
-        "allowed origins",
+      `requests from "${origin ?? "another site"}" are not allowed; to allow an origin, add it to ` +
+        "http.allowed.origins",
     );
   }
 }

@@ -14,7 +14,7 @@ export function textIn(fields: Fields, name: string): string | null {
   const value = fields[name] ?? null;
   if (value === null || typeof value === "string") return value;
   if (value instanceof WrittenNumber) return value.text;
-  if (typeof value === "object") throw unreadable(name, "a text");
+  if (typeof value === "object") throw unreadable(name, "a string");
   return String(value);
 }
 

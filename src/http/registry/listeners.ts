@@ -30,7 +30,8 @@ export function registryListeners(config: BrokerConfig, logger: Logger): Registr
     const isSecure = match[1]!.toLowerCase() === "https";
     if (isSecure && !config.get("http.tls")) {
       throw new UsageError(
-        `${NAME}: "${text}" requires http.tls=true, and uses the same keys and certificates`,
+        `${NAME}: the HTTPS listener "${text}" requires http.tls=true; set it, and the listener will ` +
+          "use the same key and certificate as the HTTP server",
       );
     }
     if (!isLoopback(address.host) && !config.get("http.login")) {

@@ -107,7 +107,10 @@ export class Site {
   async #demandAllTopics(): Promise<void> {
     // Ignores a failure of this check, because the route itself reports an unreachable cluster.
     if (await isHidden(this.#cluster, "__consumer_offsets").catch(() => false)) {
-      throw new Problem(403, "the search for hanging transactions needs READ on all topics");
+      throw new Problem(
+        403,
+        "not authorized to search for hanging transactions: this requires READ permission on all topics",
+      );
     }
   }
 

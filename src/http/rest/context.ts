@@ -54,7 +54,7 @@ export class RestContext {
     this.http = http;
     this.#readable = readableRecords(http);
     this.streams = new Limiter(MAX_STREAMS, "streams");
-    this.waiting = new Limiter(MAX_WAITING, "requests that wait");
+    this.waiting = new Limiter(MAX_WAITING, "waiting requests");
     this.controlling = new Limiter(MAX_CONTROLLING, "requests to the controller");
     http.stopping.addEventListener("abort", () => void this.close());
     this.bodies = new BodyReader(http);

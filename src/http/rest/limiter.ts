@@ -15,7 +15,10 @@ export class Limiter {
   /** Takes a slot, or throws a {@link Problem} with status 429. Call the returned function once to release it. */
   enter(): () => void {
     if (this.#count >= this.#most) {
-      throw new Problem(429, `${this.#most} ${this.#what} are in progress; try again later`);
+      throw new Problem(
+        429,
+        `too many concurrent ${this.#what}: the limit is ${this.#most}; try again later`,
+      );
     }
     this.#count++;
     let entered = true;

@@ -179,7 +179,7 @@ export function checkFollowerBatches(
     if (cursor.baseOffset < nextOffset) {
       return refused(
         "unexpected-offset",
-        `append as follower: offset ${cursor.baseOffset}, expected ${nextOffset}`,
+        `append as follower: unexpected base offset ${cursor.baseOffset}; expected ${nextOffset} or higher`,
       );
     }
     if (baseOffset < 0) baseOffset = cursor.baseOffset;
@@ -196,6 +196,7 @@ function refuseProducer(fault: ProducerFault, batch: BatchView): AppendRefused {
   const { producerId, producerEpoch, baseSequence } = batch;
   return refused(
     fault,
-    `append: ${fault}, producer ${producerId} epoch ${producerEpoch} sequence ${baseSequence}`,
+    `append: rejected a batch of producer ${producerId} with epoch ${producerEpoch} and sequence ` +
+      `${baseSequence}: ${fault}`,
   );
 }

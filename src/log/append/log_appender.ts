@@ -135,7 +135,7 @@ export class LogAppender {
     if (bytes <= segmentBytes) return null;
     return refused(
       "record-list-too-large",
-      `append ${bytes} bytes: the batch exceeds segment.bytes ${segmentBytes}`,
+      `append: the batch of ${bytes} bytes exceeds segment.bytes (${segmentBytes})`,
     );
   }
 

@@ -215,8 +215,8 @@ function wrongTimestamp(record: PassedRecord, { batch, config, nowMs }: Wanted):
   }
   if (isAllowed(timestamp, config, nowMs)) return null;
   const { messageTimestampBeforeMaxMs: before, messageTimestampAfterMaxMs: after } = config;
-  return `timestamp ${timestamp} is out of range; expected at most ${before} ms before and ${after} ms ` +
-    `after ${nowMs}`;
+  return `timestamp ${timestamp} is out of range; it may be at most ${before} ms before or ${after} ms after ` +
+    `the broker's time, ${nowMs}`;
 }
 
 /** Returns true after every `RECORDS_AT_ONCE` records. The check should then yield to the event loop. */

@@ -65,13 +65,15 @@ export function decodeHoldings(bytes: Uint8Array): Holdings {
     else if (word === "end") expectedEnd = first;
     else if (word === "aborted") aborted.push({ baseOffset: first, crc: second });
     else if (open !== null || first <= (closed.at(-1)?.baseOffset ?? -1)) {
-      throw new DecodeError(`cannot read inventory: segment ${first} is out of order`);
+      throw new DecodeError(`cannot read the segment list of the log: segment ${first} is out of order`);
     } else if (word === "closed") closed.push({ baseOffset: first, sizeBytes: second });
     else if (word === "open") open = { baseOffset: first, writtenTo: second };
-    else throw new DecodeError(`cannot read inventory: unknown entry "${word?.slice(0, 40)}"`);
+    else {throw new DecodeError(
+        `cannot read the segment list of the log: unknown entry "${word?.slice(0, 40)}"`,
+      );}
   }
   if (closed.length > 0 && open === null) {
-    throw new DecodeError("cannot read inventory: the open segment is missing");
+    throw new DecodeError("cannot read the segment list of the log: the open segment is missing");
   }
   return { closed, open, aborted, ranges, expectedEnd };
 }

@@ -39,7 +39,9 @@ export function decodeCheckpoint(bytes: Uint8Array, fieldsPerEntry: number): str
     entries.push(fields);
   }
   if (entries.length !== count) {
-    throw new DecodeError(`cannot read checkpoint: ${entries.length} entries, expected ${count}`);
+    throw new DecodeError(
+      `cannot read checkpoint: it has ${entries.length} entries, but its header declares ${count}`,
+    );
   }
   return entries;
 }

@@ -80,7 +80,7 @@ export class LogDisk implements Disk {
 
   /** Returns the actual path on disk. Throws DiskError if the log was deleted. */
   #at(path: string): string {
-    if (this.#isGone) throw new DiskError("not-found", path, `use ${path}: the log was deleted`);
+    if (this.#isGone) throw new DiskError("not-found", path, `cannot access ${path}: the log was deleted`);
     return this.#real(path);
   }
 

@@ -183,7 +183,9 @@ export class LogMover {
  */
 function append(log: PartitionLog, copy: PartitionLog, bytes: Uint8Array): boolean {
   if (bytes.length === 0) {
-    throw new Error(`no records found between offset ${copy.logEndOffset} and the end of the log`);
+    throw new Error(
+      `cannot move the log: no records were found between offset ${copy.logEndOffset} and its end`,
+    );
   }
   copy.config = log.config;
   const result = copy.appendAsFollower(bytes);

@@ -141,7 +141,7 @@ async function readFromSegment(
   const bytes = await read(await log.segments.ensureIndexes(segment, indexIntervalBytes));
   if (bytes instanceof SegmentDamage && segment.deleted) {
     const path = segment.path(LOG_SUFFIX);
-    throw new DiskError("not-found", path, `read ${path}: it is being removed`);
+    throw new DiskError("not-found", path, `cannot read ${path}: it is being removed`);
   }
   if (bytes !== MISLED || !segment.sealed || segment.indexesBuilt) return bytes;
   // The index may be corrupt. Rebuild it once; if the read fails again, the batches are corrupt.

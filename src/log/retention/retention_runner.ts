@@ -91,6 +91,6 @@ export class RetentionRunner {
 
 function describeJump(byMs: number): string {
   const hours = Math.round(byMs / 360_000) / 10;
-  return `the clock jumped ${hours} h ahead, or this node was down that long; retention ignores this ` +
-    "time for one day, so that a wrong clock can be corrected";
+  return `the clock jumped ${hours} h ahead, or this node was down that long; retention ignores the jump for ` +
+    "one day, so that you can correct a wrong clock before records are deleted";
 }

@@ -72,7 +72,7 @@ export interface IndexedBatch {
  */
 class SegmentRemovedError extends DiskError {
   constructor(path: string) {
-    super("not-found", path, `open ${path}: the segment was removed`);
+    super("not-found", path, `cannot open ${path}: the segment was removed`);
   }
 }
 
@@ -225,7 +225,11 @@ export class Segment implements Poolable {
     if (this.#file !== null) return this.#file;
     if (this.#closed) {
       if (this.deleted) throw new SegmentRemovedError(this.path(LOG_SUFFIX));
-      throw new DiskError("io", this.path(LOG_SUFFIX), `open ${this.path(LOG_SUFFIX)}: it was closed`);
+      throw new DiskError(
+        "io",
+        this.path(LOG_SUFFIX),
+        `cannot open ${this.path(LOG_SUFFIX)}: the segment is closed`,
+      );
     }
     this.#file = this.#disk.open(this.path(LOG_SUFFIX), { create: this.sizeBytes === 0 });
     this.#pool.hold(this, this.#loadedIndexBytes());

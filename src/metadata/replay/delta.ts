@@ -160,8 +160,8 @@ export class MetadataDelta {
     const max = SUPPORTED_FEATURES.get(name)?.max ?? 0;
     if (level > max) {
       throw new DecodeError(
-        `the cluster is at ${name} ${level}, but this version of Sluice supports only up to ${max}: start ` +
-          "a newer Sluice, or the Kafka version that raised it",
+        `the cluster uses ${name} level ${level}, but this version of Sluice supports only levels up to ` +
+          `${max}; run a newer Sluice, or the Kafka version that upgraded the cluster`,
       );
     }
     this.#features ??= new Map(this.base.features);

@@ -31,7 +31,9 @@ export async function withLogin(handler: SentHandler, context: NodeContext): Pro
   const hasLogin = config.get("http.login");
   if (!hasLogin && !access.isRestricted) {
     if (!listenersNeedLogin(config)) return handler;
-    logger.warn("HTTP requires no login, although all Kafka listeners do", { instead: "http.login=true" });
+    logger.warn("HTTP is open without authentication, while all Kafka listeners require authentication", {
+      instead: "http.login=true",
+    });
     return (await import("../../http/login/anonymous.ts")).withoutAccessChanges(handler);
   }
   const { Authorization } = await import("../../http/login/authorization.ts");

@@ -34,7 +34,8 @@ export function onlyFromNeighbours(handler: HttpHandler, { key }: Neighbours): H
     if (request.headers.get(KEY_HEADER) === key) return handler(request, info);
     const problem = new Problem(
       403,
-      "only the first broker on this machine may use this port; it serves HTTP for all brokers",
+      "this port is only for internal use by the brokers of this machine; send HTTP requests to the " +
+        "first broker of the machine",
     );
     return problemResponse(problem, pathOf(request.url));
   };
@@ -54,7 +55,7 @@ export function withNeighbours(
     if (address === undefined) {
       const ids = [ownId, ...addresses.keys()].join(", ");
       return problemResponse(
-        new Problem(404, `node: "${asked}" is not on this machine; expected one of ${ids}`),
+        new Problem(404, `node "${asked}" is not on this machine; the nodes on this machine are ${ids}`),
         path,
       );
     }

@@ -158,7 +158,9 @@ export class ClientListeners {
     try {
       wanted = new Map(configuredListeners(config, "broker").map((one) => [one.name, one]));
     } catch (error) {
-      logger.error("the listeners were not changed", { reason: messageOf(error) });
+      logger.error("failed to apply the new listener configs; keeping the current listeners", {
+        reason: messageOf(error),
+      });
       return false;
     }
     const fixed = this.#open.get(this.#among);
@@ -270,10 +272,11 @@ function refuseFixed(config: BrokerConfig, trial: BrokerConfig, among: string): 
   for (const name of new Set([...before.keys(), ...after.keys()])) {
     const [old, now] = [before.get(name), after.get(name)];
     if (old !== undefined && now !== undefined && isSame(old, now)) continue;
-    const whose = name === among ? "the inter-broker listener" : "a controller listener";
-    const wanted = old === undefined ? "no such listener" : `${name}://${formatAddress(old.address)} to stay`;
+    const role = name === among ? "the inter-broker listener" : "a controller listener";
+    const advice = old === undefined ? "leave it out" : `keep ${name}://${formatAddress(old.address)}`;
     throw new UsageError(
-      `listeners: ${name} is ${whose}, which cannot change without a restart; expected ${wanted}`,
+      `listeners: cannot add, change or remove ${name} while the node is running, because it is ` +
+        `${role}; ${advice}, or restart the node with the new config`,
     );
   }
 }

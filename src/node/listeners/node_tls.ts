@@ -183,8 +183,9 @@ export class NodeTls {
 
 function withoutKey(listener: string): UsageError {
   return new UsageError(
-    `listener ${listener}: TLS needs a key and a certificate; expected ssl.keystore.location, or ` +
-      'ssl.keystore.key and ssl.keystore.certificate.chain ("sluice certificate" creates them)',
+    `listener ${listener}: TLS needs a key and a certificate. Set ssl.keystore.location, or set both ` +
+      "ssl.keystore.key and ssl.keystore.certificate.chain. To create a key and a certificate, run " +
+      '"sluice certificate"',
   );
 }
 

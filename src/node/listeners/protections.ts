@@ -41,7 +41,7 @@ export function refuseOpenPeers(config: BrokerConfig): void {
   if (!isLess) return;
   throw new UsageError(
     `security.inter.broker.protocol: "${wanted}" does not match the inter-broker listener ${listener}, ` +
-      `which uses ${protocol}; expected a listener with ${wanted}`,
+      `which uses ${protocol}; use an inter-broker listener with ${wanted}`,
   );
 }
 

@@ -51,16 +51,16 @@ export function tokenCheck(
 
 function missing(name: string, instead: string): UsageError {
   return new UsageError(
-    `${name}: required for OAUTHBEARER to validate tokens; set it, or set ${instead}=true`,
+    `${name} is not set, but OAUTHBEARER needs it to validate tokens; set it, or set ${instead}=true`,
   );
 }
 
 function unsecuredCheck(jaas: JaasEntry | null, { clock }: Platform): CheckToken {
   if (jaas === null) {
     throw new UsageError(
-      "sasl.oauthbearer.jwks.endpoint.url: required for OAUTHBEARER to get the keys of the identity " +
-        "provider; for tests, a JAAS config with OAuthBearerLoginModule on the listener allows unsigned " +
-        "tokens",
+      "sasl.oauthbearer.jwks.endpoint.url is not set, but OAUTHBEARER needs it to get the keys of the " +
+        "identity provider; set it. For tests only, allow unsigned tokens with OAuthBearerLoginModule in " +
+        "the listener's JAAS config",
     );
   }
   const subjectClaim = jaas.options.get("unsecuredValidatorPrincipalClaimName") ?? "sub";

@@ -85,7 +85,7 @@ function peerLogin(
   if (login !== null) return login;
   const error = new UsageError(
     `${use.mechanism}: this node cannot authenticate to other nodes on listener ${listener} with ` +
-      `${mechanism}; expected one of ${SASL_MECHANISMS.join(", ")}, with username and password in ` +
+      `${mechanism}; use one of ${SASL_MECHANISMS.join(", ")}, and set username and password in ` +
       `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`,
   );
   if (!config.isSingleNode) throw error;

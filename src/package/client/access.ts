@@ -112,9 +112,12 @@ async function configsOf({ tls = false, sasl, configs = {} }: ConnectOptions): P
     own.set("security.protocol", `${has("sasl.") ? "SASL_" : ""}${isEncrypted ? "SSL" : "PLAINTEXT"}`);
   }
   for (const [name, value] of Object.entries(configs)) {
-    checkValue(`connect: configs: ${name}`, value, ["a text", (one) => typeof one === "string"]);
+    checkValue(`connect: the config ${name}`, value, ["a string", (one) => typeof one === "string"]);
     if (own.has(name)) {
-      throw new UsageError(`connect: configs: ${name} is also set by the option tls or sasl`);
+      throw new UsageError(
+        `connect: ${name} is set twice, in the option "configs" and through the option "tls" or "sasl"; ` +
+          "remove one of them",
+      );
     }
   }
   if (all.length > 0) await checkUsed(new Map([...all, ...own]));
@@ -128,7 +131,8 @@ async function checkUsed(configs: ReadonlyMap<string, string>): Promise<void> {
   const [unknown] = [...config.unused, ...config.has("bootstrap.servers") ? ["bootstrap.servers"] : []];
   if (unknown !== undefined) {
     throw new UsageError(
-      `connect: configs: ${unknown} is not supported; expected security.protocol, ssl.* or sasl.*`,
+      `connect: unsupported config ${unknown} in the option "configs"; only security.protocol, ssl.* ` +
+        "and sasl.* are supported",
     );
   }
   const protocol = config.get("security.protocol").toUpperCase();

@@ -13,7 +13,7 @@ import { checked } from "../../stream/dsl/options.ts";
 /** The allowed values of an option: a description for errors, and the test. */
 export type Rule = readonly [expected: string, accepts: (value: unknown) => boolean];
 
-export const TEXT: Rule = ["a text that is not empty", (value) => typeof value === "string" && value !== ""];
+export const TEXT: Rule = ["a non-empty string", (value) => typeof value === "string" && value !== ""];
 export const BOOLEAN: Rule = ["true or false", (value) => typeof value === "boolean"];
 export const FUNCTION: Rule = ["a function", (value) => typeof value === "function"];
 export const SIGNAL: Rule = ["an AbortSignal", (value) => typeof Object(value).aborted === "boolean"];
@@ -45,7 +45,7 @@ export function checkValue(name: string, value: unknown, [expected, accepts]: Ru
 /** Throws {@link UsageError} for an unknown option or an invalid value. Undefined counts as left out. */
 export function checkOptions(call: string, options: object, rules: Readonly<Record<string, Rule>>): void {
   if (typeof options === "string") {
-    throw new UsageError(`${call}: the options are a string; expected an object`);
+    throw new UsageError(`${call}: the options must be an object, not a string`);
   }
   for (const [name, value] of Object.entries(checked(call, options, Object.keys(rules)))) {
     if (value !== undefined) checkValue(`${call}: ${name}`, value, rules[name]!);

@@ -76,7 +76,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     checkOptions("consume", options, OPTIONS);
     for (const name of ["autoCommit", "protocol"] as const) {
       if (options[name] === undefined || options.group !== undefined) continue;
-      throw new UsageError(`consume: the option ${name} requires a group`);
+      throw new UsageError(`consume: the option "${name}" requires the option "group"`);
     }
     this.#options = { ...options };
     this.#parts = parts;
@@ -138,7 +138,8 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
   progress(): ReturnType<GroupConsumer["progress"]> {
     if (this.#options.autoCommit === false) return this.#member("commitOffsets").progress();
     throw new UsageError(
-      "commitOffsets: manual commits need the options group and autoCommit: false",
+      'commitOffsets: this consumer does not allow manual commits; pass the options "group" and ' +
+        '"autoCommit: false" to consume()',
     );
   }
 
@@ -155,7 +156,9 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
 
   /** Returns the group member, and marks the current record as processed. */
   #member(call: string): GroupConsumer {
-    if (this.#options.group === undefined) throw new UsageError(`${call}: the consumer has no group`);
+    if (this.#options.group === undefined) {
+      throw new UsageError(`${call}: the consumer has no group; pass the option "group" to consume()`);
+    }
     if (!(this.#reader instanceof GroupConsumer) || this.#closing !== null) {
       throw new UsageError(`${call}: the consumer is not running; call this inside its for await loop`);
     }
@@ -180,7 +183,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     const fetcher: Partial<FetcherOptions> = {
       isolation,
       onReset: (place, offset, to) =>
-        cluster.options.logger.warn("the offset is out of range", {
+        cluster.options.logger.warn("the fetch offset is out of range and was reset", {
           reason: `${keyOf(place)} continues at ${to} instead of ${offset}`,
         }),
     };

@@ -34,7 +34,9 @@ export class PartitionCounts {
     if (!isMissing && nowMs - lookedUpMs < MAX_AGE_MS) return undefined;
     this.#lookedUpMs.set(topic, nowMs);
     const lookup = this.#cluster.refresh([topic])
-      .catch((error) => logger.warn("cannot look up the partitions", { reason: messageOf(error) }));
+      .catch((error) =>
+        logger.warn("failed to look up the partitions of the topics", { reason: messageOf(error) })
+      );
     return within(timers, LOOKUP_WAIT_MS, lookup);
   }
 

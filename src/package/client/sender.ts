@@ -48,8 +48,8 @@ const FIELDS: Readonly<Record<keyof RecordToSend, Rule>> = {
   timestamp: integer(0, Number.MAX_SAFE_INTEGER),
   delay: ANY,
 };
-const HEADER_NAME: Rule = ["a text", (name) => typeof name === "string"];
-const HEADER_VALUE: Rule = ["a text, a Uint8Array or null", (value) => value === null || isBytes(value)];
+const HEADER_NAME: Rule = ["a string", (name) => typeof name === "string"];
+const HEADER_VALUE: Rule = ["a string, a Uint8Array or null", (value) => value === null || isBytes(value)];
 
 export class RecordSender {
   readonly #producer: Pick<Producer, "send" | "useNewPartitions">;

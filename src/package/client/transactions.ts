@@ -109,7 +109,9 @@ export class Transactions {
       commitOffsets: (consumer: unknown) =>
         track(async () => {
           if (!(consumer instanceof RecordConsumer)) {
-            throw new UsageError("commitOffsets: expected a consumer");
+            throw new UsageError(
+              "commitOffsets: invalid argument; pass the consumer that consume() returned",
+            );
           }
           const { committer, offsets } = consumer.progress();
           await producer.sendOffsets(committer, offsets);

@@ -94,7 +94,7 @@ export class CommitMark {
       if (!(error instanceof DiskError)) throw error;
       // Logs only at debug level if the disk is full or no file descriptors are left, because those errors are reported
       // elsewhere.
-      logger[error.isPassing ? "debug" : "warn"]("could not save the commit mark", {
+      logger[error.isPassing ? "debug" : "warn"]("failed to save the committed offset of the metadata log", {
         reason: messageOf(error),
       });
     }
@@ -118,13 +118,18 @@ export function checkCommitted(
   }`;
   const accept = `to accept the loss of the newest topics and configs, delete ${path}`;
   if (found.voters > 1) {
-    return logger.warn(`${lost}: waiting for a controller that has them. If none has, ${accept} and restart`);
+    return logger.warn(
+      `${lost}; waiting for a controller that has them. If no controller has them: ${accept} and ` +
+        "restart this node",
+    );
   }
   // The metadata directory was deleted. This is how an operator accepts the loss of the records, so the commit mark is
   // removed too. Partitions on disk that are missing from the new metadata are later moved aside and reported.
   if (log.isNew) return mark.remove();
   log.abandon();
-  throw new UsageError(`${lost}, and no other controller has a copy: restore a backup, or, ${accept}`);
+  throw new UsageError(
+    `${lost}, and no other controller has a copy. Restore a backup. Alternatively, ${accept}`,
+  );
 }
 
 /**
@@ -134,9 +139,9 @@ export function checkCommitted(
 export function checkTruncation(endOffset: Offset, { found, path }: CommitMark): void {
   if (found === null || endOffset >= found.offset) return;
   throw new UsageError(
-    `the active controller is missing the committed metadata offsets ${endOffset} to ${found.offset - 1}, ` +
-      `which this node has. Stop all nodes and run "sluice cluster recover" on this node's directory, or ` +
-      `delete ${path} to abandon its metadata`,
+    `the active controller is missing the committed metadata offsets ${endOffset} to ` +
+      `${found.offset - 1}, which this node has. Stop all nodes and run "sluice cluster recover" on this ` +
+      `node's directory, or delete ${path} to discard this node's metadata`,
   );
 }
 

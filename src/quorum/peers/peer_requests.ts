@@ -54,7 +54,7 @@ export class PeerRequests {
     const { config, meta, transport, gossipKeys } = this.#options;
     const targets = this.#targets(to, endpoints);
     if (targets.length === 0) {
-      throw new NetworkError("unresolved", `reach node ${to}: its address is unknown`);
+      throw new NetworkError("unresolved", `cannot reach node ${to}: its address is unknown`);
     }
     const timeoutMs = config.get("controller.quorum.request.timeout.ms");
     try {

@@ -31,8 +31,10 @@ export class PeerTransport implements QuorumTransport {
     timeoutMs: number,
   ): Promise<Decoded<A["response"]>> {
     const [endpoint] = endpoints;
-    if (endpoint === undefined) throw new NetworkError("unresolved", `send ${api.name}: no address is known`);
-    if (this.#isClosed) throw new NetworkError("closed", `send ${api.name}: this node is stopping`);
+    if (endpoint === undefined) {
+      throw new NetworkError("unresolved", `cannot send ${api.name}: no address is known`);
+    }
+    if (this.#isClosed) throw new NetworkError("closed", `cannot send ${api.name}: this node is stopping`);
     const address = `${endpoint.host}:${endpoint.port}`;
     const lane = `${address}/${api.key === fetch.key ? "fetch" : "other"}`;
     try {

@@ -44,7 +44,9 @@ export class SnapshotDownload {
   async complete(id: OffsetAndEpoch): Promise<SnapshotContent> {
     const file = this.#file;
     if (file === null || snapshotName(id) !== this.#name) {
-      throw new DecodeError("no such snapshot was downloaded");
+      throw new DecodeError(
+        "cannot complete the download of a metadata snapshot: no download of this snapshot is in progress",
+      );
     }
     const bytes = new Uint8Array(file.size);
     file.readNow(bytes, 0);

@@ -91,7 +91,9 @@ export class Snapshotter {
     // later records unusable.
     //
     // The records are committed, but may still be unflushed on this node: the other voters can commit without it.
-    if (!await log.flushedTo(id.offset)) throw new Error(`the log is not durable up to ${id.offset}`);
+    if (!await log.flushedTo(id.offset)) {
+      throw new Error(`the metadata log is not flushed to disk up to offset ${id.offset}`);
+    }
     await platform.disk.writeFileAtomic(`${log.directory}/${snapshotName(id)}`, bytes);
     log.addSnapshot(id);
     logger.info("wrote a metadata snapshot", { offset: id.offset, epoch: id.epoch });

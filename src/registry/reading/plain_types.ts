@@ -48,7 +48,7 @@ export function readPlain(
     : READERS[type];
   const json = read(bytes);
   if (json !== null) return { json: encodeUtf8(json), problem: null };
-  return { json, problem: `${bytes.length} bytes are not a valid ${type}; expected ${wanted}` };
+  return { json, problem: `invalid ${type} of ${bytes.length} bytes; expected ${wanted}` };
 }
 
 function numberText(value: number): string {

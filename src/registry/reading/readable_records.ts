@@ -291,7 +291,8 @@ function betterOf<Found extends FoundSchema>(first: Decoded<Found>, second: Deco
   return {
     json: null,
     schema: null,
-    problem: "the record matches the given schema both with and without a schema id prefix",
+    problem: "cannot decode the record unambiguously: it matches the given schema both with and without a " +
+      "schema id prefix",
   };
 }
 

@@ -24,7 +24,7 @@ export function finderOf(pattern: string): ((text: string) => boolean) | null {
   const orEnd = new RegExp(`${own.source}|$`, own.flags);
   return (text) => {
     const at = text.search(orEnd);
-    if (at < 0) throw new SchemaError(`a string cannot be checked: ${quoted(pattern)} backtracks too much`);
+    if (at < 0) throw new SchemaError(`pattern ${quoted(pattern)} backtracks too much on a string`);
     return at < text.length || own.test(text);
   };
 }

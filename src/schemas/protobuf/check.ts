@@ -25,7 +25,7 @@ function checkMessage(message: DescriptorProto, isOpen: boolean): void {
 
 function checkEnum(type: EnumDescriptorProto, isOpen: boolean): void {
   const { name, value: [first], reservedRange, options } = type;
-  if (first === undefined) throw new SchemaError(`${name} has no value; expected at least one`);
+  if (first === undefined) throw new SchemaError(`enum ${name} has no values; add at least one`);
   if (isOpen && first.number !== 0) {
     throw new SchemaError(`${name}: the first value ${first.name} is ${first.number}; expected 0 in proto3`);
   }

@@ -65,7 +65,7 @@ function messageAt(file: DescFile, path: readonly number[]): DescMessage {
   for (const index of path) {
     const wanted = messageFor(index, found?.proto.nestedType ?? file.proto.messageType);
     found = (found?.nestedMessages ?? file.messages).find(({ proto }) => proto === wanted);
-    if (found === undefined) throw new SchemaError(`the schema has no message at ${path.join(", ")}`);
+    if (found === undefined) throw new SchemaError(`unknown Protobuf message index ${path.join(", ")}`);
   }
   return found!;
 }

@@ -95,7 +95,7 @@ function withDoubles(value: unknown): JsonValue {
   const number = Number(value.text);
   const digits = integerDigits(value);
   if (Number.isFinite(number) && (digits === undefined || BigInt(digits) === BigInt(number))) return number;
-  throw new SchemaError(`${quoted(value)} does not fit in the double of a ${GOOGLE}Value; put it in quotes`);
+  throw new SchemaError(`${quoted(value)} does not fit in ${GOOGLE}Value (a double); put it in quotes`);
 }
 
 function integerDigits(value: unknown): string | undefined {

@@ -36,7 +36,7 @@ export class Branches<K, V> {
 
   #add(predicate: Predicate): KStream<K, V> {
     if (this.#predicates.includes(null)) {
-      throw new UsageError("a branch after the default branch would get no records");
+      throw new UsageError("cannot add a branch after the default branch, because it would get no records");
     }
     this.#predicates.push(predicate);
     const node = this.#made.program.add([this.#node], {

@@ -363,7 +363,7 @@ export class KStream<K, V> {
   ): KStream<K2, V2> {
     const { kind, code, make } = operator;
     if (typeof code !== "function") {
-      throw new UsageError(`${kind}: its argument has the type ${typeof code}; expected a function`);
+      throw new UsageError(`${kind}: invalid argument of type ${typeof code}; expected a function`);
     }
     return this.#after(this[parts].program.add([this[parts].node], { kind, code, make }), ...changed);
   }

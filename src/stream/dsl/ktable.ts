@@ -128,7 +128,8 @@ export class KTable<K, V> {
     const made = this[parts];
     if (made.hasVersions) {
       throw new UsageError(
-        "suppress: a versioned table is not supported, because it also forwards late changes",
+        "suppress: cannot be used on a versioned table, because such a table also forwards out-of-order " +
+          "updates",
       );
     }
     const options = typeof suppressed === "function" ? suppressed(made.closesAfterMs) : suppressed;

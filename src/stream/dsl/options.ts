@@ -27,7 +27,8 @@ export function checked<T>(operator: string, options: T, known: readonly string[
   if (typeof options !== "object" || options === null || Array.isArray(options)) {
     const found = typeof options === "function" ? "a function" : JSON.stringify(options);
     throw new UsageError(
-      `${operator}: its options are ${found}; expected an object with ${known.join(", ")}`,
+      `${operator}: the options must be an object, but got ${found}; the supported options are ` +
+        `${known.join(", ")}`,
     );
   }
   for (const [name, value] of Object.entries(options)) {

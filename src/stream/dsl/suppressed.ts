@@ -17,7 +17,9 @@ export function untilWindowCloses(
 ): (closesAfterMs: number | undefined) => Suppressed {
   return (closesAfterMs) => {
     if (closesAfterMs === undefined) {
-      throw new UsageError("suppress: waiting for windows to close requires a windowed table");
+      throw new UsageError(
+        "suppress: untilWindowCloses() requires a windowed table; call windowedBy() before the aggregation",
+      );
     }
     return { until: "windowCloses", ms: closesAfterMs, ...limits(options), emitsEarly: false };
   };

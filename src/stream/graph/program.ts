@@ -72,7 +72,7 @@ export function currentProgram(): Program {
 export async function declared(declare: () => unknown): Promise<Program> {
   if (typeof declare !== "function") {
     throw new UsageError(
-      'the program is not a function; expected one that declares streams, or () => import("./app.ts")',
+      'the program is not a function; pass a function that declares streams, or () => import("./app.ts")',
     );
   }
   if (shared[place] !== undefined) {

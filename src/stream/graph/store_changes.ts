@@ -96,20 +96,22 @@ export function storeChanges(former: readonly KnownStore[], now: readonly KnownS
     const before = named(former, store.name);
     if (before === undefined) return [];
     if (before.layout !== store.layout) {
-      return `store "${store.name}" has ${before.layout}, which would be read as ${store.layout}`;
+      return `store "${store.name}" contains ${before.layout}, but the program would now read it as ` +
+        `${store.layout}`;
     }
     const [had = [], has = []] = [before.sources, store.sources];
     if (had.length > 0 && !isSameList(had, has)) {
-      const change = `store "${store.name}" has state from ${had.join(", ")}, and now reads ${
-        has.join(", ")
-      }`;
+      const change =
+        `store "${store.name}" was built from ${had.join(", ")}, but the program now fills it from ` +
+        `${has.join(", ")}`;
       if (!had.some((topic) => has.includes(topic))) return change;
       mixed.push(change);
     }
     if (store.family === null || store.isFilled || before.origin === store.origin) return [];
     const owner = former.find(({ origin, family }) => origin === store.origin && family === store.family);
     if (owner !== undefined) {
-      return `the operator of store "${owner.name}" would get the state of store "${store.name}"`;
+      return `the operator that used store "${owner.name}" before would now get the state of store ` +
+        `"${store.name}"`;
     }
     const isRenumbered = [...added, ...removed].some(({ family }) => family === store.family);
     return isRenumbered

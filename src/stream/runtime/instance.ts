@@ -118,8 +118,9 @@ export class StreamInstance {
   #explained(error: unknown): unknown {
     if (!(error instanceof BrokerError && error.code === ErrorCode.INCONSISTENT_GROUP_PROTOCOL)) return error;
     return new UsageError(
-      `"${this.#options.topology.applicationId}" is in use by instances of a program with other sources or stores, ` +
-        "or by another group of consumers; stop those first, or give this program another application id",
+      `the application id "${this.#options.topology.applicationId}" is already in use, by a different ` +
+        "stream program (other sources or stores) or by a consumer group; stop those clients first, or " +
+        "give this program another application id",
     );
   }
 
@@ -131,9 +132,9 @@ export class StreamInstance {
     this.#stalls = { id: stall.id, count: stall.id === this.#stalls.id ? this.#stalls.count + 1 : 1 };
     if (this.#stalls.count < MAX_STALLS) return;
     throw new StuckError(
-      `${stall.records}: the program took ${Math.round(stall.ms)} ms, and its results could not be ` +
-        `committed in ${MAX_STALLS} attempts (${error.message}); raise --session-timeout for blocking ` +
-        "code, or transaction.timeout.ms for asynchronous code; both delay failover after a crash",
+      `failed to commit the results of ${stall.records} in ${MAX_STALLS} attempts, because processing ` +
+        `took ${Math.round(stall.ms)} ms (${error.message}). Raise --session-timeout if the code blocks, ` +
+        "or transaction.timeout.ms if it is asynchronous; higher values delay failover after a crash",
     );
   }
 

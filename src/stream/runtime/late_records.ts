@@ -10,9 +10,8 @@ const INTERVAL_MS = 10_000;
 /** A human-readable reason why a record was dropped. */
 export function lateReason({ store, timeMs }: Pick<LateRecord, "store" | "timeMs">): string {
   const time = new Date(timeMs);
-  return `too late for store "${store}", whose time is ${
-    Number.isNaN(time.getTime()) ? timeMs : time.toISOString()
-  }`;
+  return `too late for store "${store}", whose stream time is already ` +
+    `${Number.isNaN(time.getTime()) ? timeMs : time.toISOString()}`;
 }
 
 export class LateRecords {
@@ -50,7 +49,8 @@ export class LateRecords {
     const nowMs = this.#clock.monotonicMs();
     if (!isLast && nowMs - this.#toldMs < INTERVAL_MS) return;
     const fate = this.#topic === null
-      ? "dropped; a longer grace includes them and delays final results, and --late-topic TOPIC keeps them"
+      ? "dropped. To process them, increase the grace period (this delays final results); to keep them, " +
+        "pass --late-topic TOPIC"
       : `written to "${this.#topic}"`;
     this.#logger.warn(`late records so far: ${this.count}, ${fate}`, { reason: this.#last });
     this.#toldCount = this.count;

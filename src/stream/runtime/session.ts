@@ -377,7 +377,10 @@ export class Session {
     } catch (error) {
       if (this.#closing === null) throw error;
       const { logger } = this.#clusters.writes.options;
-      logger.warn("the next instance will recompute the uncommitted results", { reason: messageOf(error) });
+      logger.warn(
+        "failed to commit during shutdown; the next instance will recompute the uncommitted results",
+        { reason: messageOf(error) },
+      );
       return false;
     }
   }

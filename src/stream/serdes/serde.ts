@@ -93,7 +93,9 @@ function numberSerde(
     },
     deserialize(found) {
       if (found.length !== bytes) {
-        throw new UsageError(`${found.length} bytes are not a valid ${type}; expected ${bytes}`);
+        throw new UsageError(
+          `cannot deserialize ${found.length} bytes as ${type}; expected exactly ${bytes} bytes`,
+        );
       }
       return read(new DataView(found.buffer, found.byteOffset, bytes));
     },

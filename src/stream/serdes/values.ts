@@ -69,8 +69,10 @@ function typed(value: unknown, depth: number): unknown {
   if (typeof value === "bigint") return ["bigint", String(value)];
   if (typeof value === "number") return Number.isFinite(value) ? value : ["number", String(value)];
   if (typeof value === "string" || typeof value === "boolean" || value === null) return value;
-  if (typeof value !== "object") throw new UsageError(`a ${typeof value} cannot be stored`);
   // If the value is nested too deeply, calls `isJson` only to throw its error for that case.
+  if (typeof value !== "object") {
+    throw new UsageError(`cannot store a value of type ${typeof value} in a state store`);
+  }
   if (depth > MAX_DEPTH) isJson(value, depth);
   refusePromise(value, "a key or value");
   const inner = (one: unknown) => typed(one, depth + 1);
@@ -168,7 +170,9 @@ function nearestJson(value: unknown, depth: number): string | undefined {
  */
 export function jsonOf(value: unknown): string {
   const text = isJson(value) ? JSON.stringify(value) : nearestJson(value, 0);
-  if (text === undefined) throw new UsageError(`a ${typeof value} cannot be represented in JSON`);
+  if (text === undefined) {
+    throw new UsageError(`a value of type ${typeof value} cannot be represented in JSON`);
+  }
   if (text === "null") throw new UsageError(`${value} cannot be represented in JSON`);
   return text;
 }

@@ -34,7 +34,10 @@ export function firstOf<A>(initial: A | undefined): (() => A) | null {
  */
 export function checkedInitializer<A>(initializer: () => A): () => A {
   if (typeof initializer === "function") return initializer;
-  throw new UsageError("aggregate: expected a function that returns the initial value, such as () => 0");
+  throw new UsageError(
+    "aggregate: the initializer is not a function; pass a function that returns the initial value, such " +
+      "as () => 0",
+  );
 }
 
 /**

@@ -73,7 +73,7 @@ const mappingInOrder = (
       const timer = task.limitStep(timeoutMs, (limitMs) => {
         const limit = limitMs === timeoutMs ? "its timeout" : "3/4 of transaction.timeout.ms";
         settle({
-          error: new StepTimeout(`an asynchronous step did not finish within ${limitMs} ms, ${limit}`),
+          error: new StepTimeout(`an asynchronous step did not finish within ${limitMs} ms (${limit})`),
         });
       });
       if (timer !== undefined) task.work.timers.add(timer);

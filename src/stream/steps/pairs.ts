@@ -12,5 +12,5 @@ export type Pair = readonly [key: unknown, value: unknown];
 export function checkedPair(made: unknown, operator: string): Pair {
   if (Array.isArray(made)) return made as unknown as Pair;
   settled(made, operator);
-  throw new UsageError(`${operator}: its function did not return a pair; expected [key, value]`);
+  throw new UsageError(`${operator}: the function must return a pair [key, value]`);
 }

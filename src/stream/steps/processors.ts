@@ -104,7 +104,7 @@ class TaskContext {
 
   readonly forward: Context["forward"] = (record) => {
     if (typeof record !== "object" || record === null || Array.isArray(record)) {
-      throw new UsageError("forward: its argument is not a record; expected { key, value }");
+      throw new UsageError("forward: the argument is not a record; expected { key, value }");
     }
     const { key, value, timestamp, headers } = record;
     this.#next(
@@ -117,7 +117,7 @@ class TaskContext {
 
   readonly schedule: Context["schedule"] = (every, clock, act) => {
     if (clock !== "stream" && clock !== "wall") {
-      throw new UsageError('schedule: expected the clock, "stream" or "wall", before the function');
+      throw new UsageError('schedule: invalid second argument; expected the clock type "stream" or "wall"');
     }
     return this.#task.schedule(msOf(every, "schedule", 1), clock, (nowMs) => {
       this.current = { key: null, timestamp: nowMs, headers: [] };
@@ -138,7 +138,8 @@ export const stepOfProcessor = (
   const process = processor(context as unknown as Context);
   if (typeof process !== "function") {
     throw new UsageError(
-      "the function passed to process() must return a record handler; it is called once per task",
+      "the function passed to process() did not return a function; it runs once per task and must " +
+        "return the function that handles each record",
     );
   }
   return (key, value, timestamp, headers) => {
@@ -165,7 +166,9 @@ export const transforming = (
 ): Derivation["open"] =>
 (task) => {
   const refuse = () => {
-    throw new UsageError("transformValues must return its value; only stream processors can forward records");
+    throw new UsageError(
+      "transformValues: forward() is not supported here; return the new value instead, or use process()",
+    );
   };
   const context = new TaskContext(task, refuse, stores);
   const transform = transformer(context as never);

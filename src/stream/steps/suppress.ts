@@ -55,7 +55,10 @@ export const suppressing = ({ store }: SuppressState, options: Suppressed): Make
     releaseDue();
     if (!isFull()) return;
     if (!options.emitsEarly) {
-      throw new StateMemoryError(`"${store.name}" buffers ${held.size} changes, more than its limit`);
+      throw new StateMemoryError(
+        `suppress: the buffer "${store.name}" is full with ${held.size} records; raise its maxRecords ` +
+          "or maxBytes",
+      );
     }
     while (isFull()) {
       const [oldest] = held.between(0, Infinity);

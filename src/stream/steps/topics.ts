@@ -30,7 +30,8 @@ function checkedTime(time: unknown): number {
   const ms = typeOf(time) === "Date" ? (time as Date).getTime() : time;
   if (typeof ms === "number" && ms >= 0 && ms <= Number.MAX_SAFE_INTEGER) return Math.floor(ms);
   throw new UsageError(
-    `timestamp: its function returned the ${typeof time} ${time}; expected a Date, or milliseconds since 1970`,
+    `the "timestamp" function returned the ${typeof time} ${time}; expected a Date, or milliseconds ` +
+      "since 1970",
   );
 }
 
@@ -89,7 +90,7 @@ export interface WritingOptions extends Serdes {
 function checkedPartition(partition: number, count: number): number {
   if (Number.isInteger(partition) && partition >= 0 && partition < count) return partition;
   throw new UsageError(
-    `partitioner: its function returned ${partition}; expected a number from 0 to ${count - 1}`,
+    `the "partitioner" function returned ${partition}; expected a number from 0 to ${count - 1}`,
   );
 }
 

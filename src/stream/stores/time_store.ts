@@ -153,7 +153,9 @@ export class TimeStore<K, V> implements Store {
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
     const { secondBytes } = this.#options;
     const keyBytes = key.length - 8 - secondBytes;
-    if (keyBytes < 0) throw new UsageError(`a key of ${key.length} bytes has no window`);
+    if (keyBytes < 0) {
+      throw new UsageError(`invalid window key of ${key.length} bytes: it is too short to contain a window`);
+    }
     const view = new DataView(key.buffer, key.byteOffset + keyBytes);
     const time = Number(view.getBigInt64(0));
     // Rejects a negative time, and a time above `MAX_SAFE_INTEGER`. Such a large time would make all other rows expire.

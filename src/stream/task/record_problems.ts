@@ -8,10 +8,11 @@ export const NULL_KEY = "a record with a null key is dropped by a grouping, a ta
   "filter such records first, or give them a key";
 export const NO_AGGREGATE = "an aggregator returned undefined, which deletes the row; " +
   "return the new aggregate, or null to delete the row without this warning";
-const ROUNDED_JSON = 'a JSON integer beyond 2^53 is rounded; the serde "json-bigint" keeps its digits';
-const ROUNDED_LONG = 'a long beyond 2^53 is rounded; the serde "bytes" keeps it';
-const NOT_UTF8 = "bytes that are not UTF-8 are read as U+FFFD, so different keys or values become equal; " +
-  'the serde "bytes" keeps them';
+const ROUNDED_JSON = 'a JSON integer beyond 2^53 is rounded; use the serde "json-bigint" to keep all digits';
+const ROUNDED_LONG = 'a long beyond 2^53 is rounded; use the serde "bytes" to keep the exact value';
+const NOT_UTF8 =
+  "bytes that are not UTF-8 are read as U+FFFD, so different keys or values become equal; use the serde " +
+  '"bytes" to keep them unchanged';
 
 /** The number of digits of the smallest integer that a double cannot represent exactly. */
 const LONG_DIGITS = 16;

@@ -235,7 +235,9 @@ export class Task implements TaskParts {
   interrupt(): void {
     if (this.work.isIdle) return;
     this.#end ??= {
-      error: new TaskError(`partition ${this.partition}: an asynchronous step does not finish`),
+      error: new TaskError(
+        `partition ${this.partition}: the task was interrupted, because an asynchronous step did not finish`,
+      ),
     };
     this.work.wake();
   }

@@ -85,8 +85,8 @@ export class TaskState {
     } catch (error) {
       if (endsTask(error)) throw error;
       throw new UsageError(
-        `store "${store}" has rows of another program: ${messageOf(error)}; rename the store to start it ` +
-          "empty, or run the program that wrote them",
+        `cannot restore store "${store}", because another program wrote its rows: ${messageOf(error)}; ` +
+          "rename the store to start with an empty one, or run the program that wrote the rows",
       );
     }
   }
@@ -152,8 +152,8 @@ export class TaskState {
         const bytes = id.length + (held === null ? 0 : bytesOfHeld(held).length);
         if (bytes <= maxBytes) return;
         throw new UsageError(
-          `a row of ${bytes} bytes is too large for store "${name}"; expected at most ${maxBytes}, the ` +
-            `limit from max.message.bytes of topic "${topic}" and max.request.size`,
+          `a row of ${bytes} bytes is too large for store "${name}"; the limit is ${maxBytes} bytes, ` +
+            `set by max.request.size and by max.message.bytes of topic "${topic}"`,
         );
       },
     };

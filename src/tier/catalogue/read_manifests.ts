@@ -25,7 +25,7 @@ export async function readManifests(
   const read = async ({ key, sizeBytes }: StoredObject) => {
     try {
       if (sizeBytes > MAX_MANIFEST_BYTES) {
-        throw new DecodeError(`it has ${sizeBytes} bytes, expected a small JSON document`);
+        throw new DecodeError(`the manifest is too large: ${sizeBytes} bytes`);
       }
       // Reads the manifest with a range request, because a range request fails if the response is too short. Otherwise
       // a truncated response would look like a corrupt manifest, and the segment's records would be treated as deleted.

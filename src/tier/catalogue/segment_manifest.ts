@@ -103,10 +103,12 @@ export function plainChunks(sizeBytes: number): object {
  */
 export function decodeManifest(bytes: Uint8Array, key?: string): TieredSegment {
   const manifest = ManifestFields.parse(bytes);
-  if (manifest.value("version") !== "1") throw new DecodeError("cannot read manifest: expected version 1");
+  if (manifest.value("version") !== "1") {
+    throw new DecodeError("cannot read manifest: unsupported version; expected 1");
+  }
   if (manifest.value("compression") !== false || manifest.value("encryption") !== undefined) {
     throw new DecodeError(
-      "cannot read manifest: expected a segment that is neither compressed nor encrypted",
+      "cannot read manifest: it unexpectedly describes a compressed or encrypted segment",
     );
   }
   const metadata = manifest.fields("remoteLogSegmentMetadata");

@@ -73,7 +73,9 @@ function decodeSummary(bytes: Uint8Array): Summary {
   const fields = ManifestFields.parse(bytes);
   const [starts, segments] = [fields.value("starts"), fields.value("segments")];
   if (fields.value("version") !== 1 || !Array.isArray(starts) || !Array.isArray(segments)) {
-    throw new DecodeError("cannot read summary: expected version 1, starts and segments");
+    throw new DecodeError(
+      'cannot read the segment summary: expected version 1 with the arrays "starts" and "segments"',
+    );
   }
   return {
     term: String(fields.value("term")),
@@ -86,7 +88,9 @@ function decodeSummary(bytes: Uint8Array): Summary {
 function entryOf(row: unknown): SegmentEntry {
   const isValid = Array.isArray(row) && row.length >= 8 && /^[\w-]{22}$/.test(row[0]) &&
     Number.isInteger(row[4]);
-  if (!isValid) throw new DecodeError(`cannot read summary: invalid segment ${String(row).slice(0, 80)}`);
+  if (!isValid) {
+    throw new DecodeError(`cannot read the segment summary: invalid entry ${String(row).slice(0, 80)}`);
+  }
   const epochs = [];
   for (let at = 6; at < row.length; at += 2) {
     epochs.push({ epoch: wholeNumber(row[at]), startOffset: wholeNumber(row[at + 1]) });

@@ -53,7 +53,8 @@ function webIdentity(config: BrokerConfig): CredentialSources["webIdentity"] {
   const roleArn = config.get("remote.storage.role.arn");
   if (roleArn === null) {
     throw new UsageError(
-      `remote.storage.role.arn is not set; expected the role to assume with the token in ${tokenFile}`,
+      "remote.storage.role.arn is not set; set it to the role to assume with the web identity token in " +
+        `${tokenFile}`,
     );
   }
   return { roleArn, tokenFile, sessionName: config.get("remote.storage.role.session.name") ?? "sluice" };
@@ -68,7 +69,8 @@ function segmentFormat(config: BrokerConfig): SegmentFormat {
   if (isEncrypted && (keyPairId === null || !pairs.includes(keyPairId))) {
     const given = keyPairId === null ? "is not set" : `is "${keyPairId}"`;
     throw new UsageError(
-      `rsm.config.encryption.key.pair.id: ${given}, expected one of rsm.config.encryption.key.pairs`,
+      `rsm.config.encryption.key.pair.id ${given}; set it to one of the ids in ` +
+        "rsm.config.encryption.key.pairs",
     );
   }
   return {
@@ -83,7 +85,7 @@ function keyPairFiles(config: BrokerConfig, id: string): KeyPairTexts {
   const pathIn = (name: string) => {
     const ownName = name.replace(".ID.", `.${id}.`);
     const path = config.statics.get(ownName)?.text ?? "";
-    if (path === "") throw new UsageError(`${ownName} is not set; expected the path of a PEM file`);
+    if (path === "") throw new UsageError(`${ownName} is not set; set it to the path of a PEM file`);
     return path;
   };
   return {

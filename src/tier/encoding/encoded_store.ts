@@ -156,7 +156,7 @@ export class EncodedStore extends StoreLayer {
     const { chunkBytes, totalBytes } = encoding.chunks;
     const end = position + target.length;
     if (end > totalBytes) {
-      throw new StoreError(`cannot read ${key}: it ends at ${totalBytes}, expected ${end}`);
+      throw new StoreError(`cannot read ${key} up to byte ${end}: it has only ${totalBytes} bytes`);
     }
     for (let done = 0; done < target.length;) {
       const chunk = Math.floor((position + done) / chunkBytes);

@@ -52,7 +52,7 @@ export class KeyRing {
     try {
       return privateDecrypt({ key: privateKey, ...OAEP }, fromBase64(text.slice(id.length + 1))!);
     } catch {
-      throw new DecodeError(`the key pair "${id}" does not decrypt the data key`);
+      throw new DecodeError(`failed to decrypt the data key with the key pair "${id}"`);
     }
   }
 
@@ -61,7 +61,8 @@ export class KeyRing {
     if (pair !== undefined) return pair;
     const known = [...this.#pairs.keys()].map((one) => `"${one}"`).join(", ") || "none";
     throw new DecodeError(
-      `it is encrypted with the key pair "${id}", but rsm.config.encryption.key.pairs has ${known}`,
+      `it is encrypted with the key pair "${id}", which is not in rsm.config.encryption.key.pairs ` +
+        `(configured: ${known})`,
     );
   }
 }
@@ -71,7 +72,8 @@ function keyPairOf(id: string, { publicKey, privateKey }: KeyPairTexts): KeyPair
     return { publicKey: createPublicKey(publicKey), privateKey: createPrivateKey(privateKey) };
   } catch (error) {
     throw new UsageError(
-      `rsm.config.encryption.key.pairs: "${id}", expected RSA keys as PEM: ${messageOf(error)}`,
+      `rsm.config.encryption.key.pairs: the key pair "${id}" is invalid (${messageOf(error)}); expected ` +
+        "RSA keys in PEM format",
     );
   }
 }

@@ -87,7 +87,9 @@ function decodeClaim(bytes: Uint8Array): Claim {
   if (
     fields.value("version") !== 1 || state === undefined || !Array.isArray(terms) || terms.length > MAX_TERMS
   ) {
-    throw new DecodeError(`expected version 1, a state and at most ${MAX_TERMS} terms`);
+    throw new DecodeError(
+      `invalid content; expected version 1, a valid "state", and at most ${MAX_TERMS} entries in "terms"`,
+    );
   }
   const takeover = fields.value("takeover") === null ? null : fields.fields("takeover");
   return {
@@ -101,5 +103,5 @@ function decodeClaim(bytes: Uint8Array): Claim {
 
 function termIn(value: unknown): string {
   if (typeof value === "string" && isTerm(value)) return value;
-  throw new DecodeError(`invalid term "${String(value).slice(0, 40)}"`);
+  throw new DecodeError(`invalid id "${String(value).slice(0, 40)}" in the field "terms" or "takeover.term"`);
 }

@@ -35,7 +35,9 @@ export function encodeDiscards(discards: Discards): Uint8Array {
  */
 export async function readDiscards(store: ObjectStore, { key, sizeBytes }: StoredObject): Promise<Discards> {
   try {
-    if (sizeBytes === 0 || sizeBytes > MAX_BYTES) throw new DecodeError(`it has ${sizeBytes} bytes`);
+    if (sizeBytes === 0 || sizeBytes > MAX_BYTES) {
+      throw new DecodeError(`invalid object size of ${sizeBytes} bytes`);
+    }
     const bytes = await getIfPresent(store, key, { position: 0, byteLength: sizeBytes });
     const entries = bytes === null ? [] : decodeCheckpoint(bytes, 2);
     return new Map(entries.map(([stem, offset]) => [stem!, checkpointNumber(offset)]));

@@ -33,7 +33,10 @@ export async function discardDiverging(parts: Reconciliation): Promise<void> {
     const why = log.damage === null
       ? "this broker may no longer be the leader"
       : `the log is damaged: ${log.damage}`;
-    throw new StoreError(`${log.name} differs from its stored segments, and ${why}`);
+    throw new StoreError(
+      `the local log ${log.name} differs from its segments in remote storage, which cannot be corrected ` +
+        `now: ${why}`,
+    );
   }
   await stored.discard(
     new Map(diverging.map(({ segment, offset }) => [stemOf(stored.keyOf(segment)), offset])),
@@ -83,7 +86,8 @@ export async function continueBehindStore(parts: Reconciliation): Promise<void> 
   await log.truncateFullyAndStartAt(endOffset);
   log.beginEpoch(latestEpoch);
   logger.warn(
-    "the local log is empty and continues after its records in remote storage; newer records are lost",
+    "the local log was lost; it now starts after the last record in remote storage, and records that " +
+      "were not uploaded are lost",
     {
       partition: log.name,
       offset: endOffset,

@@ -118,9 +118,9 @@ export class CredentialFinder {
       return await this.#ask(what, aws.ofContainer(this.#container()!));
     }
     const none =
-      `there are no credentials for ${this.#purpose}: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY ` +
-      `are not set, nor is AWS_WEB_IDENTITY_TOKEN_FILE; ${noProfile}; ` +
-      "AWS_CONTAINER_CREDENTIALS_FULL_URI is not set; instance metadata";
+      `found no credentials for ${this.#purpose}. AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are not ` +
+      `set; AWS_WEB_IDENTITY_TOKEN_FILE is not set; ${noProfile}; AWS_CONTAINER_CREDENTIALS_FULL_URI is ` +
+      "not set; instance metadata";
     if (instanceEndpoint === null) throw new StoreError(`${none} is disabled`);
     return await this.#ask(`${none} at ${instanceEndpoint}`, aws.ofInstance(instanceEndpoint));
   }
@@ -133,7 +133,8 @@ export class CredentialFinder {
     // the service anyway, because it ignores AWS_EC2_METADATA_DISABLED for a profile's `credential_source`.
     if (usesInstance && instanceEndpoint === null) {
       throw new StoreError(
-        `${what}: credential_source is ${credentialSource}, and instance metadata is disabled`,
+        `${what}: credential_source=${credentialSource} cannot be used, because the EC2 instance ` +
+          "metadata service is disabled",
       );
     }
     const services = {

@@ -103,12 +103,13 @@ export class S3Store implements ObjectStore {
     const answer = await this.#client.send({ method: "GET", key: this.#prefix + key, headers, ...limit });
     const { body, range: given } = answer;
     if (range === undefined) return body;
-    const wanted = `${range.position}-${last}`;
-    const isRight = given === null ? range.position === 0 : given.startsWith(`bytes ${wanted}/`);
+    const wantedRange = `${range.position}-${last}`;
+    const isRight = given === null ? range.position === 0 : given.startsWith(`bytes ${wantedRange}/`);
     if (isRight && body.length === range.byteLength) return body;
-    const said = given ?? "the whole object";
+    const receivedRange = given ?? "the whole object";
     throw new StoreError(
-      `GET ${key}: the response has ${body.length} bytes and is ${said}, expected ${wanted}`,
+      `GET ${key}: requested the byte range ${wantedRange}, but received ${body.length} bytes ` +
+        `(${receivedRange})`,
     );
   }
 

@@ -78,7 +78,9 @@ export class FolderStore implements ObjectStore {
       const bytes = into ?? new Uint8Array(byteLength);
       const got = await this.#mount.read(path, bytes, position);
       if (got === byteLength) return bytes;
-      throw new StoreError(`cannot read ${key}: ${got} bytes at ${position}, expected ${byteLength}`);
+      throw new StoreError(
+        `cannot read ${key}: got only ${got} of ${byteLength} bytes at position ${position}`,
+      );
     });
   }
 

@@ -125,7 +125,11 @@ export class MarkedStore extends StoreLayer {
     if (!await hasObject(store, this.#mark)) {
       if (note.url !== null) throw new StoreError(this.#describeLoss(note.url));
       const objection = whyNotMark();
-      if (objection !== null) throw new StoreError(`${url} has no object ${this.#mark}: ${objection}`);
+      if (objection !== null) {
+        throw new StoreError(
+          `${url} has no object ${this.#mark}, which marks the storage of this cluster: ${objection}`,
+        );
+      }
       await this.#leaveMark();
     }
     await note.write(url);

@@ -69,7 +69,7 @@ async function openPlainStore(
   const { caFile } = settings;
   const authorities = caFile === null ? null : readPem("remote.storage.ca.file", caFile, platform.disk);
   if (authorities?.includes("-----BEGIN CERTIFICATE-----") === false) {
-    throw new UsageError(`remote.storage.ca.file: ${caFile} has no certificate, expected PEM`);
+    throw new UsageError(`remote.storage.ca.file: ${caFile} contains no certificate in PEM format`);
   }
   const { openBucket } = await import("../s3/open_bucket.ts");
   return openBucket(settings, platform, { authorities, logger });

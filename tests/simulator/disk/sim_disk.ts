@@ -215,7 +215,7 @@ export class SimDisk implements Disk {
     const { life } = this.world;
     const holder = this.#medium.lockHolder(directory);
     if (holder !== undefined) {
-      throw new DiskError("locked", path, `lock ${path}: process ${holder.name} is using it`);
+      throw new DiskError("locked", path, `cannot lock ${path}: process ${holder.name} is using it`);
     }
     this.open(`${path}/.lock`, { create: true }).close();
     this.#medium.lock(directory, life);

@@ -75,17 +75,17 @@ Deno.test("a filter sees only the record's own fields", async () => {
 Deno.test("an invalid filter is refused with the reason", async () => {
   const refused = {
     "value.total >": /Expected expression after >/,
-    'key = "a"': /== compares/,
+    'key = "a"': /use == to compare/,
     "total > 1": /unknown name "total"; expected one of key value headers/,
     "key.repeat(9)": /unknown method "repeat"/,
     'key["trim"]()': /only methods can be called/,
     "key.includes()": /includes has 0 arguments; expected 1/,
     "offset & 1": /unknown operator "&"/,
-    "key == 1 and offset": /expected one expression/,
-    "": /expected one expression/,
+    "key == 1 and offset": /must be exactly one expression/,
+    "": /must be exactly one expression/,
     "this.x": /unsupported syntax/,
     "/(a)\\1/.test(key)": /unsupported regular expression/,
-    "/a/": /needs a test/,
+    "/a/": /call its test method/,
     "/a{999}b{999}/.test(key)": /too large/,
     'timestamp > Date.parse("soon")': /invalid time "soon"/,
     'timestamp > "2026"': /invalid time "2026"/,
@@ -102,7 +102,7 @@ Deno.test("the work for one record is bounded, and the limit is an error, not a 
   const numbers = recordOf(null, JSON.stringify(Array.from({ length: 10_000 }, (_, index) => index)));
   await assert.rejects(
     matches("value.some(a => value.some(b => value.some(c => c < 0)))", numbers),
-    /too expensive for the record at offset 5 of partition 2/,
+    /too expensive to evaluate for the record at offset 5 of partition 2/,
   );
 });
 

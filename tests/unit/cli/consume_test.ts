@@ -221,7 +221,7 @@ Deno.test("-o is a place where it names one, as in kcat and rpk, and otherwise a
   for (const word of ["begining", "table"]) {
     const { code, stderr } = await consume(fakeWith(values), `t -e -o ${word}`);
     assert.equal(code, 2);
-    assert.match(stderr, /`-o`: invalid format or position "\w+"; expected json/);
+    assert.match(stderr, /`-o`: "\w+" is neither a format nor a position\. Formats: json/);
   }
   const twice = await consume(fakeWith(values), "t -o start --from end");
   assert.equal(twice.code, 2);
@@ -249,7 +249,7 @@ Deno.test("what people type for other tools is understood, or answered with what
   }
   const { code, stderr } = await consume(fakeWith(values), "t -e -X fetch.min.bytes=1");
   assert.equal(code, 0);
-  assert.match(stderr, /not used by this command: fetch.min.bytes/);
+  assert.match(stderr, /this command ignores these configs: fetch.min.bytes/);
 });
 
 Deno.test("a pattern stands for the topics that it matches", async () => {

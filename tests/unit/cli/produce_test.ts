@@ -154,12 +154,12 @@ Deno.test("JSON that is no record is refused with what is wanted", () => {
     [`{"value":1,"headers":1.50}`, /"headers": expected/],
     [`{"key":"a"}`, /missing "value"/],
     [`{"value":"a","vaule":"b"}`, /unknown record field "vaule"/],
-    [`{"value":"a","partition":-1}`, /"partition": expected a non-negative integer/],
+    [`{"value":"a","partition":-1}`, /invalid field "partition"; expected a non-negative integer/],
     [`{"value":"a","timestamp":"soon"}`, /"timestamp": expected/],
     [`{"value":"a","timestamp":-2}`, /"timestamp": expected/],
     [`{"value":"a","headers":"x"}`, /"headers": expected/],
     [`{"value":"a","headers":[{"value":"x"}]}`, /"headers": expected a string as key/],
-    [`{"valueBase64":"%"}`, /"valueBase64": expected base64/],
+    [`{"valueBase64":"%"}`, /invalid field "valueBase64"; expected base64/],
   ];
   for (const [line, wanted] of cases) assert.throws(() => jsonRecord(line), wanted, line);
 });
@@ -201,7 +201,10 @@ Deno.test("a line of JSON may be longer than a record, and its record may not", 
     assert.equal(code, 0, stderr);
     assert.deepEqual(fake.values("t"), [value]);
     const refused = await produce(fake, "t --format json", JSON.stringify({ value: value + value }));
-    assert.match(refused.stderr, /a record of about 18\d{5} bytes is larger than 1048576/);
+    assert.match(
+      refused.stderr,
+      /a record of about 18\d{5} bytes exceeds the maximum request size of 1048576/,
+    );
   } finally {
     fake.close();
   }
@@ -253,7 +256,7 @@ Deno.test("produce says once why it waits when brokers refuse records for now", 
     assert.equal(code, 0);
     assert.match(
       stderr,
-      /^the records are not stored yet; retrying: t-0: fewer replicas are in sync than [^\n]*\n$/,
+      /^failed to produce records; retrying: t-0: fewer replicas are in sync than [^\n]*\n$/,
     );
     assert.deepEqual(fake.values("t"), ["x"]);
   } finally {

@@ -68,7 +68,7 @@ Deno.test("first users come from a file as well", () => {
   Deno.writeTextFileSync(file, "\n# nobody yet\n");
   assert.throws(
     () => firstUserRecords(config, denoPlatform()),
-    /contains no user; expected lines of NAME:PASSWORD/,
+    /contains no user; add one NAME:PASSWORD line per user/,
   );
   Deno.removeSync(file);
   assert.deepEqual([...new Set(users.map(({ name }) => name))], ["carol"]);

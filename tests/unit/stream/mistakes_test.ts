@@ -19,7 +19,7 @@ Deno.test("an object with a key and a value, as in Kafka Streams, is not taken f
   await run.give("in", "a", 1);
   assert.deepEqual(run.written("out"), []);
   const refusals = ["map", "flatMap", "groupBy", "mapAsync"].map((operator) =>
-    `${operator}: its function did not return a pair; expected [key, value]`
+    `${operator}: the function must return a pair [key, value]`
   );
   assert.deepEqual(run.reasons().sort(), refusals.sort());
 });
@@ -30,11 +30,11 @@ Deno.test("options and functions that would be without effect are refused when t
   await refused(() => {
     const keyOf = ({ customer }: { readonly customer: string }) => customer;
     orders().join(untyped(table("customers")), keyOf, () => 1);
-  }, /only on its own key; use a globalTable, or selectKey/);
+  }, /only with a globalTable; use a globalTable, or call selectKey/);
   await refused(() => void orders().join(stream("payments"), () => 1, untyped({})), /^UsageError: within: /);
   await refused(() => {
     orders().groupByKey().aggregate(untyped(0), (count: number) => count + 1);
-  }, /aggregate: expected a function .* \(\) => 0/);
+  }, /aggregate: the initializer is not a function; pass a function .* \(\) => 0/);
   await refused(() => {
     orders().groupByKey().window("5m", { emit: untyped("final") });
   }, /emit: unknown value "final".* onUpdate or onClose/);
@@ -43,9 +43,9 @@ Deno.test("options and functions that would be without effect are refused when t
       context.schedule("10s", untyped(() => {}), untyped(undefined));
       return () => {};
     });
-  }, /schedule: expected the clock, "stream" or "wall"/);
+  }, /schedule: invalid second argument; expected the clock type "stream" or "wall"/);
   await refused(
     () => void orders().process(untyped(() => {})),
-    /process\(\) must return a record handler/,
+    /process\(\) did not return a function/,
   );
 });

@@ -32,7 +32,10 @@ Deno.test("an unknown option is refused with the nearest one", async () => {
     testStream(() => grouped().count(wrong)),
     /count: unknown option "stor"; did you mean store\?/,
   );
-  await assert.rejects(testStream(() => grouped().window("1m", "10s" as never)), /its options are "10s"/);
+  await assert.rejects(
+    testStream(() => grouped().window("1m", "10s" as never)),
+    /the options must be an object, but got "10s"/,
+  );
 });
 
 Deno.test("windows follow the time in the records, count late ones, and close when the topic is quiet", async () => {
@@ -47,7 +50,7 @@ Deno.test("windows follow the time in the records, count late ones, and close wh
   assert.deepEqual([results(), app.lateRecords], [[[0, 2]], 1]);
   await app.advance(1);
   assert.deepEqual(results(), [[10, 1]]);
-  await assert.rejects(app.send("in", { key: "a", value: {} }), /timestamp: its function returned/);
+  await assert.rejects(app.send("in", { key: "a", value: {} }), /the "timestamp" function returned/);
 });
 
 Deno.test("a record without a partner is passed on when the topics are quiet", async () => {

@@ -61,7 +61,10 @@ Deno.test("sluice stream test prints what a program writes, and names the lines 
     'spent 1 {"key":"bob","start":0,"end":300000} 7',
   ]);
   assert.match(result.stderr, /line 2: .*JSON/);
-  assert.match(result.stderr, /line 3: the program does not read "others"; expected orders/);
+  assert.match(
+    result.stderr,
+    /line 3: the program does not read "others"; the input topics of the program are orders/,
+  );
   assert.match(result.stderr, /line 5: expected an object such as/);
 });
 

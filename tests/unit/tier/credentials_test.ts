@@ -99,7 +99,7 @@ Deno.test("s3: a profile that cannot be used is an error, and no other source is
     [{ configFile: fileWith([...keys].join("\0")) }, /config is not UTF-8/],
     [{ configFile: fileWith(keys.replaceAll("\n", "\r")) }, /has CR line endings/],
     [{ configFile: temporaryDirectory() }, /^StoreError: credentials for remote storage: /],
-    [{ configFile: fileWith(ofInstance) }, /instance metadata is disabled/],
+    [{ configFile: fileWith(ofInstance) }, /instance metadata service is disabled/],
   ] as const;
   for (const [sources, reason] of unusable) {
     const { now, source } = finderOf({ ...CONTAINER, ...sources });

@@ -170,8 +170,8 @@ Deno.test("tier: an encrypted segment without its key, or changed, is an error t
   await assert.rejects(
     storeOn(inner, plain, [["key2", keyPair]]).get(`${key}.rsm-manifest`),
     new StoreError(
-      `cannot read ${key}.rsm-manifest: it is encrypted with the key pair "key1", but ` +
-        'rsm.config.encryption.key.pairs has "key2"',
+      `cannot read ${key}.rsm-manifest: it is encrypted with the key pair "key1", which is not in ` +
+        'rsm.config.encryption.key.pairs (configured: "key2")',
     ),
   );
   const store = storeOn(inner);

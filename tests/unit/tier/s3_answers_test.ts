@@ -110,7 +110,7 @@ Deno.test("s3: another range than the one asked for is an error, also when it is
   assert.equal(textOf(await right.store.get("a", range)), "4567");
   assert.equal(right.asked[0]!.headers.get("range"), "bytes=4-7");
   for (const wrong of [content("0123", { "content-range": "bytes 0-3/10" }, 206), content("0123")]) {
-    await assert.rejects(bucketOf(wrong).store.get("a", range), /expected 4-7/);
+    await assert.rejects(bucketOf(wrong).store.get("a", range), /requested the byte range 4-7, but received/);
   }
 });
 

@@ -75,11 +75,11 @@ function checkEmpty({ platform: { disk } }: CliContext, directory: string): void
     const [first] = found.filter(({ name }) => name !== "lost+found" && name !== ".lock");
     if (first === undefined) return;
     throw new CommandError(
-      `"${directory}" is not empty (it contains ${first.name}); expected an empty or new directory`,
+      `"${directory}" is not empty (it contains ${first.name}); use an empty or new directory`,
     );
   } catch (error) {
     if (!(error instanceof DiskError) || error.code !== "not-a-directory") throw error;
-    throw new UsageError(`"${directory}" is a file; expected an empty or new directory`);
+    throw new UsageError(`"${directory}" is a file; use an empty or new directory`);
   }
 }
 

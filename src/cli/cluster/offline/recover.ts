@@ -71,7 +71,7 @@ export const recoverCommand = defineCommand({
       throw new UsageError("--cluster, --node-id, --config and --set require --from URL");
     }
     if (directory === undefined) {
-      throw new UsageError("expected the data directory of a controller, or --from URL");
+      throw new UsageError("missing argument; pass the data directory of a controller, or --from URL");
     }
     return await whileStopped(context, [directory], () => showOrRecover({ directory, lost }, context));
   },
@@ -92,7 +92,9 @@ async function showOrRecover(
       `The ${isVoter ? "other voters" : "voters"} are ${ids || "none"}.\n`,
   );
   if (isVoter && others.length === 0) {
-    throw new CommandError(`controller ${meta.nodeId} is already the only voter: start it`);
+    throw new CommandError(
+      `nothing to recover: controller ${meta.nodeId} is already the only voter; start it normally`,
+    );
   }
   if (lost === undefined) {
     await print(
@@ -129,7 +131,7 @@ async function checkLost(
   const strangers = lost.filter((id) => !others.some((voter) => voter.id === id));
   if (strangers.length > 0) {
     throw new UsageError(
-      `--lost: ${strangers.join()} is not a voter; expected one or more of ` +
+      `--lost: node ${strangers.join()} is not one of the other voters; choose from ` +
         `${others.map(({ id }) => id).join()}`,
     );
   }

@@ -22,7 +22,7 @@ export async function whileStopped<T>(
 
 function lockOf({ platform: { disk } }: CliContext, directory: string) {
   if (!disk.exists(directory)) {
-    throw new UsageError(`"${directory}" does not exist; expected a data directory`);
+    throw new UsageError(`the data directory "${directory}" does not exist`);
   }
   try {
     return disk.lockDirectory(directory);

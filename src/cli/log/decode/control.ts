@@ -27,7 +27,7 @@ const kraftMessages: Partial<Record<ControlRecordType, Message>> = {
 export function decodeControl(key: Uint8Array | null, value: Uint8Array | null): Decoded {
   const { type } = readControlKey(key);
   if (type === undefined) throw new DecodeError("unknown type");
-  if (value === null) throw new DecodeError("its value is null");
+  if (value === null) throw new DecodeError("the value of the control record is null");
   const message = kraftMessages[type];
   if (message === undefined) {
     const { version, data } = decodeVersioned(control.endTxnMarker, value);

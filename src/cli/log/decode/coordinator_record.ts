@@ -31,7 +31,7 @@ export function decodeCoordinatorRecord(
   key: Uint8Array | null,
   value: Uint8Array | null,
 ): Decoded {
-  if (key === null) throw new DecodeError("its key is null");
+  if (key === null) throw new DecodeError("the key of the record is null");
   const reader = new ByteReader(key);
   const number = reader.readInt16();
   const kind = kinds[number];

@@ -65,7 +65,7 @@ async function clientConfig(options: AccessOptions, context: CliContext): Promis
   if (config.unused.length > 0) {
     await sayLine(
       context,
-      `${options.clientConfig ?? "--set"}: not used by this command: ${config.unused.join(", ")}`,
+      `${options.clientConfig ?? "--set"}: this command ignores these configs: ${config.unused.join(", ")}`,
     );
   }
   return config;

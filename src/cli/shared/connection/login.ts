@@ -73,7 +73,7 @@ export async function loginOf(
     );
   }
   throw new UsageError(
-    "the cluster requires authentication; expected --user NAME, or sasl.jaas.config with the credentials " +
+    "the cluster requires authentication; pass --user NAME, or set sasl.jaas.config to the credentials " +
       `for ${mechanism ?? "its mechanism"}`,
   );
 }

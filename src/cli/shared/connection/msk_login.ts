@@ -64,7 +64,7 @@ function profileOf(config: ClientConfig): string | undefined {
   const other = [...options.keys()].find((name) => name !== "awsProfileName");
   if (other === undefined) return options.get("awsProfileName");
   throw new UsageError(
-    `sasl.jaas.config: unsupported option ${other} for the IAM login; expected awsProfileName, whose profile may ` +
-      "have a role_arn",
+    `sasl.jaas.config: unsupported option ${other} for the IAM login; only awsProfileName is supported. ` +
+      "To assume a role, set role_arn in that AWS profile",
   );
 }

@@ -93,7 +93,7 @@ async function ask({ question, flag, variable }: PasswordPlace, context: CliCont
   const { stdin } = context.process;
   if (!stdin.isTerminal || stdin.setRaw === undefined) {
     throw new UsageError(
-      `missing password, and no terminal for a prompt; expected ${flag} FILE or ${variable}`,
+      `missing password, and there is no terminal to ask for it; pass ${flag} FILE or set ${variable}`,
     );
   }
   await say(context, question);

@@ -123,6 +123,6 @@ export function checkBrokers(ids: Iterable<number>, known: ReadonlySet<number>):
   for (const id of ids) {
     if (known.has(id)) continue;
     const there = [...known].sort((a, b) => a - b).join(", ");
-    throw new CommandError(`unknown broker ${id}; the cluster has ${there}`);
+    throw new CommandError(`unknown broker ${id}; the brokers of the cluster are ${there}`);
   }
 }

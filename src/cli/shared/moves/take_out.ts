@@ -111,7 +111,7 @@ export async function removeFromQuorum(cluster: Cluster, node: number): Promise<
   const replica = voters.find((one) => one.id === node);
   if (replica === undefined) {
     throw new CommandError(
-      `node ${node} is not a voter; expected one of ${idsOf(quorum, (one) => one.isVoter)}`,
+      `node ${node} is not a voter; the voters are ${idsOf(quorum, (one) => one.isVoter)}`,
     );
   }
   if (voters.length === 1) {

@@ -98,8 +98,8 @@ export class ProgramAccess {
     const found = [usual, ...listeners].find(({ protocol }) => protocol.startsWith("SASL_"));
     if (found !== undefined) return found;
     throw new UsageError(
-      "authorizer.class.name is set, so programs run as the user who deployed them; they need a SASL " +
-        "listener to log in",
+      "cannot run the stream program: this node has no SASL listener; add one. With " +
+        "authorizer.class.name set, each program must log in as the user who deployed it",
     );
   }
 
@@ -115,7 +115,8 @@ export class ProgramAccess {
       const { errorCode, tokenId, hmac, issueTimestampMs, expiryTimestampMs } = response;
       if (errorCode === ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED) {
         throw new UsageError(
-          "programs log in with delegation tokens; set the same delegation.token.secret.key on all nodes",
+          "cannot get a delegation token for the stream program, because delegation tokens are " +
+            "disabled; set the same delegation.token.secret.key on all nodes",
         );
       }
       if (errorCode !== ErrorCode.NONE) {

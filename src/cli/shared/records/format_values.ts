@@ -34,8 +34,8 @@ function parseShort(text: string): Short {
   // printed for each record.
   if (!/^[a-z]{2,}$/i.test(text) || text === "json" || text === "raw") return { format: text };
   throw new UsageError(
-    `invalid format or position "${text}"; expected json, raw, a template such as %k=%v, start, end, an ` +
-      "offset or -N",
+    `"${text}" is neither a format nor a position. Formats: json, raw, or a template such as %k=%v. ` +
+      "Positions: start, end, an offset, or -N",
   );
 }
 

@@ -111,7 +111,9 @@ function jsonPartOf(fields: Readonly<Record<string, unknown>>, name: RecordPart)
   const decoded = fields[name === "key" ? "decodedKey" : "decodedValue"];
   if (decoded !== undefined) return new JsonPart(printExact(decoded));
   if (fields[`${name}Base64`] !== undefined) {
-    throw new UsageError(`"${name}Base64": expected "${name}" as JSON for its schema`);
+    throw new UsageError(
+      `the field "${name}Base64" cannot be used with a schema; put the data as JSON in the field "${name}"`,
+    );
   }
   const value = fields[name] ?? null;
   if (value === null) return null;
@@ -133,7 +135,7 @@ function bytesOf(fields: Readonly<Record<string, unknown>>, name: "key" | "value
 
 function base64Bytes(name: string, text: unknown): Uint8Array {
   const bytes = typeof text === "string" ? fromBase64(text) : null;
-  if (bytes === null) throw new UsageError(`"${name}": expected base64 text`);
+  if (bytes === null) throw new UsageError(`invalid field "${name}"; expected base64 text`);
   return bytes;
 }
 
@@ -141,7 +143,7 @@ function wholeNumber(fields: Readonly<Record<string, unknown>>, name: string): n
   const value = plainNumber(fields[name]);
   if (value === undefined || value === null) return undefined;
   if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
-  throw new UsageError(`"${name}": expected a non-negative integer`);
+  throw new UsageError(`invalid field "${name}"; expected a non-negative integer`);
 }
 
 function timestampOf(value: unknown): Long | undefined {

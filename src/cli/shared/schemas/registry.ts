@@ -71,7 +71,7 @@ function ownLogin(config: ClientConfig): { readonly user: string; readonly passw
   const text = config.get("basic.auth.user.info");
   if (text === null || config.get("basic.auth.credentials.source") === "SASL_INHERIT") return null;
   const at = text.indexOf(":");
-  if (at < 1) throw new UsageError("basic.auth.user.info: expected NAME:PASSWORD");
+  if (at < 1) throw new UsageError("basic.auth.user.info: invalid value; expected NAME:PASSWORD");
   return { user: text.slice(0, at), password: text.slice(at + 1) };
 }
 

@@ -97,7 +97,9 @@ export async function readImport<T>(
         const value = jsonIn(line, where);
         if (value === undefined) continue;
         const one = isFields(value) ? parse(value) : null;
-        if (one === null) throw new UsageError(`${where}: expected an object with ${fields}`);
+        if (one === null) {
+          throw new UsageError(`${where} is invalid; expected a JSON object with the fields ${fields}`);
+        }
         if (found.push(one) > MAX_OBJECTS) {
           throw new UsageError(`the input has more than ${MAX_OBJECTS} lines`);
         }

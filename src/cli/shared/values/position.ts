@@ -15,8 +15,8 @@ export function parsePosition(text: string): RelativePosition {
   const position = positionOf(text);
   if (position !== null) return position;
   throw new UsageError(
-    `invalid position "${text}"; expected start, end, an offset, -N for N records before the end, a time ` +
-      "such as 2026-01-31T12:00:00Z, or -15m for a time before now",
+    `invalid position "${text}"; expected start, end, an offset, -N (N records before the end), a time ` +
+      "such as 2026-01-31T12:00:00Z, or a relative time such as -15m",
   );
 }
 

@@ -36,7 +36,7 @@ export function encodingsOf({ headers }: Request): string[] {
   if (encodings.length <= MAX_ENCODINGS && encodings.every((name) => NAMES.includes(name))) return encodings;
   throw new Problem(
     415,
-    `the body has the content-encoding "${header}"; expected ${NAMES.join(", ")}, or none`,
+    `unsupported content-encoding "${header}"; expected ${NAMES.join(", ")}, or none`,
     { headers: { "accept-encoding": NAMES.join(", ") } },
   );
 }

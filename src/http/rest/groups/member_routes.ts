@@ -165,7 +165,8 @@ function unknownMember(group: string, consumerId: string | undefined): Problem {
   return consumerId === undefined
     ? new Problem(
       422,
-      "missing member; expected memberId and generationId from the register response, or a registered consumerId",
+      "the request does not identify a group member; send a registered consumerId, or the memberId and " +
+        "generationId from the register response",
     )
     : new Problem(404, `"${consumerId}" has not registered in group "${group}" at this node`);
 }
@@ -275,7 +276,9 @@ export const commitRoute = route({
     const errorCode = result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
     if (errorCode !== ErrorCode.NONE) {
       const isAnonymous = errorCode === ErrorCode.UNKNOWN_MEMBER_ID && committer.memberId === "";
-      const detail = isAnonymous ? "the group has members; expected memberId and generationId" : null;
+      const detail = isAnonymous
+        ? "the group has active members, so the request must include memberId and generationId"
+        : null;
       throw new BrokerError(`commit ${topic}-${partition} for group "${group}"`, errorCode, detail);
     }
     return { body: undefined };

@@ -129,7 +129,10 @@ export function rangesOf(text: string): ScanRange[] {
   return text.split(",").map((part) => {
     const match = /^(\d{1,9})-(\d{1,15})-(\d{1,15})$/.exec(part);
     if (match === null) {
-      throw new Problem(400, "invalid continuation; expected the value from an earlier response");
+      throw new Problem(
+        400,
+        'invalid continuation token; pass the unchanged "continuation" value from an earlier response',
+      );
     }
     return { partition: Number(match[1]), next: Number(match[2]), end: Number(match[3]) };
   });

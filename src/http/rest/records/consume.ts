@@ -125,7 +125,7 @@ export async function startingPoint(
   throw new BrokerError(
     `read ${place.topic}-${place.partition} at offset ${nearestLong(offset)}`,
     ErrorCode.OFFSET_OUT_OF_RANGE,
-    `the partition holds ${startOffset} to ${endOffset}`,
+    `the partition's log start offset is ${startOffset}, and its end offset is ${endOffset}`,
   );
 }
 

@@ -8,7 +8,7 @@ const LIST = /^\d{1,9}(-\d{1,9})?(,\d{1,9}(-\d{1,9})?)*$/;
 /** Parses a list of partitions such as `0`, `0,3` or `0-5,7`. */
 export function parsePartitions(text: string): readonly number[] {
   const refuse = () =>
-    new InvalidValue(`"${text}" is not a list of partitions; expected one such as 0, 0,3 or 0-5,7`);
+    new InvalidValue(`invalid partition list "${text}"; expected a list such as "0", "0,3" or "0-5,7"`);
   if (!LIST.test(text)) throw refuse();
   const found = new Set<number>();
   for (const part of text.split(",")) {

@@ -86,9 +86,9 @@ export async function recordsOfLines(text: string, to: Destination): Promise<Sen
   const { http } = to.rest;
   const lines = text.split("\n").map((line, index) => ({ text: line.trim(), number: index + 1 }))
     .filter((line) => line.text !== "");
-  if (lines.length === 0) throw new Problem(422, "the body has no record; expected one on each line");
+  if (lines.length === 0) throw new Problem(422, "the request body has no records; send one record per line");
   if (lines.length > MAX_BATCH_RECORDS) {
-    throw new Problem(413, `there are ${lines.length} records; expected at most ${MAX_BATCH_RECORDS}`);
+    throw new Problem(413, `the request has ${lines.length} records; the limit is ${MAX_BATCH_RECORDS}`);
   }
   const nowMs = http.clock.wallMs();
   const work = { loop: http, what: WORK };

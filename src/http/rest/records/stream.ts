@@ -107,7 +107,10 @@ async function startOffsets(
   const places = wanted.map((index) => ({ topic, partition: index }));
   if (from.at === "offset") {
     if (places.length !== 1) {
-      throw new Problem(422, "an offset needs exactly one partition; expected partition=N");
+      throw new Problem(
+        422,
+        "cannot start at an offset when reading several partitions; select one with partition=N",
+      );
     }
     await startingPoint(cluster, places[0]!, from, isolation);
   }

@@ -29,8 +29,9 @@ export function writtenTo(
   return new Promise((resolve, reject) => {
     fs.write(descriptor, bytes, done, bytes.length - done, position + done, (error, wrote) => {
       if (error) reject(error);
-      else if (wrote === 0) reject(new Error(`the system wrote 0 of ${bytes.length - done} bytes`));
-      else resolve(wrote);
+      else if (wrote === 0) {
+        reject(new Error(`write failed: the operating system wrote 0 of ${bytes.length - done} bytes`));
+      } else resolve(wrote);
     });
   });
 }

@@ -76,7 +76,9 @@ export class FsFile implements DiskFile {
       let done = 0;
       while (done < bytes.length) {
         const wrote = fs.writeSync(this.#descriptor, bytes, done, bytes.length - done, position + done);
-        if (wrote === 0) throw new Error(`the system wrote 0 of ${bytes.length - done} bytes`);
+        if (wrote === 0) {
+          throw new Error(`write failed: the operating system wrote 0 of ${bytes.length - done} bytes`);
+        }
         done += wrote;
       }
     } catch (error) {

@@ -36,5 +36,5 @@ export function isAlive(content: Uint8Array): boolean {
 export function lockedError(path: string, content: Uint8Array): DiskError {
   const id = holderId(content);
   const who = id === null ? "another process" : `process ${id}`;
-  return new DiskError("locked", path, `lock ${path}: ${who} is using it`);
+  return new DiskError("locked", path, `cannot lock ${path}: ${who} is using it`);
 }

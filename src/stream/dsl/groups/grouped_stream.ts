@@ -84,7 +84,8 @@ export class GroupedStream<K, V> {
   windowedBy(windows: Windows): SessionWindowedStream<K, V> | WindowedStream<K, V> {
     if (!["time", "sliding", "session"].includes(windows?.kind)) {
       throw new UsageError(
-        "windowedBy: expected windows from tumbling(), hopping(), sliding(), session() or unlimited()",
+        "windowedBy: invalid argument; pass the result of tumbling(), hopping(), sliding(), session() " +
+          "or unlimited()",
       );
     }
     const placed = this.#partitioned();

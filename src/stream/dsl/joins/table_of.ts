@@ -131,7 +131,8 @@ export function joinTable(
   // could be in another partition.
   if (isGlobal && "keySerde" in table) {
     throw new UsageError(
-      "join: a stream can join a table only on its own key; use a globalTable, or selectKey before the join",
+      "join: a key selector function is supported only with a globalTable; use a globalTable, or call " +
+        "selectKey before the join",
     );
   }
   const placed = "keySerde" in table

@@ -38,7 +38,10 @@ const refusals: readonly number[] = [
  */
 export function withRecords(error: unknown, records: readonly string[]): unknown {
   if (!(error instanceof BrokerError && refusals.includes(error.code)) || records.length === 0) return error;
-  return new StuckError(`a result of ${records.join(" or ")} was rejected: ${error.message}`);
+  return new StuckError(
+    `the broker rejected an output record that the program produced from ${records.join(" or ")}: ` +
+      `${error.message}`,
+  );
 }
 
 /** The maximum length of a message or a stack in a header, in characters. */

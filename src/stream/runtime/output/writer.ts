@@ -57,7 +57,11 @@ class Deliveries {
 
 /** Creates the error for an instance that was removed from its group. Other instances may already run its tasks. */
 export function removedFrom(groupId: string): BrokerError {
-  return new BrokerError(`group "${groupId}"`, ErrorCode.UNKNOWN_MEMBER_ID, "it has removed this instance");
+  return new BrokerError(
+    `group "${groupId}"`,
+    ErrorCode.UNKNOWN_MEMBER_ID,
+    "this instance was removed from the group",
+  );
 }
 
 export async function exactlyOnceWriter(

@@ -61,7 +61,7 @@ function parsed(text: string, topic: string): Remembered {
     // The error for an invalid record is thrown below.
   }
   throw new UsageError(
-    `invalid record "${KEY}" in topic "${topic}"; expected the one that Sluice writes there`,
+    `invalid record with the key "${KEY}" in topic "${topic}": it is corrupt, or was not written by Sluice`,
   );
 }
 
@@ -101,10 +101,11 @@ export class Application {
     const existing = internal.filter((topic) => this.#cluster.known(topic) !== undefined);
     keyForm.onTwoOrders = (key) =>
       logger.warn(
-        "in this application, the order of a key's properties matters: {a, b} and {b, a} are different keys",
+        "found keys that differ only in the order of their properties; this application treats {a, b} " +
+          "and {b, a} as different keys",
         {
-          reason:
-            `${key}; write them in one order, or run "sluice stream reset ${applicationId}", which deletes its state`,
+          reason: `${key}; always write the properties in the same order, or run "sluice stream reset ` +
+            `${applicationId}", which deletes the application's state`,
         },
       );
     try {
@@ -211,7 +212,8 @@ export class Application {
     if (await hasLostGroup(this.#cluster, applicationId, changelogs.map(({ topic }) => topic))) {
       this.#refuse(
         `group "${applicationId}" was deleted or its offsets have expired, but the stores have state, ` +
-          'so records may count twice; "sluice group import" restores exported offsets',
+          'so records may be counted twice; if you have exported the offsets, restore them with "sluice ' +
+          'group import"',
       );
     }
     return trimmed;
@@ -223,8 +225,9 @@ export class Application {
   }
 
   get #waysOut(): string {
-    return '--accept-state-changes continues anyway, and results may then be wrong. "sluice stream ' +
-      `reset ${this.#topology.applicationId}" deletes all state, and all results are written again.`;
+    return "To continue anyway, pass --accept-state-changes; results may then be wrong. To start again, run " +
+      `"sluice stream reset ${this.#topology.applicationId}", which deletes all state, so all results ` +
+      "are written again.";
   }
 
   #compare(former: Remembered, stores: readonly KnownStore[]): void {
@@ -232,8 +235,8 @@ export class Application {
     const { conflicts, notes } = storeChanges(former.stores, stores);
     if (conflicts.length > 0 && !this.#isAccepted) {
       throw new UsageError(
-        `the stores of "${applicationId}" have changed: ${conflicts.join("; ")}. ` +
-          'To keep a state, give its operator the former name, as in count({ store: "NAME" }). ' +
+        `the stores of "${applicationId}" have changed: ${conflicts.join("; ")}. To keep the state of a ` +
+          'store, give the store its previous name, as in count({ store: "NAME" }). ' +
           this.#waysOut,
       );
     }

@@ -89,7 +89,7 @@ export class QueryServer {
     const { logger, timers } = this.#cluster.options;
     this.#serve().catch((error) => {
       if (this.#isClosed) return;
-      logger.warn("queries of the stores have failed", { reason: messageOf(error) });
+      logger.warn("failed to serve queries of the state stores", { reason: messageOf(error) });
       if (!isDenied(error)) this.#timer = timers.after(RETRY_MS, () => this.#start());
     });
   }
@@ -161,7 +161,7 @@ const keyOfJson: KeyOfText = (text, keys) => {
 function find(stores: readonly (readonly [number, Store])[], query: StoreQuery) {
   const { limit, isTyped } = query;
   if (!Number.isInteger(limit) || limit < 1 || limit > MAX_QUERY_ROWS) {
-    throw new UsageError(`limit is ${limit}; expected 1 to ${MAX_QUERY_ROWS}`);
+    throw new UsageError(`invalid query limit ${limit}; expected 1 to ${MAX_QUERY_ROWS}`);
   }
   const write = isTyped ? storedText : jsonOf;
   const scan = (store: Store, keyOf: KeyOfText) => {

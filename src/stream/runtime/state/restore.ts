@@ -60,7 +60,7 @@ async function restoreStore(
     throw new BrokerError(
       `restore ${topic}-${partition} from offset ${start}`,
       ErrorCode.OFFSET_OUT_OF_RANGE,
-      `it ends at ${end}, so the standby copy has records that the changelog has lost`,
+      `the changelog ends at offset ${end}, so it has lost records that the standby copy has`,
     );
   }
   // Warns if the changelog has lost its first records. The startup check looks for such a loss too, but records may

@@ -52,7 +52,10 @@ export class StateDirectory {
       const lock = lockOf(parts.disk, path);
       if (lock !== null) return new StateDirectory(path, lock, parts);
     }
-    throw new UsageError(`${MAX_INSTANCES} instances of "${applicationId}" already use ${root}`);
+    throw new UsageError(
+      `cannot use the state directory ${root}: ${MAX_INSTANCES} instances of "${applicationId}" already ` +
+        "use it, which is the limit",
+    );
   }
 
   /** Removes the stores that an application has below a root, except those of running instances. */

@@ -59,8 +59,9 @@ export async function prepareTopics(
     if (found === undefined) missing.push({ name, partitions, replicationFactor: -1, configs });
     else if (found !== partitions) {
       throw new UsageError(
-        `topic "${name}" has ${found} partitions, but the program needs ${partitions}; "sluice stream ` +
-          `reset ${topology.applicationId}" deletes all state, and all results are written again`,
+        `internal topic "${name}" has ${found} partitions, but the program needs ${partitions}. To ` +
+          `recreate it, run "sluice stream reset ${topology.applicationId}"; this deletes all state, and ` +
+          "all results are written again",
       );
     }
   };

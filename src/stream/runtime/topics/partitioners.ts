@@ -72,7 +72,7 @@ export class Partitioners {
       ", ",
     );
     this.#cluster.options.logger.warn(
-      "joined topics are partitioned differently, so equal keys are not joined",
+      "the joined topics use different partitioners, so records with the same key may not be joined",
       {
         reason:
           `${each}; use the same partitioner in all producers, or repartition() each side, which copies ` +

@@ -80,14 +80,15 @@ export async function handOver(node: Handover, platform: Platform): Promise<Stor
 async function checkCluster(image: MetadataImage, store: ObjectStore): Promise<TopicImage> {
   if (image.brokers.size > 1) {
     throw new UsageError(
-      `the cluster has brokers ${[...image.brokers.keys()].join(", ")}; expected a single node. Remove ` +
-        'the others with "sluice cluster remove", or those on this machine by starting with --cores 1',
+      "handover requires a single broker, but the cluster has the brokers " +
+        `${[...image.brokers.keys()].join(", ")}. Remove the other nodes with "sluice cluster remove"; if ` +
+        "several brokers run on this machine, start the node once with --cores 1",
     );
   }
   if (!await hasObject(store, CLUSTERS + image.clusterId)) {
     throw new UsageError(
-      `the remote storage has no marker of cluster ${image.clusterId}; expected the remote.storage.url of ` +
-        "that cluster",
+      `the remote storage does not belong to cluster ${image.clusterId} (its marker object is missing); ` +
+        "use the remote.storage.url of that cluster",
     );
   }
   const topic = image.topics.byName.get(CATALOGUE_TOPIC);
@@ -116,7 +117,8 @@ async function readStore(image: MetadataImage, store: ObjectStore): Promise<Stor
         .filter((key) => stored.objects.segments.get(key)?.[INDEXES] === undefined);
       if (lacking !== undefined) {
         throw new UsageError(
-          `the index object ${lacking}${INDEXES} is missing; to rebuild it, start the node and stop the node again`,
+          `the index object ${lacking}${INDEXES} is missing from remote storage; start the node so that ` +
+            "it rebuilds the object, then stop the node and repeat this command",
         );
       }
       partitions.push(stored);
@@ -133,7 +135,9 @@ async function readStore(image: MetadataImage, store: ObjectStore): Promise<Stor
 function openLogs(directories: readonly string[], platform: Platform): Promise<LogManager> {
   const clean = directories.filter((path) => platform.disk.exists(`${path}/${CLEAN_SHUTDOWN_MARKER}`));
   if (clean.length === 0) {
-    throw new UsageError("the node has not stopped cleanly: start it, and stop it again");
+    throw new UsageError(
+      "the node was not shut down cleanly; start it, stop it normally, and repeat this command",
+    );
   }
   return openStoppedLogs(platform, clean);
 }
@@ -143,7 +147,8 @@ function logOf(logs: LogManager, topic: string, index: number): PartitionLog {
   if (log !== undefined) return log;
   const name = partitionDirectoryName(topic, index);
   throw new UsageError(
-    `${name} was not found in these directories; expected all of log.dirs, after a clean shutdown`,
+    `partition ${name} was not found in the given directories; shut the node down cleanly, and pass all ` +
+      "directories of its log.dirs",
   );
 }
 

@@ -23,11 +23,13 @@ export async function beginFollowing(
   if (hasMetaProperties(platform.disk, directory)) return;
   if (directory !== logs[0]) {
     throw new UsageError(
-      "remote.storage.read.only: the metadata log must be in the first directory of log.dirs",
+      "remote.storage.read.only=true requires the metadata log to be in the first directory of log.dirs",
     );
   }
   const url = config.get("remote.storage.url");
-  if (url === null) throw new UsageError("remote.storage.read.only: requires remote.storage.url");
+  if (url === null) {
+    throw new UsageError("remote.storage.read.only=true requires remote.storage.url, which is not set");
+  }
   const store = await openStore({ url, ...storeSettings(config) }, platform);
   const cluster = await findCluster(store, config.get("cluster.id") ?? undefined, platform);
   await rebuildDirectory(cluster, platform, {

@@ -112,7 +112,9 @@ async function transactionsAtEnd(
   const [snapshot, index] = [await read("producerSnapshot"), await read("transaction")];
   const aborted = index && TxnIndex.decode(index);
   try {
-    if (snapshot === null || aborted === null) throw new DecodeError(`${key}${INDEXES} cannot be used`);
+    if (snapshot === null || aborted === null) {
+      throw new DecodeError(`the index object ${key}${INDEXES} is missing or damaged`);
+    }
     const producers = snapshot.length === 0 ? [] : decodeProducerSnapshot(snapshot);
     const abortedLater = Array.from({ length: aborted.count }, (_, at) => aborted.at(at))
       .filter(({ lastOffset }) => lastOffset >= segment.endOffset).map(({ producerId }) => producerId);

@@ -147,7 +147,8 @@ function chooseCluster(
   if (first === undefined) {
     const found = folders.length === 0 ? "it is empty" : `it has ${folders.slice(0, 5).join(", ")}`;
     throw new UsageError(
-      `the remote storage has no cluster metadata: ${found}; expected the remote.storage.url of the cluster`,
+      `no cluster metadata was found in the remote storage (${found}); use the URL that the cluster had ` +
+        "in remote.storage.url",
     );
   }
   if (wanted === undefined && clusters.length > 1) {

@@ -55,5 +55,8 @@ Deno.test("drain: a partition that is on its way already is moved on", () => {
 });
 
 Deno.test("drain: a broker that nobody knows is refused", () => {
-  assert.throws(() => drainMoves(facts([1, 2], []), options), /unknown broker 3; the cluster has 1, 2/);
+  assert.throws(
+    () => drainMoves(facts([1, 2], []), options),
+    /unknown broker 3; the brokers of the cluster are 1, 2/,
+  );
 });

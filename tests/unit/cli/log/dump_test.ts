@@ -178,7 +178,10 @@ Deno.test("dump: a damaged checkpoint says what is wrong", async () => {
     Deno.writeTextFileSync(path, "0\n2\norders 0 12\n");
     const { code, stderr } = await runCommand(["log", "dump", path]);
     assert.equal(code, 1);
-    assert.equal(stderr, `${path}: damaged: cannot read checkpoint: 1 entries, expected 2\n`);
+    assert.equal(
+      stderr,
+      `${path}: damaged: cannot read checkpoint: it has 1 entries, but its header declares 2\n`,
+    );
   });
 });
 

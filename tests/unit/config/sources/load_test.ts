@@ -89,7 +89,7 @@ Deno.test("all wrong settings are reported at once, unknown names with a suggest
   assert.deepEqual(message.split("\n").map((line) => line.replace(/ is not a whole.*/, "")), [
     "log.segment.byte: unknown config; did you mean log.segment.bytes?",
     'num.partitions: "x"',
-    "retention.ms: is a topic config; the broker-wide default for it is log.retention.ms",
+    "retention.ms is a topic config; to set its default for all topics, use log.retention.ms",
     "zzzz: unknown config",
   ]);
 });
@@ -170,7 +170,7 @@ Deno.test("variables in a server.properties get their values from Kafka's own pr
   );
   assert.match(
     await refused(load("config.providers.vault.class=com.example.Vault\nlog.dirs=${vault:a:b}\n")),
-    /^config\.providers\.vault\.class: unsupported provider "com\.example\.Vault", which log\.dirs needs/,
+    /^config\.providers\.vault\.class: unsupported config provider class "com\.example\.Vault" \(used by log\.dirs\)/,
   );
   const unused = "config.providers.vault.class=com.example.Vault\nconfluent.license=${vault:a:b}\n";
   assert.equal((await loadConfig(load(unused))).config.statics.get("confluent.license"), undefined);

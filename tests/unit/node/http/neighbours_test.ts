@@ -29,7 +29,7 @@ Deno.test("what is asked of another broker goes there with the login of who asks
   }
   const [status, problem] = await ask("/health/ready?node=3");
   assert.equal(status, 404);
-  assert.match(String(problem), /expected one of 1, 2/);
+  assert.match(String(problem), /the nodes on this machine are 1, 2/);
 });
 
 Deno.test("a broker beside the first answers nobody else", async () => {

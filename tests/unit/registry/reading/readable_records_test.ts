@@ -185,7 +185,7 @@ Deno.test("the reader may say what keys and values are", async () => {
     (await show([Uint8Array.of(...bytes)], { readAs: { value } }))[0];
   assert.equal(await read("long", 0, 0, 0, 0, 1, 3, 0x66, 0x40), "17000000");
   assert.equal(await read("long", 0x7f, ...new Array(7).fill(0xff)), "9223372036854775807");
-  assert.equal(await read("long", 1), "!1 bytes are not a valid long; expected 8 bytes");
+  assert.equal(await read("long", 1), "!invalid long of 1 bytes; expected 8 bytes");
   assert.equal(await read("int", 0xff, 0xff, 0xff, 0xfe), "-2");
   assert.equal(await read("double", 0x3f, 0xf8, 0, 0, 0, 0, 0, 0), "1.5");
   assert.equal(await read("uuid", ...new Array(16).fill(1)), `"${GUID}"`);

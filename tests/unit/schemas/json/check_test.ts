@@ -266,5 +266,5 @@ Deno.test("a regular expression that JavaScriptCore gives up on never counts as 
   const cwd = new URL("../../../..", import.meta.url);
   const { stdout, stderr } = await new Deno.Command(bun.command[0], { args: ["-e", script], cwd }).output();
   const [output, errors] = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes));
-  assert.match(output!, /^(.*a string cannot be checked: .* backtracks too much\n){2}$/, output! + errors);
+  assert.match(output!, /^(.*pattern .* backtracks too much on a string\n){2}$/, output! + errors);
 });

@@ -92,7 +92,7 @@ Deno.test("what is wrong with a store is said with its config, and without a sec
       /^ssl\.truststore\.location: "a": it contains no certificate/,
     ],
     [{ "ssl.keystore.key": node.key }, "", /must be set together/],
-    [{ "ssl.enabled.protocols": "TLSv1.1" }, "", /leaves no TLS version; expected TLSv1\.2 or TLSv1\.3/],
+    [{ "ssl.enabled.protocols": "TLSv1.1" }, "", /no TLS version is usable .* to allow TLSv1\.2 or TLSv1\.3/],
   ];
   for (const [settings, file, reason] of cases) {
     const material = tlsMaterial(configsOf({ ...settings, ...secrets }, { a: file }));

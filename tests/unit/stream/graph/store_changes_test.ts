@@ -44,12 +44,15 @@ Deno.test("a store that is renamed, renumbered or swapped, or has other windows,
   );
   assert.match(
     await conflicts(() => [small(), large()], large),
-    /"in-count-2" would get the state of store "in-count"/,
+    /"in-count-2" before would now get the state of store "in-count"/,
   );
-  assert.match(await conflicts(() => [large(), small()], () => [small(), large()]), /would get the state/);
+  assert.match(
+    await conflicts(() => [large(), small()], () => [small(), large()]),
+    /would now get the state/,
+  );
   assert.match(
     await conflicts(() => grouped().window("1m").count(), () => grouped().window("5m").count()),
-    /has time windows of 60000 ms, which would be read as time windows of 300000 ms/,
+    /contains time windows of 60000 ms, but the program would now read it as time windows of 300000 ms/,
   );
 });
 
@@ -57,11 +60,11 @@ Deno.test("a named store with other sources is a conflict, and a note while one 
   const from = (...topics: string[]) => () => stream(topics).groupBy(() => "all").count({ store: "n" });
   assert.equal(
     (await changesOf(from("a"), from("b"))).conflicts,
-    'store "n" has state from a, and now reads b',
+    'store "n" was built from a, but the program now fills it from b',
   );
   assert.deepEqual(await changesOf(from("a"), from("a", "b")), {
     conflicts: "",
-    notes: 'store "n" has state from a, and now reads a, b',
+    notes: 'store "n" was built from a, but the program now fills it from a, b',
   });
   assert.deepEqual(await changesOf(from("b", "a"), from("a", "b")), NONE);
 });

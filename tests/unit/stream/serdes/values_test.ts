@@ -29,7 +29,7 @@ Deno.test("an object that would lose its methods, a function and a cycle are ref
   const cycle: unknown[] = [];
   cycle.push(cycle);
   assert.throws(() => storedText({ at: new URL("http://host/") }), /class URL cannot be stored/);
-  assert.throws(() => storedText({ add: () => 1 }), /a function cannot be stored/);
+  assert.throws(() => storedText({ add: () => 1 }), /cannot store a value of type function/);
   assert.throws(() => storedText(cycle), /contains itself/);
 });
 

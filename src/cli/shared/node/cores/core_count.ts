@@ -25,18 +25,16 @@ export function needsSeveral(config: BrokerConfig, context: CliContext): boolean
   }
   if (config.get("remote.storage.read.only") && wantedCores(config, context) > 1) {
     throw new UsageError(
-      `broker.cores=${
-        config.get("broker.cores")
-      } is not supported on a node that only reads remote storage; ` +
-        "expected --cores 1, and one such node for each core",
+      `broker.cores=${config.get("broker.cores")} is not supported with remote.storage.read.only=true; ` +
+        "pass --cores 1, and start one read-only node per core",
     );
   }
   const others = otherCores(config, context.platform.disk);
   if (others.length > 0 && !config.statics.has("broker.cores")) {
     const count = others.length + 1;
     throw new UsageError(
-      `broker.cores: ${directoriesOf(config).join()} has the data of ${count} brokers; use --cores ` +
-        `${count} to keep all of them, or --cores 1 to move all data to the first`,
+      `broker.cores is not set, but ${directoriesOf(config).join()} has the data of ${count} brokers; ` +
+        `pass --cores ${count} to keep all brokers, or --cores 1 to move all data to the first broker`,
     );
   }
   return others.length > 0 || wantedCores(config, context) > 1;

@@ -75,7 +75,9 @@ export async function leaveForGood(
       await cluster.refresh([]);
       return await takeOut(cluster, options, { ...context, process }) === ExitCode.DONE;
     } catch (error) {
-      if (!isStopping) run.logger.error("this broker cannot leave yet", { reason: messageOf(error) });
+      if (!isStopping) {
+        run.logger.error("this broker cannot leave the cluster yet", { reason: messageOf(error) });
+      }
       return false;
     }
   };

@@ -123,7 +123,12 @@ export class Machine {
       try {
         const kept = await removeData(this.#config, core, this.#context.platform.disk);
         logger.info("a broker has left the cluster permanently", { core });
-        for (const path of kept) logger.warn("keeping logs that are unknown to the cluster", { core, path });
+        for (const path of kept) {
+          logger.warn("did not delete logs of a removed broker, because they are unknown to the cluster", {
+            core,
+            path,
+          });
+        }
       } catch (error) {
         // The deletion is retried at the next start.
         const reason = messageOf(error);

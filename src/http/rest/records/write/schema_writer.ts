@@ -133,7 +133,7 @@ function* partsOf(
       if (!writers[part].has(choice)) {
         const text = `${part} ${JSON.stringify(choice)}`;
         if (byText.size === MAX_SCHEMAS && !byText.has(text)) {
-          throw new Problem(413, `the records name too many schemas; expected at most ${MAX_SCHEMAS}`);
+          throw new Problem(413, `the request uses too many different schemas; the limit is ${MAX_SCHEMAS}`);
         }
         byText.set(text, byText.get(text) ?? (yield* waitFor(findWriter(choice, part, to))));
         writers[part].set(choice, byText.get(text)!);
@@ -160,7 +160,8 @@ function* partsOf(
  */
 function checkAlone(record: NewRecord, part: RecordPart): void {
   if (record[`${part}Base64`] !== undefined) {
-    throw new InvalidValue(`conflicts with ${part}Schema; expected ${part} as JSON`).inside(`${part}Base64`);
+    throw new InvalidValue(`cannot be used together with ${part}Schema; send the data as JSON in "${part}"`)
+      .inside(`${part}Base64`);
   }
   const { headers = [] } = record;
   const names = Array.isArray(headers) ? headers.map(({ key }) => key) : Object.keys(headers);

@@ -92,9 +92,9 @@ async function addressedIn(body: unknown, rest: RestContext, sender: Sender): Pr
   const nowMs = rest.http.clock.wallMs();
   const { topics } = readValue(newTransaction, body);
   const count = sum(Object.values(topics).map((ofTopic) => ofTopic.length));
-  if (count === 0) throw new Problem(422, "the body has no record; expected at least one");
+  if (count === 0) throw new Problem(422, "the request body has no records; send at least one");
   if (count > MAX_BATCH_RECORDS) {
-    throw new Problem(413, `there are ${count} records; expected at most ${MAX_BATCH_RECORDS}`);
+    throw new Problem(413, `the request has ${count} records; the limit is ${MAX_BATCH_RECORDS}`);
   }
   const records: Addressed[] = [];
   for (const [topic, ofTopic] of Object.entries(topics)) {

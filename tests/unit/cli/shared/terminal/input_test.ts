@@ -43,7 +43,7 @@ Deno.test("an import reads an object from each line of a file", async () => {
 
 Deno.test("an import names the line that it cannot use, and what it wants there", async () => {
   const cases = [
-    ['{"n":1}\n{"n":"1"}', /^UsageError: line 2: expected an object with n$/],
+    ['{"n":1}\n{"n":"1"}', /^UsageError: line 2 is invalid; expected a JSON object with the fields n$/],
     ["{", /^UsageError: line 1: it is not JSON/],
     ['{"n":1}\r{"n":2}\r', /^UsageError: line 1: this file has CR line endings/],
     ["\n \n", /there is no number in the input/],
