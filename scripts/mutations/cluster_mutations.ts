@@ -297,9 +297,10 @@ const controller: readonly Mutation[] = [
   },
   {
     name: "controller: let a stopping leader leave the ISR before its heir is heard of",
-    nodes: "2..3",
+    nodes: "2",
     exactly: ["stop-at-power-cut"],
     seconds: 30,
+    seeds: 100,
     in: "partitionChangeFor",
     find: "(id === stopping && !partition.isr.some(mayLead))",
     replace: "id === stopping",

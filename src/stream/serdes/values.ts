@@ -69,7 +69,6 @@ function typed(value: unknown, depth: number): unknown {
   if (typeof value === "bigint") return ["bigint", String(value)];
   if (typeof value === "number") return Number.isFinite(value) ? value : ["number", String(value)];
   if (typeof value === "string" || typeof value === "boolean" || value === null) return value;
-  // If the value is nested too deeply, calls `isJson` only to throw its error for that case.
   if (typeof value !== "object") {
     throw new UsageError(`cannot store a value of type ${typeof value} in a state store`);
   }
