@@ -1,6 +1,6 @@
 /** A member on @platformatic/kafka. Its autocommit comes before the work is done, so it commits by itself. */
 
-import { Consumer, MessagesStreamModes } from "@platformatic/kafka";
+import { type CommitOptions, Consumer, MessagesStreamModes } from "@platformatic/kafka";
 import { patientPlatformatic } from "../../../harness/patient_clients.ts";
 import type { MemberLine, MemberSettings } from "./settings.ts";
 
@@ -20,6 +20,17 @@ const consumer = new Consumer({
   retryDelay: 100,
   ...patientPlatformatic,
 });
+// When a rebalance rejects a commit, this client joins again and repeats the commit, even for partitions that it has
+// lost. That would move the next owner's position back, so each attempt leaves those partitions out.
+const commit = consumer.commit.bind(consumer);
+const owns = (partition: number) => consumer.assignments?.some((one) => one.partitions.includes(partition));
+consumer.commit = ((options: CommitOptions, callback: (error: Error | null) => void) =>
+  commit({
+    get offsets() {
+      return options.offsets.filter(({ partition }) => owns(partition));
+    },
+  }, callback)) as typeof commit;
+
 const stream = await consumer.consume({
   topics: [settings.topic],
   autocommit: false,
