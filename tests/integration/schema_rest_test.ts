@@ -189,6 +189,14 @@ Deno.test("rest: a record that was read is encoded again only if its JSON or its
     `0000000001040262 - {"id":2,"state":"b"}`,
     `0000000002 - {"id":2,"state":"b"}`,
   ]);
+  // Both ids round to the same double, but no library would write that double with these digits.
+  const asJson = { "content-type": "application/json" };
+  const large = `{"value":{"id":1152921504606846977,"state":"a"},"valueSchema":{"id":1}}`;
+  await rest.ask("POST", "/topics/large/produce", { text: large, headers: asJson });
+  const [read] = (await rest.done("GET", "/topics/large/records")).records;
+  const next = JSON.stringify(read).replace(/"id":1152\d+/, `"id":1152921504606846978`);
+  await rest.ask("POST", "/topics/v/produce", { text: next, headers: asJson });
+  assert.match((await consumed(node, "v")).join(), /{"id":1152921504606846978,/);
   for (const body of [{ ...record, decodedValue: { id: "x" } }, { ...record, valueSchema: { id: 9 } }]) {
     await rest.refused(422, "POST", "/topics/u/produce", { body });
   }

@@ -4,6 +4,7 @@
  */
 
 import { decodeUtf8 } from "../../../../core/bytes/utf8.ts";
+import { parseDigits, plainNumber, printExact } from "../../../../core/text/exact_json.ts";
 import type { Writer } from "../../../../registry/fence/record_encoder.ts";
 import { outcomesOf } from "../../../../registry/fence/record_jobs.ts";
 import { printTree } from "../../../../schemas/json/text.ts";
@@ -55,10 +56,34 @@ export async function withoutUnchanged<
   return parts.filter((one) => !unchanged.has(one));
 }
 
-/** Ignores the order of fields and the digits beyond a double, because many JSON libraries change both. */
-function isSameJson(a: string, b: string): boolean {
+/** Ignores the order of fields and the rounding of numbers to doubles, because many JSON libraries change both. */
+function isSameJson(original: string, sent: string): boolean {
+  if (original === sent) return true;
   const plain = (json: string) => printTree(JSON.parse(json), true, JSON.stringify);
-  return a === b || plain(a) === plain(b);
+  if (plain(original) !== plain(sent)) return false;
+  const before = numbersIn(original);
+  return numbersIn(sent).every((text, at) => digitsOf(text) === digitsOf(before[at]!) || isDouble(text));
+}
+
+/** The numbers of a JSON text as they are written, ordered by the names of their fields. */
+function numbersIn(json: string): string[] {
+  const numbers: string[] = [];
+  printTree(parseDigits(json), true, (leaf) => {
+    if (typeof plainNumber(leaf) === "number") numbers.push(printExact(leaf));
+    return "";
+  });
+  return numbers;
+}
+
+/** The significant digits of a number: "12" for -0.0120e5. */
+function digitsOf(number: string): string {
+  return /[1-9](?:\d*[1-9])?/.exec(number.replace(/[eE].*|\./g, ""))?.[0] ?? "";
+}
+
+/** Whether a library could have written this number for a double. If not, a person has chosen its last digits. */
+function isDouble(number: string): boolean {
+  const digits = digitsOf(number);
+  return digits === digitsOf(Number(number).toPrecision(Math.min(100, digits.length || 1)));
 }
 
 /** Replaces a key or value with newly encoded bytes, and removes the header that names its previous schema. */
