@@ -248,6 +248,12 @@ function Tabs({ label, items }) {
     }, item.href))
   });
 }
+function GroupLink({ id }) {
+  return /* @__PURE__ */ jsx("a", {
+    href: hrefOf(["groups", id]),
+    children: visible(id)
+  });
+}
 
 var drawings = {
   overview: "M3 12h4l3-7 4 14 3-7h4",
@@ -3756,14 +3762,13 @@ function Words() {
           }) : readers.map(({ groupId, members }, index) => /* @__PURE__ */ jsxs("span", {
             children: [
               index > 0 && "; ",
-              /* @__PURE__ */ jsx("a", {
-                href: hrefOf(["groups", groupId]),
-                children: visible(groupId)
+              /* @__PURE__ */ jsx(GroupLink, {
+                id: groupId
               }),
-              " takes",
-              " ",
+              " takes ",
               rate(latestRate(\`out:\${name}>\${groupId}\`)),
-              " with ",
+              " with",
+              " ",
               plural(members.length, "member")
             ]
           }, groupId))
@@ -4225,9 +4230,8 @@ var columns = [
     id: "name",
     head: "Group",
     value: ({ groupId }) => groupId,
-    cell: ({ groupId }) => /* @__PURE__ */ jsx("a", {
-      href: hrefOf(["groups", groupId]),
-      children: visible(groupId)
+    cell: ({ groupId }) => /* @__PURE__ */ jsx(GroupLink, {
+      id: groupId
     })
   },
   { id: "lag", head: "Lag", class: "number", value: ({ lag }) => lag, cell: ({ lag }) => count(lag) },
@@ -5109,9 +5113,8 @@ function Lagging() {
     columns: [
       {
         head: "Group",
-        cell: ({ groupId }) => /* @__PURE__ */ jsx("a", {
-          href: hrefOf(["groups", groupId]),
-          children: visible(groupId)
+        cell: ({ groupId }) => /* @__PURE__ */ jsx(GroupLink, {
+          id: groupId
         })
       },
       { head: "Lag", class: "number", cell: ({ lag }) => count(lag) },
@@ -5460,9 +5463,8 @@ function Readers({ topic }) {
     columns: [
       {
         head: "Group",
-        cell: ({ groupId }) => /* @__PURE__ */ jsx("a", {
-          href: hrefOf(["groups", groupId]),
-          children: visible(groupId)
+        cell: ({ groupId }) => /* @__PURE__ */ jsx(GroupLink, {
+          id: groupId
         })
       },
       { head: "Lag", class: "number", cell: ({ lag }) => count(lag) },

@@ -6,10 +6,9 @@ import type { OutputOf } from "../../../../admin/operation.ts";
 import type { listProducers } from "../../../../admin/topics/describe.ts";
 import { plainNumber, printExact } from "../../../../core/text/exact_json.ts";
 import { totalLag } from "../../../../core/lag.ts";
-import { visible } from "../../../../core/text/visible.ts";
 import { path, request } from "../api.ts";
 import { count, rate, timestamp } from "../format.ts";
-import { Empty, Loaded, Panel } from "../parts/basics.tsx";
+import { Empty, GroupLink, Loaded, Panel } from "../parts/basics.tsx";
 import { FormDialog } from "../parts/dialog.tsx";
 import { Choice, TextField } from "../parts/fields.tsx";
 import { ColumnTable } from "../parts/table.tsx";
@@ -36,7 +35,7 @@ function Readers({ topic }: { topic: string }) {
       columns={[
         {
           head: "Group",
-          cell: ({ groupId }) => <a href={hrefOf(["groups", groupId])}>{visible(groupId)}</a>,
+          cell: ({ groupId }) => <GroupLink id={groupId} />,
         },
         { head: "Lag", class: "number", cell: ({ lag }) => count(lag) },
         { head: "State", cell: GroupState },

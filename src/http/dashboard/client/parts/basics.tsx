@@ -5,7 +5,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { visible, visibleLines } from "../../../../core/text/visible.ts";
 import type { Answer } from "../state/answer.ts";
-import { visits } from "../state/route.ts";
+import { hrefOf, visits } from "../state/route.ts";
 
 export type Tone = "words" | "plain" | "good" | "warn" | "bad" | "accent" | "quiet";
 
@@ -140,4 +140,9 @@ export function Tabs(
       ))}
     </nav>
   );
+}
+
+/** A link to a group's page. A group id may contain control characters, which the link shows as escapes. */
+export function GroupLink({ id }: { id: string }) {
+  return <a href={hrefOf(["groups", id])}>{visible(id)}</a>;
 }

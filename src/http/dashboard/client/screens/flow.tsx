@@ -6,7 +6,7 @@ import { useSignal } from "@preact/signals";
 import { visible } from "../../../../core/text/visible.ts";
 import { type FlowBand, type FlowBox, flowLayout, type FlowTopicBox } from "../flow/flow_layout.ts";
 import { compact, plural, rate } from "../format.ts";
-import { PageHead, Panel } from "../parts/basics.tsx";
+import { GroupLink, PageHead, Panel } from "../parts/basics.tsx";
 import { beat, latestRate, layout } from "../state/live.ts";
 import { goTo, hrefOf } from "../state/route.ts";
 import { groupViews, type TopicView, topicViews } from "../state/view.ts";
@@ -154,8 +154,8 @@ function Words() {
               : readers.map(({ groupId, members }, index) => (
                 <span key={groupId}>
                   {index > 0 && "; "}
-                  <a href={hrefOf(["groups", groupId])}>{visible(groupId)}</a> takes{" "}
-                  {rate(latestRate(`out:${name}>${groupId}`))} with {plural(members.length, "member")}
+                  <GroupLink id={groupId} /> takes {rate(latestRate(`out:${name}>${groupId}`))} with{" "}
+                  {plural(members.length, "member")}
                 </span>
               ))}
           </li>

@@ -1,13 +1,11 @@
 /** @jsxImportSource preact */
 /** The state of the cluster at a glance. */
 
-import { visible } from "../../../../core/text/visible.ts";
 import { Chart, type ChartProps, SpanChoice } from "../parts/chart.tsx";
-import { Chip, Empty, Figures, PageHead, Panel } from "../parts/basics.tsx";
+import { Chip, Empty, Figures, GroupLink, PageHead, Panel } from "../parts/basics.tsx";
 import { ColumnTable } from "../parts/table.tsx";
 import { byteRate, bytes, compact, count, duration, rate, UNKNOWN } from "../format.ts";
 import { beat, latestRate, layout, pulse } from "../state/live.ts";
-import { hrefOf } from "../state/route.ts";
 import { brokerViews, groupViews, topicShapes, topicViews, troubles, withInternal } from "../state/view.ts";
 import { FirstRecord } from "./first_record.tsx";
 import { BusyTopics } from "./topics/busy_topics.tsx";
@@ -80,7 +78,7 @@ function Lagging() {
       columns={[
         {
           head: "Group",
-          cell: ({ groupId }) => <a href={hrefOf(["groups", groupId])}>{visible(groupId)}</a>,
+          cell: ({ groupId }) => <GroupLink id={groupId} />,
         },
         { head: "Lag", class: "number", cell: ({ lag }) => count(lag) },
         { head: "State", cell: ({ state }) => state },

@@ -1,15 +1,14 @@
 /** @jsxImportSource preact */
 /** All consumer groups. */
 
-import { visible } from "../../../../../core/text/visible.ts";
 import { MAX_GROUPS } from "../../../picture.ts";
 import { count, plural, rate } from "../../format.ts";
-import { Chip, Empty, PageHead, Panel, type Tone } from "../../parts/basics.tsx";
+import { Chip, Empty, GroupLink, PageHead, Panel, type Tone } from "../../parts/basics.tsx";
 import { TextField } from "../../parts/fields.tsx";
 import { type SortableColumn, SortedTable } from "../../parts/table.tsx";
 import { Programs } from "../../manage/programs.tsx";
 import { beat, groups as known, latestRate } from "../../state/live.ts";
-import { hrefOf, useAddress } from "../../state/route.ts";
+import { useAddress } from "../../state/route.ts";
 import { type GroupView, groupViews } from "../../state/view.ts";
 
 const tones: Readonly<Record<string, Tone>> = { Stable: "good", Empty: "plain", Dead: "bad" };
@@ -23,7 +22,7 @@ const columns: readonly SortableColumn<GroupView>[] = [
     id: "name",
     head: "Group",
     value: ({ groupId }) => groupId,
-    cell: ({ groupId }) => <a href={hrefOf(["groups", groupId])}>{visible(groupId)}</a>,
+    cell: ({ groupId }) => <GroupLink id={groupId} />,
   },
   { id: "lag", head: "Lag", class: "number", value: ({ lag }) => lag, cell: ({ lag }) => count(lag) },
   { id: "state", head: "State", value: ({ state }) => state, cell: GroupState },
