@@ -130,10 +130,12 @@ export class RecordOutput {
       return true;
     };
     if (this.#readable === null) fetched.forEach(visit);
-    else {await this.#readable.forEach(fetched, visit, {
+    else {
+      await this.#readable.forEach(fetched, visit, {
         readAs: this.#readAs,
         onProgress: () => this.flush(),
-      });}
+      });
+    }
     return upTo;
   }
 

@@ -177,9 +177,11 @@ export class Sender {
     if (this.#lookup.isDue(nowMs)) void this.#lookup.refresh().then(() => this.pump());
     if (ready.size > 0 && this.#identity.isMissing) void this.#askIdentity();
     else if (this.#mustEnter(ready)) void this.#enter(ready);
-    else {for (const [leaderId, queues] of ready) {
+    else {
+      for (const [leaderId, queues] of ready) {
         wakeMs = Math.min(wakeMs, this.#feed(leaderId, queues, nowMs));
-      }}
+      }
+    }
     this.#arm(wakeMs);
   }
 
@@ -257,9 +259,11 @@ export class Sender {
       batches.forEach((batch, index) => {
         const answer = answers === null ? unanswered : answers[index];
         if (answer) this.#onAnswer(batch, answer);
-        else {this.#onRefusal(batch, new Error("the partition is missing from the broker's response"), {
+        else {
+          this.#onRefusal(batch, new Error("the partition is missing from the broker's response"), {
             retriable: true,
-          });}
+          });
+        }
       });
     } catch (error) {
       this.#onLostConnection(leader, batches, error);

@@ -278,9 +278,11 @@ export class ShareWorker {
     } catch (error) {
       if (this.#isStopping) return null;
       if (!isRetriable(error)) this.#fail(error);
-      else {this.#cluster.options.logger.warn("failed to look up the partition leaders", {
+      else {
+        this.#cluster.options.logger.warn("failed to look up the partition leaders", {
           reason: messageOf(error),
-        });}
+        });
+      }
     }
     return LOOKUP_PAUSE_MS;
   }

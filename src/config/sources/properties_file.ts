@@ -67,9 +67,11 @@ export function withoutQuotes(
     const isJaas = name.endsWith("sasl.jaas.config");
     if (inner === undefined || (inner.includes(quote!) && !isJaas)) continue;
     if (isJaas || !mayHaveQuotes(name, value.trim())) result.entries.set(name, inner);
-    else {result.warnings.push(
+    else {
+      result.warnings.push(
         `${name}: the quotes are part of the value, as in Java; remove them if that is not intended`,
-      );}
+      );
+    }
   }
   return result;
 }

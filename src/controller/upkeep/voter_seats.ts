@@ -100,10 +100,12 @@ export class VoterSeats implements UpkeepTask {
     const { quorum, logger } = this.#controller;
     const { reply: { errorCode } } = await quorum.request(request);
     if (errorCode === ErrorCode.NONE) logger.warn(what, { controller: id });
-    else {logger.debug("cannot change the voters yet", {
+    else {
+      logger.debug("cannot change the voters yet", {
         controller: id,
         reason: errorInfo(errorCode).name,
-      });}
+      });
+    }
     return errorCode === ErrorCode.NONE;
   }
 }

@@ -266,14 +266,16 @@ export class Acquisition {
       if (key === null && before?.key === null && before.last + 1 === offset) {
         before.last++;
         before.unit!.size++;
-      } else {available.push({
+      } else {
+        available.push({
           ...run,
           first: offset,
           last: offset,
           unit: { size: 1 },
           key,
           checkpoint: null,
-        });}
+        });
+      }
     }
     this.hasSkipped ||= kept < sizeOf(run) && checkpoint === null;
     return available;

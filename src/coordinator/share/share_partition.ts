@@ -300,9 +300,11 @@ export class SharePartition {
     run.isRejected = type === AcknowledgeType.REJECT;
     if (type === AcknowledgeType.ACCEPT) run.next = RecordState.ACKNOWLEDGED;
     else if (type === AcknowledgeType.RELEASE && run.count < deliveryLimit) run.next = RecordState.AVAILABLE;
-    else {run.next = hasDeadLetters && type !== AcknowledgeType.GAP
+    else {
+      run.next = hasDeadLetters && type !== AcknowledgeType.GAP
         ? RecordState.ARCHIVING
-        : RecordState.ARCHIVED;}
+        : RecordState.ARCHIVED;
+    }
     this.#mustWrite = true;
   }
 

@@ -68,9 +68,11 @@ export function decodeHoldings(bytes: Uint8Array): Holdings {
       throw new DecodeError(`cannot read the segment list of the log: segment ${first} is out of order`);
     } else if (word === "closed") closed.push({ baseOffset: first, sizeBytes: second });
     else if (word === "open") open = { baseOffset: first, writtenTo: second };
-    else {throw new DecodeError(
+    else {
+      throw new DecodeError(
         `cannot read the segment list of the log: unknown entry "${word?.slice(0, 40)}"`,
-      );}
+      );
+    }
   }
   if (closed.length > 0 && open === null) {
     throw new DecodeError("cannot read the segment list of the log: the open segment is missing");

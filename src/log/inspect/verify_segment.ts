@@ -218,11 +218,13 @@ class Verification {
     const mayLack = this.#misplaced.mayFill({ from: this.#nextOffset, to });
     for (const { position, what, isElsewhere } of this.#oddities.splice(0)) {
       if (mayLack || !isElsewhere) report.damage(this.#path, what, position);
-      else {report.note(
+      else {
+        report.note(
           this.#path,
           `${what}; other batches have these offsets, so this one is ignored`,
           position,
-        );}
+        );
+      }
     }
   }
 

@@ -227,13 +227,15 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
         } else if (data !== null) {
           const use = (part === "key" ? keys : values)!(data, bytes.length);
           if (typeof use === "string") put(held, part, { json: null, schema: null, problem: use });
-          else {pending.push({
+          else {
+            pending.push({
               record,
               part,
               schema: use.found.schema,
               bytes: data.data,
               use,
-            });}
+            });
+          }
         }
       }
     });

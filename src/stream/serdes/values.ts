@@ -72,6 +72,7 @@ function typed(value: unknown, depth: number): unknown {
   if (typeof value !== "object") {
     throw new UsageError(`cannot store a value of type ${typeof value} in a state store`);
   }
+  // If the value is nested too deeply, calls `isJson` only to throw its error for that case.
   if (depth > MAX_DEPTH) isJson(value, depth);
   refusePromise(value, "a key or value");
   const inner = (one: unknown) => typed(one, depth + 1);
