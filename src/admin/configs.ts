@@ -24,7 +24,7 @@ export async function configsOf(
   return await describeConfigs(cluster, resource, options);
 }
 
-/** Changes some configs of a resource. */
+/** Applies config changes to a resource. Its other configs stay unchanged. */
 export async function setConfigs(
   cluster: Cluster,
   resource: ConfigResource,

@@ -156,7 +156,7 @@ export function timeParameter(description: string): Schema<Long> {
   return { json, read: timestamp.read, parse };
 }
 
-/** A place in the log. */
+/** Creates the schema of an input field that holds a position in a log, such as an offset or a time. */
 export function position(description: string): Schema<Position> {
   return {
     json: {

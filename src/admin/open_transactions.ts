@@ -11,7 +11,9 @@ import { LATEST, reachableOffsets } from "../client/offsets.ts";
  * traffic.
  */
 const MIN_OPEN_MS = 2_000;
-/** A transaction counts as hanging after this many milliseconds without a write, if no coordinator knows it. */
+/**
+ * A transaction counts as hanging if no coordinator knows it and its last write is older than this many milliseconds.
+ */
 const HANGING_MS = 15_000;
 /** The maximum number of transactions to describe. The same limit applies to blocked partitions. */
 const MAX_DESCRIBED = 100;
@@ -69,8 +71,8 @@ export async function openTransactions(
     .filter(({ producerId, startMs }) =>
       nowMs - startMs > HANGING_MS && !found.some((one) => one.producerId === producerId)
     );
-  // Checks whether a coordinator knows these producers. Producers set their own timestamps, so a transaction that looks
-  // idle may have just begun.
+  // Asks the coordinators about these producers before reporting them as hanging. An old timestamp is no proof:
+  // producers set their own timestamps, so the transaction may have just begun.
   const known = silent.length === 0 ? [] : await listTransactions(cluster, { openForMs: -1 });
   for (const { producerId, startMs } of silent) {
     if (known.some((one) => one.producerId === producerId)) continue;

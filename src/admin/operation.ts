@@ -16,8 +16,8 @@ import {
 } from "./schema.ts";
 
 /**
- * The user on whose behalf an operation runs. This is needed when the Kafka client has more rights than the user, which
- * is the case inside a node.
+ * The user on whose behalf an operation runs. Inside a node, the Kafka client has more rights than this user. The
+ * operation therefore checks the user's rights through this interface.
  */
 export interface Caller {
   /**
@@ -58,31 +58,39 @@ export interface OperationDefinition<Fields extends Shape, Output> {
   readonly summary: string;
   readonly description?: string;
   /**
-   * The rights that the caller needs. They apply to the resource in the input field `topic`, `group` or
-   * `transactionalId`. If the input has no such field, they apply to all topics or to the cluster.
+   * The rights that the caller needs. Each right is checked on the resource that is named in the input field `topic`,
+   * `group` or `transactionalId`. If the input names no resource, topic rights are checked on all topics, and cluster
+   * rights on the cluster.
    */
   readonly needs: readonly Right[];
   readonly input: Fields;
-  /** Whether REST accepts an empty body. By default, only if all input fields are in the path. */
+  /**
+   * Whether the REST API accepts a request with an empty body. The default is true if all input fields come from the
+   * URL path, and false otherwise.
+   */
   readonly isBodyOptional?: boolean;
-  /** Other names of input fields. */
+  /** Alternative names for input fields. Maps each alternative name to the declared field name. */
   readonly aliases?: Readonly<Record<string, keyof Fields & string>>;
   /** The schema of the result. Omitted if the operation returns nothing. */
   readonly output?: Schema<Output>;
-  /** Whether it creates its resource (status 201). */
+  /** Whether the operation creates a resource. If so, the HTTP status is 201. */
   readonly creates?: boolean;
   /**
-   * Declared by an operation whose work continues after it returns. Returns whether any such work has started (status
-   * 202).
+   * Returns whether the operation has started work that continues in the background. If so, the HTTP status is 202.
+   * Only operations that can start such work define this method.
    */
   hasStarted?(output: NoInfer<Output>): boolean;
-  /** Whether it changes users, quotas or broker configs. Such a change can give access to the cluster, or remove it. */
+  /**
+   * Whether the operation changes users, quotas or broker configs. Such a change can grant or revoke access to the
+   * cluster.
+   */
   readonly changesAccess?: boolean;
   /** Whether this input only asks for a preview. */
   isDryRun?(input: ShapeOf<Fields>): boolean;
   /**
-   * The slowest component that the operation waits for. Operations declare this because a waiting request delays all
-   * later requests on the same connection. The default is "broker" for GET, and "controller" for other methods.
+   * The slowest kind of server that the operation waits for. The default is "broker" for GET, and "controller" for
+   * other methods. The REST API uses this value to choose a connection, because a slow request delays all later
+   * requests on the same connection.
    */
   readonly waitsFor?: "broker" | "coordinator" | "controller";
   run(cluster: Cluster, input: ShapeOf<Fields>, caller: Caller): Promise<NoInfer<Output>>;

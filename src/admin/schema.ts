@@ -1,12 +1,14 @@
 /**
- * Schemas for the inputs and outputs of operations. One declaration parses and validates a value, describes it in the
- * OpenAPI document (JSON Schema 2020-12), and provides its TypeScript type. Reading a valid value allocates only the
- * result; the path of a field is built only for an error.
+ * Schemas for the inputs and outputs of operations. Each schema parses and validates a value, describes the value in
+ * the OpenAPI document (JSON Schema 2020-12), and provides its TypeScript type. Reading a valid value allocates only
+ * the result. The path of a field is built only for an error.
  *
- * We tried @hono/zod-openapi 1.6 on the route that creates topics, and decided against it. It would save about 200 of
- * the 600 lines here and in openapi.ts. But it adds 400 kB to the executable, and takes 47 ms of processor time to load
- * instead of 4 ms. It also rounds 64-bit integers, rejects other spellings of a field (`num_partitions`), and omits the
- * value and its bounds from error messages. Each of these problems would need a workaround.
+ * We tried @hono/zod-openapi 1.6 on the route that creates topics, and decided against it. The library would save about
+ * 200 of the 600 lines here and in openapi.ts. But it adds 400 kB to the executable, and loading it takes 47 ms of
+ * processor time instead of 4 ms. It also has three problems that would each need a workaround:
+ * - It rounds 64-bit integers.
+ * - It rejects other spellings of a field, such as `num_partitions`.
+ * - Its error messages omit the value and the allowed range.
  */
 
 import { UsageError } from "../core/errors.ts";
@@ -50,7 +52,7 @@ export class InvalidValue extends Error {
 
 const MAX_QUOTED = 60;
 
-/** The value, shortened for an error message. */
+/** Formats a value for an error message, and shortens it if it is long. */
 export function quoted(value: unknown): string {
   if (value === undefined) return "nothing";
   const text = printExact(value) ?? String(value);
@@ -64,8 +66,8 @@ function fault(value: unknown, wanted: string): InvalidValue {
 }
 
 /**
- * Creates a schema for a scalar. `accept` returns a valid value, and returns undefined for an invalid one. `wanted`
- * describes the valid values.
+ * Creates a schema for a scalar. The function `accept` returns the value if it is valid, and undefined if it is
+ * invalid. The text `wanted` describes the valid values in error messages.
  */
 function scalar<T>(
   json: JsonSchema,

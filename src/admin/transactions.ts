@@ -1,4 +1,7 @@
-/** The operations on transactions, including hanging ones, which no coordinator knows (KIP-664). */
+/**
+ * The admin operations on transactions. They also cover hanging transactions: these are open in a partition but unknown
+ * to their coordinator (KIP-664).
+ */
 
 import * as client from "../client/admin/transactions.ts";
 import type { Cluster } from "../client/cluster.ts";
@@ -10,8 +13,8 @@ import { operation, OperationError } from "./operation.ts";
 import { integer, list, long, nullable, oneOf, optional, string, struct } from "./schema.ts";
 
 /**
- * The idle time after which a transaction counts as hanging. It equals the default of `transaction.max.timeout.ms`,
- * after which a coordinator would have ended the transaction.
+ * The idle time after which a transaction counts as hanging. It equals the default of `transaction.max.timeout.ms`. A
+ * coordinator would have ended a normal transaction within that time.
  */
 const HANGING_AFTER_MS = 900_000;
 
@@ -103,8 +106,8 @@ export const abortTransaction = operation({
   needs: [TransactionRight.WRITE],
   input: { transactionalId },
   async run(cluster, { transactionalId }) {
-    // Checks first that the transactional id exists. An abort takes over the id, so without this check it would create
-    // an id that did not exist.
+    // Checks first that the transactional id exists. The abort works by taking over the id as a new producer, which
+    // would create the id if it did not exist.
     await client.abortTransaction(cluster, await existingTransaction(cluster, transactionalId, "abort"));
   },
 });

@@ -33,8 +33,8 @@ interface CommonContext {
   readonly random: Random;
   readonly logger: Logger;
   /**
-   * A client of the cluster; it reaches the node's own broker in memory. It is created on first use and shared by all
-   * requests. Callers must not close it.
+   * Returns the Kafka client that all requests share. The client is created on first use, and talks to this node's own
+   * broker in memory. Callers must not close the client.
    */
   cluster(): Cluster;
   /** Aborts when the server starts to stop; streaming responses end then. */
@@ -49,7 +49,9 @@ export interface RemoteContext extends CommonContext {
   readonly schemas: SchemaFinder;
 }
 
-/** The context of the REST API and the dashboard, which run either inside a node or in `sluice dashboard`. */
+/**
+ * The context of the REST API and the dashboard. Both run either inside a node or in the `sluice dashboard` command.
+ */
 export type ConsoleContext = HttpContext | RemoteContext;
 
 /** The context of a node. */

@@ -4,15 +4,15 @@
 export type DemoAction = "fence" | "unfence" | "stop" | "start" | "restart" | "kill" | "isolate" | "heal";
 
 /**
- * A node of the demo cluster, as the code that starts and stops the nodes sees it. This state is accurate even before
- * the cluster itself has noticed a change.
+ * The state of a demo node, as reported by the code that starts and stops the nodes. This state shows a change at once,
+ * even before the other nodes have noticed it.
  */
 export interface DemoNode {
   readonly id: number;
   readonly isRunning: boolean;
-  /** Whether it is cut off from the other nodes. */
+  /** Whether the node is cut off from the other nodes. */
   readonly isIsolated: boolean;
-  /** The URL of its HTTP server; null when it has none or is stopped. */
+  /** The URL of the node's HTTP server; null if the node has no HTTP server or is stopped. */
   readonly httpUrl: string | null;
   /** The actions that are possible in the node's current state. */
   readonly actions: readonly DemoAction[];

@@ -45,7 +45,7 @@ export class HttpCounters {
   readonly answers = new Float64Array(6);
 }
 
-/** The dependencies of the gate. */
+/** The dependencies of the checks that run before routing. */
 export interface GateParts {
   readonly limits: GateLimits;
   readonly logger: Logger;
@@ -70,8 +70,8 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
       new Request(request.url, { headers: request.headers }),
       info,
     );
-    // Cancels the body of the GET response, because a HEAD response has no body. A stream that stayed open would keep
-    // its concurrency slot.
+    // A HEAD request is handled as a GET request whose response body is discarded. The body must be cancelled, because
+    // an open stream would keep counting toward a concurrency limit.
     await body?.cancel();
     return new Response(null, { status, headers });
   };

@@ -1,4 +1,4 @@
-/** JSON responses, with a line break at the end for terminals. */
+/** Serializes JSON responses. Each response ends with a line break, so that it prints well in a terminal. */
 
 import { Buffer } from "node:buffer";
 import { toBase64 } from "../core/bytes/base64.ts";
@@ -7,22 +7,22 @@ import { encodeUtf8 } from "../core/bytes/utf8.ts";
 import type { PlainSteps } from "../core/work/steps.ts";
 
 /**
- * JSON is serialized incrementally down to this nesting depth. That is deep enough for a list of topics with their
- * lists of partitions.
+ * The nesting depth down to which JSON is serialized in small steps. Deeper values are serialized in one step. This
+ * depth covers a list of topics with their lists of partitions.
  */
 const LEVELS = 4;
 
 /** The chunk size of a long response. */
 export const CHUNK_BYTES = 65_536;
 /**
- * The number of bytes of a long string that are converted at a time. It is a multiple of 3, so that the base64 parts
+ * A long string is converted to JSON in parts of this many bytes. The size is a multiple of 3, so that base64 parts
  * need no padding.
  */
 const PART_BYTES = 49_152;
 
 /**
- * A string that is kept as bytes. It is converted to JSON only while the client reads the response, because the JSON
- * can be six times as large as the bytes.
+ * A long string that stays in memory as bytes. Its JSON form can be six times as large, so it is converted piece by
+ * piece while the client reads the response.
  */
 export class LongString {
   readonly bytes: Uint8Array;

@@ -33,16 +33,17 @@ export function httpAddress(config: BrokerConfig): Address | null {
 }
 
 /**
- * Returns true if all listeners use port 0 and `http.listen` is not set. HTTP then also takes a free port. This leaves
- * port 8080 for other programs, such as a program that is being tested against this broker.
+ * Returns true if all Kafka listeners use port 0 (any free port) and `http.listen` is not set. In that case the HTTP
+ * server also uses any free port. Port 8080 then stays available, for example for a program that is being tested
+ * against this broker.
  */
 function asksForFreePorts(config: BrokerConfig): boolean {
   return !config.statics.has("http.listen") && config.get("listeners").every((one) => /:0$/.test(one));
 }
 
 /**
- * Starts the HTTP listener. If the default address is used and its port is taken, any free port is used instead.
- * Otherwise a second broker on the same machine would fail because of an HTTP listener that nobody configured.
+ * Starts the HTTP listener. If no address is configured and the default port is in use, falls back to any free port.
+ * This lets a second broker start on the same machine without any HTTP configuration.
  */
 export async function listenHttp(
   http: Http,

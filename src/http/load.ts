@@ -1,7 +1,8 @@
 /**
- * Limits the resources of HTTP requests. One limit is the number of request bodies that are being received. The other
- * limit is on memory (`http.max.queued.bytes`). It covers large request bodies, and large responses that clients have
- * not read yet. Small bodies and responses are never rejected.
+ * Limits the resources that HTTP requests use. There are two limits:
+ * - The number of request bodies that are being received at the same time.
+ * - The memory (`http.max.queued.bytes`) for large request bodies, and for large responses that clients have not read
+ *   yet. Small bodies and responses are never rejected.
  */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
@@ -91,8 +92,9 @@ export class HttpLoad {
   }
 
   /**
-   * Streams the pieces. The memory of text is released once the client has read it; the memory of long strings is
-   * released at the end. `pieces` is in reverse order.
+   * Streams the pieces of a response. `pieces` must be in reverse order. The memory reserved for a text piece is
+   * released once the client has read that piece. The memory for {@link LongString} pieces is released when the
+   * response ends.
    */
   #streamOf(
     pieces: Piece[],
@@ -110,7 +112,8 @@ export class HttpLoad {
     };
     return new ReadableStream({
       pull: (controller) => {
-        // The memory is counted only at the first read, because the response to a HEAD request is never read.
+        // Reserves the memory at the first read, not when the stream is created. The response to a HEAD request is
+        // never read, so its reservation would never be released.
         holding ??= this.#hold(total, () => {
           drop();
           controller.error(new Error("the client did not read its response"));
@@ -147,8 +150,8 @@ export class HttpLoad {
   }
 
   /**
-   * Throws a {@link Problem} if the memory in use has reached the limit. Below the limit, one more large body or
-   * response is always allowed.
+   * Throws a {@link Problem} if the memory in use has reached the limit. While the memory in use is below the limit, a
+   * new body or response is accepted regardless of its size.
    */
   checkMemory(): void {
     if (this.#bytes < this.#maxBytes) return;

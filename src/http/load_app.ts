@@ -4,8 +4,8 @@ import type { App } from "./app.ts";
 import type { HttpContext } from "./context.ts";
 
 /**
- * The modules that the routes need, in import order. They are loaded one by one, because loading them all at once would
- * block other requests for the whole time.
+ * The modules that the routes need, in import order. They are loaded one by one, so that other requests can be served
+ * in between.
  */
 const parts: readonly (() => Promise<unknown>)[] = [
   () => import("./metrics/routes.ts"),

@@ -1,6 +1,7 @@
 /**
- * Serves health and metrics without loading the other routes. Monitors request these two every few seconds, as soon as
- * a node starts. A node that gets no other HTTP requests never loads REST and the dashboard.
+ * Serves the health and metrics endpoints without loading the other routes. Monitoring systems poll these endpoints
+ * every few seconds, from the moment a node starts. A node that gets no other HTTP requests never loads the REST API
+ * and the dashboard.
  */
 
 import { Problem } from "../admin/problem.ts";

@@ -1,6 +1,7 @@
 /**
  * The router of all HTTP servers: nodes, the schema registry, `sluice dashboard` and `sluice demo`. The permission
- * check matches requests with the same code and the same declarations, so it cannot disagree with the router.
+ * check uses the same matching code and route declarations as the router. Both therefore always select the same route
+ * for a request.
  */
 
 import { Problem } from "../admin/problem.ts";
@@ -20,7 +21,10 @@ export interface Call {
 export interface Endpoint<Context = void> extends Routed {
   /** The permissions that a sender needs when login is enabled. */
   readonly needs: readonly Right[];
-  /** If set, DESCRIBE on any one topic is accepted instead of `needs`. The handler then filters its response. */
+  /**
+   * If set, a user who lacks the permissions in `needs` is still allowed if the user has DESCRIBE on at least one
+   * topic. The handler must then filter its response.
+   */
   readonly orAnyTopic?: true;
   answer(call: Call, context: Context): Response | Promise<Response>;
 }

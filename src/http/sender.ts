@@ -8,9 +8,9 @@ import type { HttpRequestInfo } from "../platform/http.ts";
 
 export { anybody } from "../admin/operation.ts";
 
-/** The caller of an HTTP request. `demand` throws a `Problem` with status 403. */
+/** The user who sent an HTTP request. If a permission is missing, `demand` throws a `Problem` with status 403. */
 export interface Sender extends Caller {
-  /** Throws a `Problem` if the sender is limited to dry runs. */
+  /** Throws a `Problem` if the sender has read-only access. Such a sender may only preview changes with a dry run. */
   demandChange?(): void;
 }
 

@@ -77,8 +77,8 @@ function* decisionSteps(
   const byText = new Map(resources.map((one) => [resourceText(one), one]));
   for (const text of [...byText.keys()].sort()) {
     const { resourceType, resourceName, patternType } = byText.get(text)!;
-    // To look up a prefix, appends `\0` to it. The resulting name starts with the prefix, but an ACL for exactly that
-    // name is unlikely.
+    // The index looks up ACLs by resource name, not by prefix. For a prefix, this code builds a sample name: the prefix
+    // followed by `\0`. ACLs for the prefix match that name, and a literal ACL is very unlikely to match it.
     const acls = index.about(
       resourceType,
       patternType === PatternType.PREFIXED ? `${resourceName}\0` : resourceName,
@@ -105,8 +105,8 @@ function* decisionSteps(
 }
 
 /**
- * Maps each host to the ACL that allows or denies `operation` from that host. The key `*` covers all hosts. A specific
- * host has its own entry only if the deciding ACL is not for `*`.
+ * Maps each client host to the ACL that allows or denies `operation` from that host. The key `*` holds the default for
+ * all hosts. A specific host gets its own entry only if a host-specific ACL decides its access.
  */
 function decisionsByHost(acls: readonly IndexedAcl[], operation: number): Map<string, Acl> {
   const general = decidingAcl(acls.filter(({ host }) => host === WILDCARD), operation);

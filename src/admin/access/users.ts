@@ -24,8 +24,8 @@ const credentials = {
 };
 
 /**
- * Throws {@link OperationError} unless the user is as `expected`: "existing" means that the user must exist, and "new"
- * means that the user must not exist. Commands call this before they prompt for a password.
+ * Checks that the user exists (if `expected` is "existing") or does not exist (if `expected` is "new"). Throws {@link
+ * OperationError} if the check fails. Commands call this before they prompt for a password.
  */
 export async function expectUser(
   cluster: Cluster,

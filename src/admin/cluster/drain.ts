@@ -39,9 +39,10 @@ export function moveOf({ topic, index, from, to, sizeBytes }: PartitionMove): Pl
 const nameOf = ({ topic, index }: Pick<BalancePartition, "topic" | "index">) => `${topic}-${index}`;
 
 /**
- * Plans the moves that take all replicas off the broker `node`. The partitions in `givenUp` are skipped. If no broker
- * can take a replica, the result has an `obstacle` and no moves. With `fewerReplicas`, the plan drops such a replica
- * instead, but it never drops the last replica of a partition.
+ * Plans the moves that take all replicas off the broker `node`. The partitions in `givenUp` are skipped.
+ *
+ * If no other broker can take a replica, the result has an `obstacle` and no moves. With the option `fewerReplicas`,
+ * the plan drops that replica instead. The last replica of a partition is never dropped.
  */
 export function drainPlan(
   facts: BalanceFacts,

@@ -55,7 +55,10 @@ const reassignment = named(
   }),
 );
 
-/** The description that each client is collecting. Concurrent calls share it, because it takes many requests. */
+/**
+ * The cluster overview that each Kafka client is currently fetching. Concurrent calls share one overview, because
+ * fetching it takes many requests.
+ */
 const inProgress = new WeakMap<Cluster, Promise<ClusterOverview>>();
 
 export const clusterStatus = operation({

@@ -56,8 +56,8 @@ async function allAcls(cluster: Cluster): Promise<Acl[]> {
 }
 
 /**
- * Groups ACL changes into steps, with one request per step. The changes are sent together, because the first ACL on a
- * resource may lock out all other users.
+ * Groups ACL changes into steps. Each step sends many ACLs in one request. Sending ACLs one by one would be unsafe:
+ * once a resource has its first ACL, users whose ACLs are still missing may lose access.
  */
 function stepsOf(
   action: Change["action"],

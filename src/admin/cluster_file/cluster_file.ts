@@ -1,6 +1,9 @@
 /**
- * A cluster described in a YAML file. The file is applied in three phases. First it is read and checked. Then a plan
- * compares it with the cluster, and the brokers validate each change. Only then do the steps run.
+ * Reads, applies and exports cluster files. A cluster file describes the wanted state of a cluster in YAML. It is
+ * applied in three phases:
+ * 1. The file is read and validated.
+ * 2. The file is compared with the cluster, and the brokers validate each planned change.
+ * 3. The changes are made.
  */
 
 import { dirname, resolve } from "node:path";
@@ -39,7 +42,10 @@ export const SECTION_NAMES = Object.keys(sections) as SectionName[];
 export interface FileAccess {
   readonly disk: Pick<Disk, "readFile">;
   env(name: string): string | undefined;
-  /** The content to use if the file is not on disk: either bytes, or an object with the structure of the file. */
+  /**
+   * The content of the cluster file, given directly instead of being read from disk. It is either bytes or an object
+   * with the same structure as the YAML.
+   */
   readonly content?: object | undefined;
 }
 

@@ -1,4 +1,7 @@
-/** Configs in a cluster file: those of a topic or a group, and the section `configs` for all brokers. */
+/**
+ * Handles the configs in a cluster file: topic configs, group configs, and the section `configs`, which applies to all
+ * brokers.
+ */
 
 import {
   alterConfigs,
@@ -110,7 +113,8 @@ export class WantedConfigs {
         (now.value === null ? !value.overwrites(options) : now.value === value.need());
       return stays ? null : { name, value: value.need(), detail: `${name}: new secret` };
     }
-    // Skips validation if the value is unchanged. An older broker may hold a value that the config table would reject.
+    // An unchanged value is not validated. An older broker may hold a value that the current config definitions would
+    // reject.
     if (value === now?.value) return null;
     const definition = definitionIn(this.#table, baseName(name));
     const plain = definition === undefined ? value : field!.parsed(() => plainValue(name, definition, value));

@@ -63,7 +63,7 @@ export class Field {
     const source = { name, aliases: aliasesOf(document), lines: typeof content === "string" ? lines : null };
     const [problem] = [...document.errors, ...document.warnings];
     if (problem === undefined) return new Field(source, document.contents, "", 0);
-    // Cuts the parser's message at the first colon or quote, because the rest repeats text from the file.
+    // Keeps only the start of the parser's message. The rest quotes text from the file, which may contain a password.
     const reason = problem.message.split(/: |"|;/)[0]!.trim();
     throw new Field(source, null, "", problem.pos[0]).invalid(`invalid YAML: ${reason}`);
   }

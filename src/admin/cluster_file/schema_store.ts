@@ -66,7 +66,8 @@ export function trialRegistry(
 ): { readonly state: RegistryState; readonly store: SchemaStore } {
   const state = new RegistryState();
   for (const one of versions) {
-    // Versions are compared without metadata and rules, because a cluster file has neither.
+    // Drops the metadata and rules of each version. A cluster file cannot specify them, so they must not affect the
+    // comparison with the file.
     const value = { ...one, metadata: null, ruleSet: null };
     state.apply({ type: "SCHEMA", subject: one.subject, version: one.version, value });
   }

@@ -1,6 +1,6 @@
 /**
- * The section `schemas` of a cluster file. A plan first tries each change on a copy of the registry. In this way, the
- * registry's own code detects schemas that already exist, are invalid or are incompatible.
+ * The section `schemas` of a cluster file. Each change is first tried on an in-memory copy of the schema registry. This
+ * lets the registry's own code detect duplicate, invalid and incompatible schemas.
  */
 
 import { COMPATIBILITY_LEVELS } from "../../config/table/schema_registry.ts";
@@ -89,8 +89,8 @@ function readSubject(subject: string, field: Field, sources: Sources): WantedSub
 }
 
 /**
- * Reads all schema versions from a registry. Also reads the settings of each subject, including the additional subjects
- * in `more`.
+ * Reads all schema versions from a registry. Also reads the settings of the whole registry, of each registered subject,
+ * and of each subject in `more`.
  */
 async function contentOf(store: SchemaStore, more: Iterable<string> = []) {
   const versions = (await store.versions()).toSorted((a, b) =>

@@ -60,8 +60,9 @@ export class Secret {
   }
 
   /**
-   * Decides whether to overwrite a stored secret whose value cannot be compared with the secret in the file. Returns
-   * true only with `resetSecrets`. Without that option, the user gets a note that the secret stays unchanged.
+   * Decides whether to overwrite a stored secret that cannot be compared with the secret in the file. With
+   * `resetSecrets`, returns true. Without `resetSecrets`, returns false and tells the user that the secret stays
+   * unchanged.
    */
   overwrites({ resetSecrets, note }: PlanOptions): boolean {
     if (resetSecrets) return true;

@@ -1,4 +1,7 @@
-/** The interface of the sections of a cluster file, such as `topics`: each is read, compared and exported. */
+/**
+ * The interface that each section of a cluster file, such as `topics`, implements. A section can be parsed, compared
+ * with the cluster, and exported.
+ */
 
 import type { Cluster } from "../../client/cluster.ts";
 import type { Field } from "./field.ts";
@@ -13,7 +16,7 @@ export interface Change {
   readonly details: readonly string[];
 }
 
-/** Changes that are made together. */
+/** One step of a plan: a group of changes that are applied together. */
 export interface Step {
   readonly changes: readonly Change[];
   run(): Promise<unknown>;
@@ -24,7 +27,7 @@ export interface Target {
   readonly cluster: Cluster;
   /** Opens the cluster's schema registry. Called only if there are schemas. */
   schemas(): Promise<SchemaStore>;
-  /** Tells the user about something that was not compared or not exported. */
+  /** Shows a message to the user, for example that an item was skipped in the comparison or the export. */
   note(text: string): void;
 }
 
@@ -47,7 +50,7 @@ export interface Section {
   export(target: Target, variables: Variables): Promise<ReadonlyMap<string, unknown> | readonly unknown[]>;
 }
 
-/** A step with a single change. */
+/** Creates a plan step that applies a single change. */
 export function step(change: Change, run: Step["run"]): Step {
   return { changes: [change], run };
 }

@@ -32,8 +32,8 @@ function isUsersTopic({ name, isInternal }: TopicMetadata): boolean {
 }
 
 /**
- * Returns the lowest replica count among the topic's partitions. The lowest count is used because a partition has extra
- * replicas during a reassignment.
+ * Returns the replication factor of a topic: the lowest replica count among its partitions. A higher count may be
+ * temporary, because a partition has extra replicas during a reassignment.
  */
 function replicationFactorOf({ partitions }: TopicMetadata): number {
   return partitions.reduce((least, { replicas }) => Math.min(least, replicas.length), Infinity);

@@ -12,7 +12,9 @@ import type { Field } from "./field.ts";
 import { Secret, type Sources } from "./secrets.ts";
 import { forEach, type PlanOptions, type Section, type Step, step } from "./section.ts";
 
-/** Checks passwords by logging in with them, which needs a listener with SCRAM. */
+/**
+ * Creates a function that checks a user's password by logging in with it. This requires a listener that supports SCRAM.
+ */
 export function passwordCheckByLogin({ options }: Cluster): PlanOptions["hasPassword"] {
   return async (user, password, mechanism) => {
     const login = options.login ? passwordLogin(mechanism, { user, password }, options) : null;

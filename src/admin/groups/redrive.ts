@@ -94,7 +94,9 @@ export const redriveGroup = operation({
 
 type Content = Required<Pick<ProducerRecord, "key" | "value" | "headers">>;
 
-/** A dead letter: the position of the failed record, and the parts of that record that were copied. */
+/**
+ * A parsed dead letter: the topic, partition and offset of the failed record, and any content copied from that record.
+ */
 interface Letter extends TopicPartition {
   readonly offset: number;
   readonly copy: Content;
@@ -123,9 +125,11 @@ class Redrive {
   readonly #options: RedriveOptions;
   #lettersRead = 0;
   /**
-   * Holds the position and the value hash of each handled record, so that duplicates can be skipped. Duplicates occur
-   * because a leader change can create two dead letters for one record. The hash is needed because a recreated topic
-   * reuses positions.
+   * Remembers the records that were already handled, so that no record is resent twice. A leader change can create two
+   * dead letters for one record.
+   *
+   * Each entry holds the record's position and a hash of its value. The position alone is not unique, because a deleted
+   * and recreated topic reuses its offsets.
    */
   readonly #seen = new Set<string>();
   /** Caches the most recently fetched original records, by offset. They all come from one partition. */
@@ -198,9 +202,11 @@ class Redrive {
   }
 
   /**
-   * Returns the content to resend, or null if the content is lost. If the dead letter contains the record's headers, it
-   * is a complete copy and is used. If not, the original record is read, because by default Kafka does not copy the
-   * record into the dead letter.
+   * Returns the key, value and headers to resend, or null if they are no longer available.
+   *
+   * A dead letter that contains the record's headers is a complete copy, and that copy is returned. For any other dead
+   * letter, this method also reads the original record, because by default Kafka does not copy the record into the dead
+   * letter.
    */
   async #contentOf(letter: Letter): Promise<Content | null> {
     const { copy } = letter;
@@ -239,8 +245,10 @@ class Redrive {
 }
 
 /**
- * Parses a dead letter. Returns null if the record is not a dead letter, or belongs to another group. If a header
- * occurs twice, the last one is used, because the dead letter's own headers follow those of the original record.
+ * Parses a dead letter. Returns null if the record is not a dead letter, or belongs to another group.
+ *
+ * If a header name occurs twice, the last value is used. The headers copied from the original record come first, and
+ * the dead letter's own headers come last.
  */
 function letterOf(record: FetchedRecord, group: string): Letter | null {
   const { headers } = record;

@@ -19,8 +19,11 @@ export interface FetchedWithStates {
 }
 
 /**
- * Returns the same records as `fetchOnce`, and throws the same errors. Up to the last stable offset, it always fetches
- * with read_committed, because a broker lists the aborted transactions only at that isolation level.
+ * Fetches records like `fetchOnce`, and also reports the transaction state of each record. Throws the same errors as
+ * `fetchOnce`.
+ *
+ * Records below the last stable offset are always fetched with read_committed, even if the caller asks for
+ * read_uncommitted. Brokers list the aborted transactions only in read_committed responses.
  */
 export async function fetchWithStates(
   cluster: Cluster,

@@ -1,6 +1,7 @@
 /**
- * The filter language of the dashboard, REST and `sluice consume`: a subset of JavaScript's expressions over one record.
- * jsep parses a filter, and each node becomes a closure; nothing is evaluated as code, and the work is bounded.
+ * The record filter language of the dashboard, the REST API and `sluice consume`. A filter is a JavaScript expression
+ * about one record, in a restricted syntax. The jsep library parses the filter, and each syntax node is compiled to a
+ * closure. The filter text is never executed as code, and the work per record is limited.
  */
 
 import arrow from "@jsep-plugin/arrow";
@@ -24,12 +25,12 @@ jsep.plugins.register(arrow, regex);
 
 const MAX_LENGTH = 2_000;
 /**
- * The maximum number of instructions in a compiled regular expression. `PATTERN_COST` is the cost of running one
- * instruction on one character.
+ * `MAX_PATTERN_SIZE` is the maximum number of instructions in a compiled regular expression. `PATTERN_COST` is the
+ * amount that counts toward the filter's cost limit when one instruction runs on one character.
  */
 const MAX_PATTERN_SIZE = 1_000;
 const PATTERN_COST = 4;
-/** Visiting one array element costs this much for each character in the filter's text. */
+/** The cost of visiting one array element is this factor times the length of the filter expression. */
 const ELEMENT_COST = 2;
 
 export interface Filter {

@@ -45,8 +45,8 @@ export class Scope {
   }
 
   /**
-   * Adds `cost` to the work done for this record. Throws {@link UsageError} if the total exceeds the limit. Skipping
-   * the record instead could hide a match.
+   * Adds `cost` to the work done for this record. Throws {@link UsageError} if the total exceeds the limit. The search
+   * fails in that case, because silently skipping the record could hide a match.
    */
   spend(cost: number): void {
     if ((this.#cost += cost) <= MAX_COST) return;
@@ -148,8 +148,8 @@ export function hasElement(list: readonly unknown[], wanted: unknown): boolean {
 }
 
 /**
- * The string methods that a filter may call. The compiler derives the expected number of arguments from each function's
- * `length`.
+ * The string methods that a filter may call. The filter compiler reads the `length` property of each function to know
+ * how many arguments the method takes.
  */
 export const textMethods: Readonly<Record<string, (text: string, argument: string) => unknown>> = {
   includes: (text, part) => text.includes(part),

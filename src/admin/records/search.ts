@@ -1,6 +1,7 @@
 /**
- * Searches a topic in steps. The offset ranges to search are fixed at the start. Each step reads a limited part of them
- * and leaves the rest to the next step. So a search of a large topic neither blocks other clients nor misses records.
+ * Searches a topic in steps. The offset ranges to search are fixed when the search starts. Each step reads a limited
+ * amount of data, and the next step continues from there. This keeps the search of a large topic from blocking other
+ * clients, and no record is skipped.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -22,8 +23,8 @@ export const FETCH_BYTES = 262_144;
 const MAX_STEP_BYTES = 33_554_432;
 const MAX_STEP_MS = 2_000;
 /**
- * A backward search reads the log in windows of offsets, and reads each window forward. The window grows until it
- * reaches this size.
+ * The target size in bytes of one window in a backward search. A backward search splits the log into offset ranges
+ * (windows), starts with the newest window, and reads each window forward. The windows grow until they reach this size.
  */
 const WINDOW_BYTES = 1_048_576;
 /** If a fetch returns no records for an offset that exists, the fetch is retried with this `maxWaitMs`. */
@@ -52,9 +53,9 @@ export interface SearchOptions {
   readonly scan: number;
   /** Decodes the records and calls `visit` for each one. Stops when `visit` returns false. */
   forEach(fetched: FetchedRecords, visit: (record: ReadableRecord) => boolean): Promise<void>;
-  /** Receives a match, which is valid only during the call. */
+  /** Called for each matching record. The record object is valid only during the call. */
   onMatch(record: ReadableRecord, partition: number, transaction: TransactionState | undefined): void;
-  /** Whether the caller has no room for further matches. */
+  /** Returns true if the caller cannot accept more matches. */
   isFull(): boolean;
 }
 
@@ -94,7 +95,7 @@ export class SearchStep {
   readonly #deadlineMs: number;
   #matches = 0;
   #bytes = 0;
-  /** The number of offsets in the next window of a backward search. */
+  /** The number of offsets that a backward search reads in its next window (offset range). */
   #window = 0;
 
   constructor(cluster: Cluster, options: SearchOptions) {
@@ -175,8 +176,8 @@ export class SearchStep {
     };
     while (isOpen(window)) {
       if (this.#bytes - bytesBefore > MAX_STEP_BYTES / 4 && end - start > 1) {
-        // The window holds too many bytes, so retry with a smaller one. The bytes of this attempt do not count toward
-        // the step's limit, so that the step still makes progress.
+        // This offset range holds too many bytes, so retry with a smaller range. The bytes of the abandoned attempt are
+        // not counted. Otherwise the search step could reach its byte limit without any progress.
         [this.#window, this.#bytes] = [Math.ceil((end - start) / 16), bytesBefore];
         return await this.#readBackward(range, wanted);
       }

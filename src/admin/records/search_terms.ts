@@ -51,8 +51,8 @@ export interface SearchTerms {
 type RecordTest = Filter["matches"];
 
 /**
- * A function that tests whether a range of bytes contains the search text. It takes a range so that an undecoded record
- * can be searched in place, inside its batch. Creating a view of the record's value would cost as much as the search.
+ * A function that tests whether a range of bytes contains the search text. The range lets the caller search a record
+ * directly inside its batch. Creating a separate `Uint8Array` for each record would cost as much as the search itself.
  */
 type Finder = (bytes: Uint8Array, from: number, to: number) => boolean;
 

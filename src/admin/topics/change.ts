@@ -155,7 +155,7 @@ export const trimTopic = operation({
       throw new BrokerError(`trim topic "${topic}"`, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     }
     const points = await startingPoints(cluster, await partitionsOf(cluster, topic, partitions), before);
-    // An offset below the log start offset is raised to it, so nothing is deleted.
+    // If the requested offset is below the log start offset, the log start offset is used, and nothing is deleted.
     const limits = points.map((one) => ({ ...one, offset: Math.max(one.offset, one.startOffset) }));
     const starts = await trimPartitions(cluster, limits);
     return {

@@ -1,8 +1,11 @@
 /**
- * The data that the dashboard receives, as JSON in two kinds of server-sent events. A `layout` event is sent when the
- * page opens and whenever the metadata changes. A `pulse` event is sent once a second, with the values that change. The
- * arrays in a pulse follow the order of the layout that has the same `version`. So names do not have to be sent every
- * second.
+ * The JSON data that the dashboard receives as server-sent events. There are two kinds of events:
+ * - `layout` describes the brokers, topics and partitions. It is sent when the page opens and when the metadata
+ *   changes.
+ * - `pulse` is a live update with the values that change often, such as offsets. It is sent once a second.
+ *
+ * The arrays in a pulse have the same order as in the layout with the same `version`. This avoids sending the names
+ * every second.
  */
 
 import type { OpenTransaction } from "../../admin/open_transactions.ts";
@@ -129,11 +132,9 @@ export type LocalPicture = Pick<
 export interface Pulse {
   /** The time of this update, in Unix milliseconds. */
   readonly atMs: number;
-  /** The version of the layout to which this update belongs. That layout defines the order of the offsets. */
+  /** The version of the `Layout` that this update refers to. `offsets` lists the topics in the order of that layout. */
   readonly version: number;
-  /**
-   * The offset up to which the metadata log is applied, on the node that serves the page; -1 for `sluice dashboard`.
-   */
+  /** The metadata log offset that the node serving this page has applied; -1 for `sluice dashboard`. */
   readonly metadataOffset: number;
   /** The offsets of each topic, in the layout's order; null until the leaders have responded. */
   readonly offsets: readonly TopicOffsets[] | null;

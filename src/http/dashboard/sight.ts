@@ -4,7 +4,7 @@ import { ClusterRight, GroupRight, TopicRight, TransactionRight } from "../../se
 import type { Sender } from "../sender.ts";
 import type { GroupPicture, Layout, Pulse } from "./picture.ts";
 
-/** Filters one layout, and the live updates that belong to it, by the permissions of one user. */
+/** Removes the data that one user may not see from a `Layout` (brokers and topics) and from its live updates. */
 export class Sight {
   /** A key that changes whenever the layout visible to this user changes. */
   readonly key: string;
@@ -27,7 +27,9 @@ export class Sight {
     return { ...this.#layout, topics: this.#layout.topics.filter((_, index) => this.#isVisible[index]) };
   }
 
-  /** Filters a pulse. Returns the same object if the user may see all of it. */
+  /**
+   * Removes the data that the user may not see from a live update. Returns the same object if nothing must be removed.
+   */
   pulse(pulse: Pulse): Pulse {
     const sender = this.#sender;
     const groups = pulse.groups?.filter(({ groupId }) => sender.has(GroupRight.DESCRIBE, groupId)) ?? null;
@@ -69,8 +71,8 @@ export class Sight {
 }
 
 /**
- * Returns a filter for the names of recorded series. A sum over topics is visible only to users who may describe all
- * those topics.
+ * Returns a function that tells whether the user may see a recorded time series, given its name. A series that sums
+ * several topics is visible only if the user may describe all of these topics.
  */
 export function seriesFilter(sender: Sender, names: readonly string[]): (series: string) => boolean {
   const topicOf = (series: string) => /^(?:in|end):([^/]+)|^out:([\w.-]+)>/.exec(series)?.slice(1).join("");
@@ -79,7 +81,8 @@ export function seriesFilter(sender: Sender, names: readonly string[]): (series:
   const seesSums = sender.has(ClusterRight.DESCRIBE) && names.map(topicOf).every(seesTopic);
   return (series) => {
     const topic = topicOf(series);
-    // A group's name may contain ">", so `out:A>B` is ambiguous. The name of the group may be `B` or `A>B`.
+    // Series are named `out:TOPIC>GROUP` or `out:GROUP`. A group id may itself contain ">", so `out:A>B` is ambiguous:
+    // the group id may be `B` or `A>B`.
     const [, name] = /^(?:lag|out):(.+)$/s.exec(series) ?? [];
     const groups = name === undefined ? [] : [name.slice(name.indexOf(">") + 1), ...seesSums ? [name] : []];
     return (topic === undefined ? seesSums : seesTopic(topic)) &&

@@ -28,8 +28,8 @@ interface Watcher {
   readonly sender: Sender;
   readonly sink: Sink;
   /**
-   * Identifies the layout that the page last received. Empty if the page needs a full update, because it is new or has
-   * missed an event.
+   * Identifies the `Layout` that the page received last. Empty if the page needs a full update, because the page was
+   * just opened or has missed an event.
    */
   layoutKey: string;
 }
@@ -117,7 +117,7 @@ export class Watch {
 
   #tell(sampler: Sampler, pulse: Pulse): void {
     const whole = { ...pulse, ...sampler.known };
-    // Caches the encoded events. Most users may see everything, so they can share the same bytes.
+    // Caches the encoded events. Most users may see all data, so their pages can share the same encoded bytes.
     const encoded = new Map<object, Uint8Array<ArrayBuffer>>();
     const send = ({ sink }: Watcher, name: string, data: object) => {
       if (!encoded.has(data)) encoded.set(data, eventBytes(name, data));

@@ -1,8 +1,11 @@
 /**
  * A snapshot of a node's activity for the dashboard, as one plain object. It holds the current state and the rates of
- * the last seconds. The node uses only its own data. So the traffic data covers only the partitions that this node
- * leads. The group data covers only the groups that this node coordinates. The data on brokers, controllers and leaders
- * covers the whole cluster.
+ * the last few seconds.
+ *
+ * The node builds the snapshot without asking other nodes, which limits its scope:
+ * - Traffic covers only the partitions that this node leads.
+ * - Groups are only those that this node coordinates.
+ * - Brokers, controllers and leaders cover the whole cluster.
  */
 
 import type {
@@ -13,7 +16,7 @@ import type {
   QuorumSample,
 } from "../../metrics/samples.ts";
 
-/** Percentiles of a latency over the window, in milliseconds; null when nothing was measured in it. */
+/** Latency percentiles over the last few seconds, in milliseconds; null if nothing was measured in that time. */
 export interface LatencyPercentiles {
   readonly p50Ms: number | null;
   readonly p95Ms: number | null;
@@ -28,7 +31,7 @@ export interface TrafficRates {
   readonly recordsOutPerSecond: number;
 }
 
-/** The statistics of one API. Present only if the API was used in the window. */
+/** The statistics of one Kafka API. Present only if the API was used in the last few seconds. */
 export interface LiveApi extends LatencyPercentiles {
   readonly name: string;
   readonly requestsPerSecond: number;
@@ -90,7 +93,7 @@ export interface LiveBroker {
 export type LiveQuorum = Omit<QuorumSample, "applyLagMs" | "elections" | "commitLatency">;
 
 export interface LiveProcess extends Pick<ProcessSample, "residentBytes" | "heapUsedBytes"> {
-  /** CPU use over the window, as a percentage of one core. */
+  /** CPU use over the last few seconds, as a percentage of one core. */
   readonly cpuPercent: number;
   /** The longest event loop delay in the measurement window, in milliseconds. */
   readonly maxLoopDelayMs: number;

@@ -1,4 +1,7 @@
-/** Makes live snapshots: rates come from the difference between two samples. */
+/**
+ * Builds snapshots of a node's current activity. Rates are computed from the difference between two samples of the
+ * counters.
+ */
 
 import { sum } from "../../core/collections/lists.ts";
 import { runSteps } from "../../core/work/runner.ts";

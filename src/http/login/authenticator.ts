@@ -113,8 +113,8 @@ export class Authenticator {
     const form = new URLSearchParams(await request.text());
     const next = ownPath(form.get("next"));
     const name = form.get("name") ?? "";
-    // Reads the password digest before checking the password. If the password changes during the check, the session
-    // keeps the digest of the old password and is therefore invalid.
+    // Reads the password digest first, and checks the password second. If the password changes in between, the session
+    // holds the old digest and becomes invalid, as it should.
     const digest = this.#parts.digestOf(name, form.get("password") ?? "");
     const found = await this.#check(() => this.#byPassword(name, form.get("password") ?? ""));
     if (found === null || typeof found === "string") {
@@ -161,8 +161,8 @@ function unauthorized(request: Request, path: string, detail: string): Response 
     return new Response(null, { status: 303, headers: { location, "cache-control": "no-store" } });
   }
   const response = refusal(request, 401, detail);
-  // Omits the authentication challenge for browser requests. With a challenge, a request from a page's script would
-  // open the browser's own password dialog.
+  // Omits the `WWW-Authenticate` header for requests from browsers. With that header, a failed request from a page's
+  // script would open the browser's own password dialog.
   if (!request.headers.has("sec-fetch-mode")) {
     response.headers.set("www-authenticate", 'Basic realm="sluice", charset="UTF-8"');
   }

@@ -1,6 +1,6 @@
 /**
- * Checks the permissions of a request's sender. This check must come first, because the node executes HTTP requests as
- * its own principal, which has all permissions.
+ * Checks the permissions of the user who sent an HTTP request. This check must run before the request is handled,
+ * because the node executes the request as its own principal, which has all permissions.
  */
 
 import { type HttpHandler, type HttpRequestInfo, isEventStream } from "../../platform/http.ts";
@@ -29,8 +29,8 @@ export interface AuthorizationParts {
   /** The endpoints that need no login: "health", "metrics", or both. */
   readonly open: readonly string[];
   /**
-   * Returns a version token that is compared by identity. A different value is returned whenever users or their
-   * permissions may have changed.
+   * Returns an opaque value that changes whenever users or their permissions may have changed. Callers compare the
+   * values with `===`.
    */
   metadata(): unknown;
   readonly digestOf: DigestOf;

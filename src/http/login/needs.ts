@@ -15,7 +15,7 @@ import { type Endpoint, matcherOf } from "../router.ts";
 export interface Need {
   readonly right: Right;
   readonly name: string | null;
-  /** If set, DESCRIBE on any one topic is accepted instead of `right`. */
+  /** If set, a user who lacks `right` is still allowed if the user has DESCRIBE on at least one topic. */
   readonly orAnyTopic?: true;
 }
 

@@ -27,7 +27,9 @@ ${problem === null ? "" : `<p role="alert">${escaped(problem)}</p>`}
   return page(problem === null ? 200 : 401, "Log in to Sluice", form);
 }
 
-/** Names the missing permission, and offers to log in as another user. */
+/**
+ * Builds the page for a denied request. The page names the missing permission, and offers to log in as another user.
+ */
 export function refusalPage(
   detail: string,
   more: { readonly way: string } | { readonly logout: string },

@@ -1,6 +1,6 @@
 /**
- * Browser sessions. The cookie contains only a random number, and scripts cannot read it. Browsers send it only with
- * requests from this node's own pages (SameSite), so other sites cannot use it. A session ends when the password
+ * Login sessions for browsers. The session cookie contains only a random number, and scripts cannot read the cookie. It
+ * is a SameSite cookie, so pages of other sites cannot use the session. A session ends when the user's password
  * changes.
  */
 
@@ -15,13 +15,14 @@ const MAX_SESSIONS = 10_000;
 /** A user who has logged in with the correct password. */
 export interface LoggedIn {
   readonly principal: Principal;
-  /** The digest that {@link DigestOf} returned before the password was checked. */
+  /** The digest of the user's password ({@link DigestOf}). It is read before the password is checked. */
   readonly digest: string | null;
 }
 
 /**
- * Returns a value that changes when the user's password changes. Returns null for an unknown user. During a login, the
- * caller also passes the entered password, because some servers store no passwords.
+ * Returns a digest that changes when the user's password changes, or null for an unknown user. During a login, the
+ * caller also passes the entered password. `sluice dashboard` computes the digest from that password, because it has no
+ * access to the stored credentials.
  */
 export type DigestOf = (name: string, password?: string) => string | null;
 

@@ -1,4 +1,4 @@
-/** Writes the metrics page from the catalog. */
+/** Writes the response of `/metrics`, using the metric definitions in the catalog. */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import type { PlainSteps } from "../../core/work/steps.ts";
@@ -109,7 +109,7 @@ class Page {
   /** Selects the partitions with the most traffic since the start, if there are more partitions than `limit`. */
   *#busiest(partitions: readonly PartitionSample[], limit: number): PlainSteps<readonly PartitionSample[]> {
     if (partitions.length <= limit) return partitions;
-    // Sorts plain numbers, which is fast even with very many partitions.
+    // Sorts only the traffic numbers, not the partition objects. This is fast even with very many partitions.
     const weights = new Float64Array(partitions.length);
     for (const [index, { traffic }] of partitions.entries()) {
       weights[index] = traffic.bytesIn + traffic.bytesOut;
@@ -168,7 +168,10 @@ function laggards(groups: readonly GroupSample[], limit: number): OfGroup[] {
   return shown;
 }
 
-/** The smallest lag that is still shown. Sorts plain numbers, which is fast even with very many partitions. */
+/**
+ * Returns the smallest lag that a partition needs to be included in the metrics. Only the lag numbers are sorted, which
+ * is fast even with very many partitions.
+ */
 function leastLagShown(groups: readonly GroupSample[], count: number, limit: number): number {
   if (limit === 0) return Infinity;
   const lags = new Float64Array(count);

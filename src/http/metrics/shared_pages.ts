@@ -6,14 +6,15 @@
 import type { MetricsFormat } from "../../metrics/text.ts";
 import type { PagePieces } from "./page.ts";
 
-/** Whether the reader of a page may describe a group. */
+/** Returns whether the user who requests the metrics may describe a group. */
 export type SeesGroup = (groupId: string) => boolean;
 type WritePage = (format: MetricsFormat, seesGroup?: SeesGroup) => PagePieces | Promise<PagePieces>;
 
 export class SharedPages {
   readonly #write: WritePage;
   /**
-   * The page builds that are queued but not started, by format. A new request uses the queued build if there is one.
+   * For each format, the build of the metrics page that is queued but has not started. A new request shares this build
+   * instead of queuing another.
    */
   readonly #next = new Map<MetricsFormat, Promise<PagePieces>>();
   /** Settles when the most recently queued page build is complete. The next build waits for it. */

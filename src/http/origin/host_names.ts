@@ -28,9 +28,11 @@ export function isOurHost(host: string, names: readonly string[]): boolean {
 }
 
 /**
- * Matches domain suffixes that do not exist in public DNS. These are the reserved suffixes (RFC 6761, RFC 6762 with its
- * appendix G, RFC 8375), Kubernetes suffixes, and the service names in Sluice's and Kafka's manifests. Service names
- * are included because the host name of a StatefulSet's pod ends with one.
+ * Matches domain suffixes that do not exist in public DNS:
+ * - Reserved suffixes (RFC 6761, RFC 6762 with its appendix G, RFC 8375).
+ * - Kubernetes suffixes.
+ * - The service names in Sluice's and Kafka's manifests. The host name of a StatefulSet's pod ends with its service
+ *   name.
  */
 const PRIVATE_ENDING =
   /(^|\.)(local|localhost|test|home\.arpa|internal|intranet|private|corp|home|lan|svc|sluice|kafka)$/;

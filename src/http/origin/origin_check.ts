@@ -19,8 +19,8 @@ export interface OriginOptions {
   /** Other origins whose pages have full access, such as `https://console.example`. */
   readonly origins: readonly string[];
   /**
-   * The command-line flag that allows a host name. The error message mentions this flag. It is set by servers that have
-   * no `http.allowed.hosts` config.
+   * The command-line flag with which a user can allow a host name, for use in the error message. Servers without the
+   * `http.allowed.hosts` config set this option.
    */
   readonly hostFlag?: string;
 }
@@ -101,8 +101,8 @@ export class OriginCheck {
     if (origin !== null && (isOurOrigin(origin, headers, host) || this.#options.origins.includes(origin))) {
       return;
     }
-    // Allows preflight requests, and requests from a user who follows a link. The preflight response has no CORS
-    // headers, so the browser itself rejects the origin.
+    // Two kinds of cross-origin requests pass. One is a user following a link. The other is a CORS preflight: its
+    // response has no CORS headers, so the browser blocks the actual request.
     if (method === "OPTIONS" || (method === "GET" && isLink(headers))) return;
     throw new Problem(
       403,
@@ -115,11 +115,15 @@ export class OriginCheck {
 /** Whether the origin matches the request's host, or the original host that a proxy has forwarded. */
 function isOurOrigin(origin: string, headers: Headers, host: string): boolean {
   const page = /^https?:\/\/(.+)$/.exec(origin)?.[1];
-  // X-Forwarded-Host can be trusted here: no page can send it to another origin without a preflight request (CORS).
+  // A malicious page cannot forge X-Forwarded-Host. Browsers send this header to another origin only if a CORS
+  // preflight request has allowed it.
   return page !== undefined && (page === host || page === headers.get("x-forwarded-host"));
 }
 
-/** Whether a browser follows a link; the response is then shown only to the user. */
+/**
+ * Returns whether the request comes from a user who follows a link. The browser shows the response to the user, and the
+ * linking page cannot read it.
+ */
 function isLink(headers: Headers): boolean {
   return headers.get("sec-fetch-mode") === "navigate" && headers.get("sec-fetch-dest") === "document";
 }

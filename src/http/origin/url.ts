@@ -1,7 +1,7 @@
 /**
- * Normalizes the URL of a request. Runtimes provide the URL in different forms, and two parsers may read the same text
- * as different paths. For example, some read `/a/..\health` as `/health`. So the URL is parsed only once. The login,
- * the permission check and the router all use that result.
+ * Normalizes the URL of a request once, so that the login, the permission check and the router all see the same path.
+ * Runtimes provide the URL in different forms, and two parsers may read the same text differently. For example, some
+ * parsers read `/a/..\health` as `/health`.
  */
 
 /** Matches URLs that need no normalization, because every parser reads them in the same way. Nearly all URLs match. */
@@ -13,7 +13,7 @@ const PLAIN = /^https?:\/\/[\w.:[\]-]+(?:\/[\w-][\w.-]*)*\/?(?:\?[\w=&.-]*)?$/;
  */
 export function normalizedUrl(sent: string): string | null {
   if (PLAIN.test(sent)) return sent;
-  // For a request without a Host, Bun gives only the path.
+  // If the request has no Host header, Bun provides only the path instead of a full URL.
   const text = sent.startsWith("/") ? `http://localhost${sent}` : sent;
   if (!URL.canParse(text)) return null;
   const url = new URL(text);

@@ -11,7 +11,7 @@ import { isRegistryPath } from "./paths.ts";
 
 const NAME = "schema.registry.listeners";
 
-/** Where the schema registry is to listen. */
+/** The address of a listener for the schema registry. */
 export interface RegistryListener {
   readonly address: Address;
   readonly isSecure: boolean;

@@ -8,8 +8,8 @@ const REGISTRY_PATHS = [
   "/compatibility",
   "/contexts",
   "/v1/metadata",
-  // Newer clients request the subject of a topic at this path. They fall back to the default subject name only if they
-  // get a 404.
+  // Newer clients use this path to look up the subject of a topic. They need a 404 response in order to fall back to
+  // the default subject name.
   "/associations",
 ] as const;
 

@@ -25,8 +25,8 @@ export interface RegistryRequest {
   /** The parsed JSON body; null for an empty body. */
   readonly body: unknown;
   /**
-   * Whether the client accepts unknown fields. Other clients get only the fields that exist in every version of
-   * Confluent's registry.
+   * Whether the client accepts unknown fields in a response. If false, responses contain only the fields that every
+   * version of Confluent's registry returns.
    */
   readonly isTolerant: boolean;
 }

@@ -14,13 +14,19 @@ export function maySeeShared(sender: Sender): boolean {
   return sender.has(ClusterRight.DESCRIBE) || sender.has(ClusterRight.DESCRIBE_CONFIGS);
 }
 
-/** Throws if the sender may not see `subject`. Also used for the settings of a context or of the whole registry. */
+/**
+ * Throws if the sender may not see `subject`. If `subject` is null or names only a context, checks the permission to
+ * read the settings of the registry or that context.
+ */
 export function demandSight(sender: Sender, subject: string | null): void {
   if (!isShared(subject)) sender.demand(TopicRight.DESCRIBE, topicOf(subject!));
   else if (!sender.has(ClusterRight.DESCRIBE)) sender.demand(ClusterRight.DESCRIBE_CONFIGS);
 }
 
-/** Throws if the sender may not change `subject`. Also used for the settings of a context or of the whole registry. */
+/**
+ * Throws if the sender may not change `subject`. If `subject` is null or names only a context, checks the permission to
+ * change the settings of the registry or that context.
+ */
 export function demandChange(sender: Sender, subject: string | null): void {
   if (isShared(subject)) {
     if (!sender.has(ClusterRight.ALTER)) sender.demand(ClusterRight.ALTER_CONFIGS);

@@ -77,8 +77,8 @@ export class RegistryServer {
   }
 
   async #bodyOf(request: Request): Promise<unknown> {
-    // Requires JSON, because a page of another origin cannot send JSON without a preflight request (CORS). Such a page
-    // can send text/plain and forms without one.
+    // Requires a JSON content type, to block cross-site requests. A page of another origin can send text/plain and
+    // forms without a CORS preflight request, but it cannot send JSON that way.
     if (!ACCEPTED_TYPES.includes(contentTypeOf(request))) {
       throw new RegistryError(415, "HTTP 415 Unsupported Media Type");
     }

@@ -47,8 +47,8 @@ export class Logins {
   }
 
   /**
-   * Returns the digest of `password`. If no password is given, returns the digest of the user's current login. Returns
-   * null if the user is also not logged in.
+   * Returns the digest of `password`. Without `password`, returns the digest of the password that the user logged in
+   * with, or null if the user is not logged in.
    */
   digestOf(name: string, password?: string): string | null {
     if (password === undefined) return this.#users.get(name)?.digest ?? null;
@@ -79,8 +79,8 @@ export class Logins {
   }
 
   /**
-   * Returns a user's dashboard `Site`. Returns null if the user is not logged in, or the cluster no longer accepts the
-   * password.
+   * Returns the `Site` object that serves the dashboard for this user. Returns null if the user is not logged in, or if
+   * the cluster no longer accepts the password.
    */
   async siteOf(name: string): Promise<Site | null> {
     const user = this.#users.get(name);

@@ -28,7 +28,7 @@ export interface RemoteCluster {
 /** A request that has changed a cluster. */
 export interface Change {
   readonly cluster: string;
-  /** Null without logins. */
+  /** The user who made the change; null if the dashboard has no login. */
   readonly user: string | null;
   readonly method: string;
   readonly path: string;
@@ -44,8 +44,8 @@ export interface RemoteOptions {
 }
 
 /**
- * Authenticates requests for one cluster. `enter` returns the user's `Site`, or a response such as the login page or an
- * error.
+ * Authenticates the requests for one cluster. `enter` returns the `Site` object that serves this user. If the user is
+ * not admitted, `enter` returns a response instead, such as the login page or an error.
  */
 interface Entrance {
   enter(
@@ -103,7 +103,10 @@ export class RemoteServer {
     return await entered.site.answer(request, { remote: info.remote, sender }, session);
   }
 
-  /** The cluster checks all permissions, so the sender only enforces --read-only and reports changes. */
+  /**
+   * Creates the `Sender` object for a request. This object skips permission checks, because the remote cluster checks
+   * its ACLs itself. It only enforces --read-only and reports changes through `onChange`.
+   */
   #senderOf(change: Change): Required<Sender> {
     const { isReadOnly, onChange } = this.#options;
     let isNoted = false;
@@ -144,7 +147,10 @@ export class RemoteServer {
   }
 }
 
-/** Serves a cluster without a login. Its `Site` is created on the first request, so unused clusters cost nothing. */
+/**
+ * Serves a cluster that needs no login. All users share one `Site` object. That object is created on the first request,
+ * so an unused cluster costs nothing.
+ */
 function sharedEntrance(access: RemoteAccess, siteOptions: SiteOptions): Entrance {
   let site: Site | undefined;
   return {
@@ -154,8 +160,9 @@ function sharedEntrance(access: RemoteAccess, siteOptions: SiteOptions): Entranc
 }
 
 /**
- * Returns true if a request always counts as a change. This includes a store query, which is a GET but writes a record.
- * A route with a dry run is checked later, after its body has been read.
+ * Returns true if the method and path alone show that a request changes the cluster. A query of a state store counts as
+ * a change: it is a GET request, but it writes a record. Returns false for routes that support a dry run; these are
+ * checked later, when the body has been read.
  */
 function alwaysChanges(method: string, path: string): boolean {
   const route = matchRoute(method, path)?.entry;

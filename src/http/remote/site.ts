@@ -1,4 +1,4 @@
-/** The dashboard and REST of `sluice dashboard` for one cluster and one login. */
+/** Serves the dashboard and the REST API in `sluice dashboard`, for one cluster and one user. */
 
 import { isHidden } from "../../admin/topics/partitions.ts";
 import { Cluster, type ClusterOptions } from "../../client/cluster.ts";
@@ -40,7 +40,7 @@ export interface RemoteAccess {
 export interface SiteOptions {
   readonly config: BrokerConfig;
   readonly load: HttpLoad;
-  /** Whether to record the last hour while no page is open. */
+  /** Whether to record the chart history of the last hour even while no page is open. */
   readonly keepsHistory: boolean;
 }
 
@@ -75,7 +75,8 @@ export class Site {
     this.#router = routerOf(endpoints, async (request, sender) => {
       if (!isRegistryPath(pathOf(request.url))) return notFound(request);
       const hasBody = request.method === "POST" || request.method === "PUT";
-      // Requires JSON, because a page of another origin cannot send JSON without a preflight request (CORS).
+      // Requires a JSON content type, to block cross-site requests. A page of another origin cannot send JSON without a
+      // CORS preflight request.
       if (hasBody && !contentTypeOf(request).endsWith("json")) {
         throw new Problem(415, "unsupported content type; expected JSON");
       }

@@ -20,7 +20,7 @@ export interface RouteInput<P extends Shape, Q extends Shape, B> {
 /** The handler's result: a value for the response schema, or a complete response. */
 export type Reply<R> = Response | { readonly status?: number; readonly body: R };
 
-/** A body that is not a single JSON value; the handler reads it. */
+/** Describes a request body that is not a single JSON value. The route's handler reads such a body itself. */
 export interface RawBody {
   readonly contentTypes: Readonly<Record<string, Schema<unknown>>>;
 }
@@ -44,10 +44,12 @@ export interface RouteDefinition<P extends Shape, Q extends Shape, B, R> {
   readonly query?: Q;
   /** The schema of the JSON request body; omitted when there is no body. */
   readonly body?: Schema<B>;
-  /** An empty body counts as an object without fields. */
+  /** If true, an empty request body is accepted and read as `{}`. */
   readonly isBodyOptional?: boolean;
   readonly rawBody?: RawBody;
-  /** See `changesAccess` of an operation. */
+  /**
+   * Whether the route changes users, quotas or broker configs. Such a change can grant or revoke access to the cluster.
+   */
   readonly changesAccess?: boolean;
   /** Whether this body only asks for a preview; omitted when the route has no dry run. */
   isDryRun?(body: NoInfer<B>): boolean;

@@ -1,4 +1,7 @@
-/** Serves a request with a route: validates the input, calls the handler, and converts errors to problems. */
+/**
+ * Serves a request with a route: validates the input, calls the handler, and converts errors to error responses (RFC
+ * 9457).
+ */
 
 import { messageOf } from "../../core/errors.ts";
 import { addTo } from "../../core/collections/lists.ts";

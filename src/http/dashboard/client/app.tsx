@@ -39,7 +39,9 @@ function Nowhere() {
   );
 }
 
-/** `name` is the second segment of the address. */
+/**
+ * Maps each page to the function that renders it. `name` is the second segment of the URL path, such as a topic name.
+ */
 const screens: Readonly<Record<PageName, (name: string) => VNode>> = {
   "": () => <Overview />,
   "brokers": () => <Brokers />,

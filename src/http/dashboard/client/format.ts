@@ -38,8 +38,8 @@ export function rate(value: number | null | undefined): string {
 }
 
 /**
- * The time units of one minute and longer, in milliseconds. Each entry also has a smaller unit, which is shown next to
- * the main unit.
+ * The time units of one minute and longer, with their lengths in milliseconds. `rest` is the next smaller unit, which
+ * shows the remainder, as in `1 h 40 min`.
  */
 const longUnits = [
   { name: "d", ms: 86_400_000, rest: { name: "h", ms: 3_600_000 } },
@@ -47,7 +47,7 @@ const longUnits = [
   { name: "min", ms: 60_000, rest: { name: "s", ms: 1_000 } },
 ];
 
-/** A duration of milliseconds: `0.4 ms`, `120 ms`, `4.2 s`, `3 min`, `1 h 40 min`, `5 d`. */
+/** Formats a duration given in milliseconds, such as `0.4 ms`, `120 ms`, `4.2 s`, `3 min`, `1 h 40 min` or `5 d`. */
 export function duration(ms: number | null | undefined): string {
   if (ms === null || ms === undefined || ms < 0 || !Number.isFinite(ms)) return UNKNOWN;
   if (ms < 1) return `${Number(ms.toPrecision(2))} ms`;
@@ -64,8 +64,8 @@ export function duration(ms: number | null | undefined): string {
 }
 
 /**
- * Returns how many digits of a timestamp are finer than milliseconds (0, 3 or 6). Some producers send microseconds or
- * nanoseconds.
+ * Returns the number of sub-millisecond digits in a timestamp: 0 for milliseconds, 3 for microseconds, 6 for
+ * nanoseconds. Some producers send microseconds or nanoseconds.
  */
 function digitsBehindMs(value: number | bigint): number {
   if (value >= 1e18) return 6;
@@ -73,9 +73,10 @@ function digitsBehindMs(value: number | bigint): number {
 }
 
 /**
- * Formats a record's timestamp as `2026-11-20 14:03:07.123`, in the user's time zone. Read as milliseconds, some values
- * would be tens of thousands of years in the future. These values are read as microseconds or nanoseconds, and are
- * shown with more digits. A value that is not a time is shown as a plain number.
+ * Formats a record's timestamp as `2026-11-20 14:03:07.123`, in the user's time zone.
+ *
+ * Some producers send microseconds or nanoseconds instead of milliseconds. Such timestamps are recognized by their
+ * size, and are shown with more digits. A value that is not a time is shown as a plain number.
  */
 export function timestamp(value: number | bigint | null | undefined): string {
   if (value === null || value === undefined || value < 0) return UNKNOWN;

@@ -1,9 +1,9 @@
 /**
- * The time series of the last hour, for the charts. A node records the series, so that a page opened later can show
- * them. An open page adds its own samples.
+ * Stores the time series of the last hour for the dashboard's charts. Each node records these series, so that a newly
+ * opened page can show the past. An open page then adds its own samples.
  *
- * Record rates are computed from the change of offsets between two samples. So the rates cover the whole cluster, no
- * matter which broker serves the page.
+ * Record rates are computed from the change of offsets between two samples. The rates therefore cover the whole
+ * cluster, no matter which broker serves the page.
  */
 
 import { totalLag } from "../../../core/lag.ts";
@@ -11,14 +11,15 @@ import type { GroupPicture, Layout, Past, Pulse } from "../picture.ts";
 import { Speed } from "./speed.ts";
 
 const KEPT_S = 3_600;
-/** Samples older than this, in seconds, are kept only at a coarser interval. */
+/** Samples older than this many seconds are thinned out to a lower time resolution. */
 const FINE_AGE_S = 300;
 const COARSE_INTERVAL_S = 10;
 /** The maximum number of samples, regardless of their times. */
 const CAPACITY = 1_000;
 /**
  * The number of samples over which rates are averaged: `ends` for produce rates, `groups` for consume rates. Consume
- * rates need more samples, because groups are sampled half as often and their committed offsets advance in jumps.
+ * rates need more samples for two reasons: groups are sampled half as often, and their committed offsets advance in
+ * jumps.
  */
 const SMOOTHING = { ends: 3, groups: 5 };
 
@@ -28,7 +29,7 @@ export interface HistoryOptions {
   /** If two samples are more than this many milliseconds apart, charts show a gap. */
   readonly gapMs: number;
   readonly smoothing?: typeof SMOOTHING;
-  /** The maximum number of series. At most half of them may be series of single partitions. */
+  /** The maximum number of series. Per-partition series may use at most half of this limit. */
   readonly maxSeries?: number;
 }
 
@@ -74,7 +75,7 @@ export class History {
     if (ends.size > 0) this.#written.add(pulse.offsetsAtMs, ends);
     if (pulse.groups === null) this.#keep("lag:", sample);
     else this.#read.add(pulse.atMs, readsOf(pulse.groups));
-    // A rate needs two samples. Until there are two, the line continues with its recorded value.
+    // Computing a rate needs two samples. Until the second sample arrives, each rate series repeats its last value.
     if (ends.size > 0 && this.#written.rates.size === 0) this.#keep("in", sample);
     if (ends.size > 0 && this.#read.rates.size === 0) this.#keep("out", sample);
     const moving = ends.size > 0 ? [...this.#written.rates, ...this.#read.rates] : [];
@@ -94,8 +95,8 @@ export class History {
   }
 
   /**
-   * Merges the server's recorded history into this one. The server's samples replace all samples of this page up to the
-   * server's last timestamp.
+   * Merges the history that the server has recorded into this page's history. The page keeps only those of its own
+   * samples that are newer than the server's last sample.
    */
   fill({ times, series }: Past): void {
     const end = times.at(-1);
@@ -115,8 +116,8 @@ export class History {
   }
 
   /**
-   * Two samples that are further apart than this are drawn with a gap. The limit varies, because the server samples
-   * less often than the page.
+   * The longest time between two samples that a chart still connects with a line. The limit follows the recent sampling
+   * interval, because the server samples less often than the page.
    */
   get #maxGapMs(): number {
     const [before, last] = this.times.slice(-2);
@@ -162,8 +163,8 @@ export class History {
   }
 
   /**
-   * Thins out old data. When a sample becomes old, it is dropped if it is close to the previous sample. A sample that
-   * marks a gap is kept.
+   * Reduces the time resolution of old data. Looks at the newest sample at or before `oldSeconds`, and drops it if it
+   * is close in time to the previous sample. A sample with only null values is kept, because it marks a gap.
    */
   #thin(oldSeconds: number): void {
     const old = this.times.findLastIndex((time) => time <= oldSeconds);
@@ -196,7 +197,7 @@ function endsOf({ topics, version }: Layout, pulse: Pulse): Map<string, number> 
   return ends;
 }
 
-/** The positions of groups, by `topic/partition/group`. */
+/** Returns the committed offsets of the groups, keyed by `topic/partition/group`. */
 function readsOf(groups: readonly GroupPicture[]): Map<string, number> {
   return new Map(
     groups.flatMap(({ groupId, committed }) =>

@@ -1,6 +1,6 @@
 /**
- * Records the cluster's last hour for the dashboard's charts, whether or not a page is open. In a large cluster each
- * node samples less often, so the total cost does not grow with the number of nodes.
+ * Records the cluster's last hour for the dashboard's charts, even when no page is open. In a large cluster each node
+ * samples less often, so that the total cost does not grow with the number of nodes.
  */
 
 import { messageOf } from "../../../core/errors.ts";

@@ -2,7 +2,7 @@
 
 interface Interval {
   readonly seconds: number;
-  /** How much the counter of each series grew. */
+  /** The increase of each series during the interval, by series name. */
   readonly moved: ReadonlyMap<string, number>;
 }
 
@@ -14,8 +14,8 @@ export class Speed {
   #rates: ReadonlyMap<string, number> = new Map();
 
   /**
-   * Rates are averaged over the last `intervals` intervals. `totalsOf` returns the names of the series to which a
-   * counter contributes.
+   * `intervals` is the number of recent sampling intervals over which rates are averaged. `totalsOf` maps a counter's
+   * name to the names of all series that include this counter.
    */
   constructor(intervals: number, totalsOf: (position: string) => readonly string[]) {
     this.#intervals = intervals;

@@ -17,8 +17,8 @@ import type { HttpContext } from "../../context.ts";
 import type { BrokerLayout, Layout, TopicLayout } from "../picture.ts";
 
 /**
- * The maximum number of partitions in a layout. A node has a lower limit than `sluice dashboard`, because a node has
- * less time for this work.
+ * The maximum number of partitions that the dashboard shows. The limit is lower inside a node than in `sluice
+ * dashboard`, because a node also has to serve Kafka clients.
  */
 const MAX_PARTITIONS = { node: 5_000, remote: 50_000 };
 
@@ -45,7 +45,8 @@ export function layoutOfImage(image: MetadataImage, { node, config }: HttpContex
 /** Builds the layout of a remote cluster from Kafka protocol requests. */
 export async function layoutOfCluster(cluster: Cluster): Promise<Omit<Layout, "version">> {
   const all = await listTopics(cluster);
-  // The minimum ISR size matters only for topics with out-of-sync replicas.
+  // Fetches `min.insync.replicas` only for topics with out-of-sync replicas. The dashboard does not need it for other
+  // topics.
   const incomplete = all.filter(({ partitions }) => partitions.some(isUnderReplicated)).map(({ name }) =>
     name
   );
@@ -104,8 +105,8 @@ function brokerOf({ id, rack, endpoints, fenced, inControlledShutdown }: BrokerI
 }
 
 /**
- * Returns whether two metadata images have the same layout. This is common, because many metadata records change
- * neither brokers nor topics.
+ * Returns whether two metadata images have the same brokers and topics. They often do, because many metadata records
+ * change neither.
  */
 export function isSameLayout(one: MetadataImage, other: MetadataImage): boolean {
   return one.brokers === other.brokers && one.topics === other.topics && one.configs === other.configs;

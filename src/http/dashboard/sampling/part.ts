@@ -3,8 +3,8 @@
 import type { Clock } from "../../../platform/platform.ts";
 
 /**
- * The refresh interval of a cached value. It grows with the number of items, so that a large cluster causes no more
- * load than a small one.
+ * The refresh interval of a cached value. The interval grows with the number of items in the value, such as partitions.
+ * This keeps the load from growing with the size of the cluster.
  */
 export interface Pace<T> {
   readonly everyMs: number;
@@ -42,7 +42,7 @@ export class Part<T> {
     return this.#isFailing;
   }
 
-  /** Returns the value if it is new since the last call; otherwise null. */
+  /** Returns the value if it has been refreshed since the last call of this method; otherwise null. */
   takeNew(): T | null {
     if (!this.#isNew) return null;
     this.#isNew = false;

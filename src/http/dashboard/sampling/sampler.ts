@@ -1,6 +1,7 @@
 /**
- * Refreshes the dashboard's data while a page is open. Each part has its own interval and does not wait for the other
- * parts. If a broker hangs, the affected part keeps its last value.
+ * Refreshes the dashboard's data while a page is open. Each kind of data (offsets, groups, storage and so on) is
+ * refreshed independently, at its own interval. If a broker hangs, the data that depends on that broker keeps its last
+ * value.
  */
 
 import { openTransactions } from "../../../admin/open_transactions.ts";
@@ -41,7 +42,7 @@ const INTERVALS = {
   local: { everyMs: 900, perItemMs: 1 },
   transactions: { everyMs: 2_900, perItemMs: 4 },
 };
-/** The number of end offset refreshes for each refresh of the start offsets. */
+/** The log start offsets are refreshed only once for this many refreshes of the end offsets. */
 const STARTS_EVERY = 10;
 /** How long a live update waits for data that is being refreshed, in milliseconds. */
 const WAIT_MS = 250;
@@ -131,12 +132,12 @@ export class Sampler {
     this.#cluster.close();
   }
 
-  /** The layout that the last pulse belongs to. */
+  /** The brokers and topics (`Layout`) that the last live update refers to. */
   get layout(): Layout | null {
     return this.#layout;
   }
 
-  /** The latest groups, storage and transactions, even if no pulse has included them yet. */
+  /** The latest groups, storage and transactions, even if no live update has included them yet. */
   get known(): Pick<Pulse, "groups" | "storage" | "transactions"> {
     return {
       groups: this.#groups.value,

@@ -21,8 +21,9 @@ import { contentOf, newerFieldsOf, tagsJson, textOf, versionJson } from "../sche
 import { matchingSubjects, pageOf } from "./subjects.ts";
 
 /**
- * Finds the schema versions with this `id` in the context of `subject`. The result is empty unless one of these
- * versions belongs to `subject`. If `subject` has no context, all contexts are searched.
+ * Returns the schema versions that have this `id`, from the context that `subject` specifies. If `subject` specifies no
+ * context, all contexts are searched. A context counts as a match only if the id is registered there under the
+ * subject's name.
  */
 function versionsWith(state: RegistryState, id: number, subject: string): readonly StoredSchema[] {
   const { context, name } = parseSubject(subject);
@@ -47,14 +48,15 @@ async function byId(
   const seen = (versions: readonly StoredSchema[]) =>
     versions.filter((one) => maySee(request.sender, one.subject));
   const seenIn = (state: RegistryState) => seen(versionsWith(state, id, state.behind(subject)));
-  // The schema of an id never changes, so known ids come from the cache. Only unknown ids are requested from a broker.
+  // An id always refers to the same schema, so the cached state is good enough for a known id. The newest state is
+  // fetched from a broker only if the id is not in the cache.
   const known = isFixed ? seenIn(request.registry.known.state) : [];
   if (known.length > 0) return known;
   const { state } = await request.registry.newest();
   const found = seenIn(state);
   if (found.length > 0) return found;
-  // Falls back to other subjects with this id, because some clients send a subject name that is only similar to the
-  // right one.
+  // The id is not registered under the given subject, so look for it under any subject. Some clients send a subject
+  // name that differs slightly from the registered name.
   const others = contextOf(subject) === DEFAULT_CONTEXT ? seen(state.byId(id)) : [];
   if (others.length === 0) throw refusals.noSchema(id);
   return others;

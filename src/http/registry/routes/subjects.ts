@@ -40,8 +40,8 @@ export function pageOf<T>(request: RegistryRequest, all: readonly T[]): readonly
 }
 
 /**
- * Returns the `subjects` that match the request's prefix and that the sender may see. A prefix without a context refers
- * to the default context. The parameter `otherwise` is used if the request has no prefix.
+ * Returns the `subjects` that match the request's `subjectPrefix` parameter and that the sender may see. If the request
+ * has no such parameter, `otherwise` is the prefix. A prefix without a context refers to the default context.
  */
 export function matchingSubjects(
   { query, sender }: RegistryRequest,
@@ -118,8 +118,8 @@ export async function registerSchema(request: RegistryRequest): Promise<object> 
   const sent = schemaIn(request, subject);
   const { version, isCompleted } = await request.registry.change((basis) => register(sent, basis));
   if (isCompleted) return registeredJson(version, request);
-  // The response omits the schema text, so that serialisers keep using the text that they sent. Their text may be in
-  // another format.
+  // The response omits the schema text, so that a serializer keeps using the text that it sent. The serializer's text
+  // may be in a different format from the stored text.
   return request.isTolerant
     ? { id: version.id, version: version.version, guid: guidOf(version) }
     : { id: version.id };

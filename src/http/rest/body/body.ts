@@ -13,8 +13,8 @@ import { Problem } from "../../../admin/problem.ts";
 /** The timeout for receiving a request body, in milliseconds. */
 const SLOWEST_MS = 10_000;
 /**
- * The time in milliseconds after which an incomplete body counts as slow. A request with a slow body may be rejected to
- * free its slot for another request.
+ * A request body counts as slow if it is still incomplete after this many milliseconds. When too many bodies are
+ * arriving at once, a slow request may be rejected to make room for a new request.
  */
 const SLOW_MS = 1_000;
 /** The interval of the check for slow senders, in milliseconds. */
@@ -44,8 +44,8 @@ interface Waiting {
 }
 
 /**
- * Reads bodies as text. One timer watches all slow senders, because a timer per sender would cost more than reading
- * most bodies.
+ * Reads request bodies as text. One shared timer checks all bodies for timeouts. A timer per request would cost more
+ * than reading a typical body.
  */
 export class BodyReader {
   readonly #parts: BodyReaderParts;
@@ -58,9 +58,11 @@ export class BodyReader {
   }
 
   /**
-   * Reads the body of a request. Throws a {@link Problem} on failure. Status 413 means that the body is too large, and
-   * 415 that its encoding or charset is unknown. Status 400 means that the body is truncated or timed out. Status 503
-   * means that other requests use up the memory or the slots.
+   * Reads the body of a request. On failure, throws a {@link Problem} with one of these statuses:
+   * - 400: the body is truncated or timed out.
+   * - 413: the body is too large.
+   * - 415: the encoding or charset is unknown.
+   * - 503: the memory limit or the limit on concurrent bodies is reached.
    */
   async read(request: Request, maxBytes: number): Promise<string> {
     const encodings = encodingsOf(request);
@@ -109,8 +111,8 @@ export class BodyReader {
   }
 
   /**
-   * Frees a slot by rejecting the oldest incomplete body. If that body does not count as slow yet, throws a
-   * {@link Problem} instead.
+   * Makes room for a new request body by rejecting the oldest incomplete body. If even the oldest body has been
+   * arriving only for a short time, rejects the new request instead by throwing a {@link Problem}.
    */
   #makePlace(places: number): void {
     const [oldest] = this.#waiting;

@@ -1,4 +1,7 @@
-/** Remembers the member id and generation of REST consumers that identify themselves by their own `consumerId`. */
+/**
+ * Remembers the member id and generation id of each REST consumer that identifies itself with a self-chosen
+ * `consumerId`.
+ */
 
 /** A member's registration in its group. */
 export interface Seat {

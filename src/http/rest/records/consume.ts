@@ -140,8 +140,8 @@ async function take(
   let bytes = 0;
   const isFull = () => taken.records.length >= wish.limit || bytes >= MAX_ANSWER_BYTES || wish.view.isFull;
   while (taken.nextOffset < endOffset && !isFull()) {
-    // Yields to the event loop before each fetch. If the broker is this node, the whole request would otherwise run
-    // without a pause.
+    // Yields to the event loop before each fetch. A fetch from this node's own broker needs no network I/O, so without
+    // this yield the request would block other work until it ends.
     await rest.http.timers.yield();
     const { sizeBytes, isEmpty } = await takeOnce(rest.reading, place, taken, { ...wish, maxWaitMs: 0 });
     if (isEmpty) break;

@@ -29,7 +29,7 @@ export const newRecords = named(
   }, { description: "Records to store. The schemas apply to records without their own." }),
 );
 
-/** Records without a schema are written unchanged. */
+/** The encoder for records without a schema. It returns each record unchanged. */
 const AS_SENT: Write = (record) => record;
 
 /** Reads the records of a JSON body. The body is either one record or an object with the field `records`. */
@@ -59,8 +59,9 @@ export function recordsOf(
 }
 
 /**
- * Rejects writes to the topic that stores stream programs. A program runs with the permissions of the principal that
- * wrote it. This node writes HTTP records under its own principal, so the program would get the node's permissions.
+ * Rejects writes to the topic that stores stream programs. A stream program runs with the permissions of the principal
+ * that wrote it to this topic. Records sent over HTTP are written as the node's own principal, so such a program would
+ * get all of the node's permissions.
  */
 function refusePrograms({ topic }: Destination): void {
   if (topic !== PROGRAMS_TOPIC) return;

@@ -33,8 +33,8 @@ const bytesNote =
   "A string stands for its UTF-8 bytes, null for none, any other JSON value for its JSON text.";
 
 /**
- * The description of fields that are meaningful only in responses. Requests accept these fields, so that a client can
- * read a record and send it again unchanged.
+ * The OpenAPI description of record fields that are meaningful only in responses. Requests also accept these fields, so
+ * that a client can read a record and send it again unchanged.
  */
 const READ_ONLY = "Part of records that were read; not used.";
 

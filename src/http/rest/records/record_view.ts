@@ -100,8 +100,8 @@ export class RecordView {
     }
     await readable.forEach(fetched, (record) => {
       const goesOn = visit(record);
-      // Ends the response after a record that reached the decoding limit, because the next record may be just as slow
-      // to decode.
+      // If decoding this record reached its limit, marks the response as full. The next record may be just as slow to
+      // decode, so it is left for the next response.
       if (record.decodedKey?.isAtLimit || record.decodedValue?.isAtLimit) this.#decodedLength = Infinity;
       return goesOn;
     }, {

@@ -161,7 +161,7 @@ export class RecordStream {
   #heartbeat: Timer | null = null;
   #controller: ReadableStreamDefaultController<Uint8Array<ArrayBuffer>> | null = null;
   #ended = false;
-  /** A fetch result that is only partly sent, because its events reached the size limit. */
+  /** Fetched records that are only partly sent, because the events created from them reached the size limit. */
   #unsent: FetchedRecords | null = null;
   /**
    * The remaining chunks of the events being sent. No other output, such as a heartbeat, may come between these chunks.
@@ -248,7 +248,7 @@ export class RecordStream {
   #startHeartbeats(controller: ReadableStreamDefaultController<Uint8Array<ArrayBuffer>>): void {
     this.#heartbeat = this.#rest.http.timers.after(HEARTBEAT_MS, () => {
       if (this.#ended) return;
-      // Sends no further heartbeats to a reader that has stopped reading.
+      // The heartbeat is skipped while an event is partly sent, and while the client is not reading.
       const { offsets, isWhole } = this.#options;
       if (this.#chunks === null && (controller.desiredSize ?? 0) > 0) {
         controller.enqueue(encodeUtf8(`: still here\nid: ${idOfOffsets(offsets)}\n\n`));

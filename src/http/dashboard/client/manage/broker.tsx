@@ -1,5 +1,8 @@
 /** @jsxImportSource preact */
-/** One broker with its configs, and the dialogs that move replicas: drain and balance, each with a preview. */
+/**
+ * The screen of one broker, with its configs. Also contains the dialogs that drain a broker and balance the cluster.
+ * Both dialogs preview the replica moves first.
+ */
 
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";

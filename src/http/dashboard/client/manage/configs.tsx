@@ -37,7 +37,10 @@ function inWords({ name, value }: Pick<Config, "name" | "value">): string | null
 /** The resource whose configs are shown: a topic, a broker or all brokers. */
 interface Owner {
   readonly address: string;
-  /** The `source` value of configs that are set directly on this resource. `words` is the label shown for them. */
+  /**
+   * The value of a config's `source` field if the config is set directly on this resource. `words` is the label that
+   * the table shows for such a config.
+   */
   readonly source: string;
   readonly words: string;
 }

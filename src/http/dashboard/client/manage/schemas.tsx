@@ -45,8 +45,8 @@ function linesOf({ schema }: Version): string {
 }
 
 /**
- * Registers a schema, either under a new subject or as the next version after `latest`. In the second case, the new
- * version keeps the references of `latest`.
+ * The dialog that registers a schema. Without `latest`, the schema starts a new subject. With `latest`, the schema
+ * becomes the next version of that subject, and keeps the references of `latest`.
  */
 function RegisterDialog(
   { latest, onDone, onClose }: { latest?: Version; onDone: (subject: string) => void; onClose: () => void },

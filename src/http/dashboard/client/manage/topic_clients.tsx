@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** The readers and writers of a topic, and the dialogs that trim and clone it. */
+/** Shows the consumers and producers of a topic. Also contains the dialogs that trim and clone the topic. */
 
 import { useSignal } from "@preact/signals";
 import type { OutputOf } from "../../../../admin/operation.ts";

@@ -22,7 +22,8 @@ export function PageHead(
   useEffect(() => {
     document.title = `${visible(title)} · Sluice`;
     const active = document.activeElement;
-    // On the first page, the focus stays on the start of the document, where the skip link is.
+    // The heading does not take the focus when the dashboard first loads. The focus must stay at the start of the
+    // document, so that keyboard users reach the skip link.
     if (visits.peek() === 0 || active?.closest("nav")) return;
     heading.current?.focus({ preventScroll: true });
   }, [title]);
@@ -66,7 +67,7 @@ export function Chip({ tone = "plain", children }: { tone?: Tone; children: Comp
 
 /** An inline message, shown next to the element that it refers to. */
 export function Note({ tone = "plain", children }: { tone?: Tone; children: ComponentChildren }) {
-  // Error messages quote names from the cluster.
+  // Escapes control characters, because an error message may quote a name from the cluster that contains them.
   const shown = typeof children === "string" ? visibleLines(children) : children;
   return <div class={`note ${tone}`} role={tone === "bad" ? "alert" : undefined}>{shown}</div>;
 }

@@ -88,7 +88,8 @@ function Legend(
 export function Chart({ title, lines, format, height = 150, filled = true, steps = "any" }: ChartProps) {
   const place = useRef<HTMLDivElement>(null);
   /**
-   * Holds the plot and the lines from which it was created. The `lines` prop may change before the plot is recreated.
+   * The current uPlot chart, and the `lines` that it was created with. These lines are stored because the `lines` prop
+   * can change before the chart is recreated.
    */
   const drawn = useRef<{ readonly plot: uPlot; readonly lines: readonly Line[] } | null>(null);
   const pointed = useSignal<number | null>(null);

@@ -11,7 +11,10 @@ import { goTo } from "../state/route.ts";
 import { Note } from "./basics.tsx";
 import { TextField } from "./fields.tsx";
 
-/** A form in a dialog, which is open while it is rendered. Escape and a button close it. */
+/**
+ * A dialog with a form. The dialog is open as long as this component is rendered. The user can close it with the Escape
+ * key or a button.
+ */
 export function FormDialog(
   { title, action, danger, ready = true, wide, closing = "Cancel", onSubmit, onClose, children }: {
     title: string;
@@ -22,8 +25,8 @@ export function FormDialog(
     /** The label of the button that closes the dialog. */
     closing?: string;
     /**
-     * Submits the form. If this fails, the dialog shows the error. If it succeeds, the dialog closes, unless the result
-     * is "stay".
+     * Submits the form. If the promise rejects, the dialog shows the error. If the promise resolves to "stay", the
+     * dialog stays open. Any other result closes the dialog.
      */
     onSubmit: () => Promise<void | "stay">;
     onClose: () => void;
@@ -73,14 +76,16 @@ export function FormDialog(
   );
 }
 
-/** A button that opens a dialog for a change; read-only pages hide it. */
+/** A button that opens a dialog for changing the cluster. A read-only dashboard hides the button. */
 export function DialogButton(
   { label, name, look = "", hasPreview = false, children }: {
     label: string;
-    /** The name for screen readers, where the label alone is ambiguous. */
+    /** The button's name for screen readers. Set it if the visible label alone is ambiguous. */
     name?: string;
     look?: string;
-    /** Whether the dialog begins with a preview. Read-only pages also offer the preview. */
+    /**
+     * Whether the dialog first shows a preview of the change. Such a dialog is also available on a read-only dashboard.
+     */
     hasPreview?: boolean;
     children: (close: () => void) => ComponentChildren;
   },

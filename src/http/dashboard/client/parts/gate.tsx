@@ -6,7 +6,7 @@
 import type { ComponentChildren } from "preact";
 import type { PartitionView } from "../state/view.ts";
 
-/** The roles of a replica, as screens name them. */
+/** The label that the screens show for each replica role. */
 export const roles = { "leader": "leads", "in-sync": "in sync", "behind": "not in sync" } as const;
 type Role = keyof typeof roles;
 

@@ -18,7 +18,9 @@ import { storedRecord } from "./stored_record.ts";
 
 /** The maximum size of an export in characters. It is limited because the browser holds the export in memory. */
 const MAX_EXPORT_LENGTH = 1_000_000_000;
-/** The maximum total length of the records in one request, in characters. A single larger record may exceed it. */
+/**
+ * The maximum total length of the records in one request, in characters. A request with a single record may be longer.
+ */
 const REQUEST_LENGTH = 250_000;
 
 /** Runs a search to its end, or until the dialog closes, and shows its progress. */

@@ -8,16 +8,18 @@ import { path, request } from "../api.ts";
 import { type StoredRecord, storedRecord } from "./stored_record.ts";
 import { followTopic } from "./tail.ts";
 
-/** The number of matches after which a search pauses. `BULK_PAGE` is the number of matches per request in an export. */
+/** A search pauses after `PAGE` matches. An export fetches `BULK_PAGE` matches per request. */
 const PAGE = 50;
 const BULK_PAGE = 2_000;
 
-/** The most matches in the table at a time; with more rows, scrolling stutters. */
+/** The maximum number of matches that the table shows at a time. With more rows, scrolling stutters. */
 export const MAX_DRAWN = 500;
 
-/** All partitions. */
+/** The value of the partition field that selects all partitions. */
 export const ALL = "all";
-/** The value of the "Start at" field that follows new records as they arrive. */
+/**
+ * A special value of the "Start at" field. It makes the screen follow the topic and show new records as they arrive.
+ */
 export const FOLLOW = "follow";
 const NEWEST = "newest";
 /** The search fields that are copied unchanged into the page's URL and into the REST request. */
@@ -95,9 +97,9 @@ export class RecordSearch {
   readonly valueAs = signal("");
 
   readonly found = signal<readonly StoredRecord[]>([]);
-  /** The index of the first match in the table. */
+  /** The index in `found` of the first match that the table shows. */
   readonly firstDrawn = signal(0);
-  /** Null before the first step, and while following. */
+  /** The progress of the search. Null before the first response, and while the screen follows new records. */
   readonly progress = signal<Progress | null>(null);
   /** The number of matches received while following new records; null in a normal search. */
   readonly arrived = signal<number | null>(null);
@@ -145,8 +147,8 @@ export class RecordSearch {
   }
 
   /**
-   * Restarts the search with the current form. The page size grows with `partitions`, so that one record of each
-   * partition fits.
+   * Restarts the search with the current values of the form. `partitions` is the topic's partition count. A search of
+   * many partitions uses a larger page, so that the page has room for one record from each partition.
    */
   async start(partitions: number): Promise<void> {
     this.stop();
@@ -223,8 +225,8 @@ export class RecordSearch {
   }
 
   async #follow(terms: Query, stop: AbortSignal): Promise<void> {
-    // Runs an empty search first, to get a useful error message. Browsers do not reveal why an event stream was
-    // rejected.
+    // Sends a normal search request with the same terms first. If the terms are invalid, this request fails with a
+    // useful message. The event stream would fail without one, because browsers hide its error response.
     await new SearchSteps(this.topic, { ...terms, from: "latest" }).next(1, stop);
     await new Promise((resolve, reject) => {
       stop.addEventListener("abort", resolve);

@@ -14,7 +14,7 @@ import { session } from "../state/live.ts";
 import { decodedOf, type Header, type StoredRecord } from "./stored_record.ts";
 
 interface Target {
-  /** The path of another cluster, relative to this page; empty for this cluster. */
+  /** The URL path of the target cluster, relative to this page. Empty if the target is the current cluster. */
   readonly cluster: Signal<string>;
   readonly topic: Signal<string>;
 }
@@ -72,8 +72,8 @@ export async function sendRecords(
 }
 
 /**
- * Holds the editing state of a record's key or value. The user edits the decoded form if a schema can encode it again.
- * Otherwise the user edits the stored form.
+ * Holds the editing state of a record's key or value. If the key or value has a schema, the user edits the decoded
+ * JSON. Otherwise the user edits the stored text or base64.
  */
 function usePart(record: StoredRecord, part: "key" | "value") {
   const schema = record[`${part}Schema`];
@@ -85,8 +85,8 @@ function usePart(record: StoredRecord, part: "key" | "value") {
     text,
     hint: schema ? `JSON, written with schema ${schema.id}` : base64 === undefined ? undefined : "Base64",
     /**
-     * The name of the schema id header if an edit has made that header invalid, so that it must be dropped. Otherwise
-     * null.
+     * The name of the schema id header that must be dropped from the record, or null. The header is outdated when the
+     * user has edited a key or value that has a schema.
      */
     staleHeader: isEdited && schema ? `__${part}_schema_id` : null,
     changes() {

@@ -1,4 +1,4 @@
-/** Converts records of the REST interface for the screen. */
+/** Converts records from the REST API into the text that the dashboard shows. */
 
 import { isFields, longOf, parseExact, printExact } from "../../../../core/text/exact_json.ts";
 import type { RecordJson } from "../../../rest/records/record_json.ts";

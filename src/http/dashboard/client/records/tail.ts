@@ -15,7 +15,7 @@ const UPDATE_INTERVAL_MS = 250;
 
 export interface TailOptions {
   readonly topic: string;
-  /** The search terms, as REST takes them. */
+  /** The search terms, as query parameters of the REST API. */
   readonly terms: Readonly<Record<string, string>>;
   onRecords(newest: readonly StoredRecord[], count: number): void;
   /** Called with the reason when the stream ends unexpectedly. */

@@ -18,8 +18,8 @@ export function BrokerState({ broker: { isFenced, isStopping } }: { broker: Brok
 }
 
 /**
- * Shows size and available space, as `df` does. The used space is not shown, because file systems reserve part of the
- * disk.
+ * Shows the total size and the available space of a broker's disks. The used space is not shown: it is not simply the
+ * difference, because file systems reserve part of the disk.
  */
 function Disks({ broker: { id, dataBytes } }: { broker: BrokerView }) {
   const disks = (storage.value?.disks ?? []).filter((one) => one.broker === id && one.totalBytes > 0);
@@ -85,7 +85,8 @@ function BrokerCard({ broker }: { broker: BrokerView }) {
 export function Brokers() {
   const brokers = brokerViews.value;
   const machines = new Set(brokers.map(({ host }) => host)).size;
-  // Without configured racks, a machine with several brokers counts as a rack.
+  // Brokers without a configured rack are grouped by host. This applies only if there are several hosts and some
+  // brokers share a host.
   const isRack = machines > 1 && machines < brokers.length;
   const racks = Map.groupBy(brokers, ({ rack, host }) => rack ?? (isRack ? host : NO_RACK));
   return (

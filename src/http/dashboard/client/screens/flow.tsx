@@ -65,8 +65,8 @@ function TopicBox({ box, isNarrow }: { box: FlowTopicBox; isNarrow: boolean }) {
 }
 
 /**
- * Returns the average position of a group's topics in the diagram, or -1 if none is drawn. Groups are sorted by it, so
- * that few bands cross.
+ * Returns the average position in the diagram of the topics that a group reads, or -1 if none of these topics is drawn.
+ * Sorting the groups by this position reduces the crossings of the connecting bands.
  */
 function placeOf(read: readonly string[], topics: readonly TopicView[]): number {
   const places = read.map((name) => topics.findIndex((topic) => topic.name === name)).filter((place) =>
@@ -75,7 +75,7 @@ function placeOf(read: readonly string[], topics: readonly TopicView[]): number 
   return places.length === 0 ? -1 : places.reduce((sum, place) => sum + place, 0) / places.length;
 }
 
-/** A name, shortened to the available space; the table below has the full one. */
+/** Shortens a name to the available space. The table below the diagram shows the full name. */
 function shortened(name: string, isNarrow: boolean): string {
   const room = isNarrow ? 14 : 28;
   return visible(name.length > room ? `${name.slice(0, room - 1)}…` : name);

@@ -31,7 +31,7 @@ const GAP_MS = 3_500;
 export const transactions = signal<readonly TransactionPicture[]>([]);
 /** The rates of the last hour. */
 export const history = new History({ gapMs: GAP_MS });
-/** Counts up whenever {@link history} has changed. */
+/** A counter that increases whenever {@link history} changes. */
 export const beat = signal(0);
 
 /** The newest rate of a series of {@link history}; 0 when it is not known. */
@@ -41,7 +41,7 @@ export function latestRate(series: string): number {
 
 /** The event stream is closed once the page has been hidden for this many milliseconds. */
 const HIDDEN_MS = 20_000;
-/** A stream without events for this long counts as dead, in milliseconds. */
+/** The event stream counts as broken after this many milliseconds without an event. */
 const SILENCE_MS = 5_000;
 /** The delay before reconnecting after the stream broke, in milliseconds. */
 const RETRY_MS = 1_000;
@@ -63,7 +63,8 @@ function open(): void {
     stream.close();
     if (source !== stream) return;
     source = null;
-    // The first failure is not shown as a lost connection, because another node may be taking over the same address.
+    // The page does not show "lost connection" after the first failure. A quick retry may succeed, because another node
+    // may be taking over the same address.
     const isFirst = failures++ === 0;
     if (!isFirst) connection.value = "lost";
     const waitMs = isFirst ? FIRST_RETRY_MS : RETRY_MS;
@@ -142,7 +143,7 @@ export async function loadSession(): Promise<void> {
     session.value = await response.json() as Session;
     hasRegistry.value = session.value.remote?.hasRegistry ?? true;
   } catch {
-    // The error can be ignored. The event stream already reports a lost server. Without a session, only the failure
-    // injection screen is missing.
+    // The error can be ignored, because the event stream already reports an unreachable server. Without the session,
+    // the page still works, but hides its optional features.
   }
 }

@@ -65,7 +65,10 @@ export function noteInAddress(values: Readonly<Record<string, string | null>>): 
   route.value = { path, query };
 }
 
-/** A text signal that is stored in the URL under `name`. The default value is left out of the URL. */
+/**
+ * Returns a text signal that is stored in the URL parameter `name`. The parameter is omitted while the signal has its
+ * default value, `usual`.
+ */
 export function useAddress(name: string, usual = ""): Signal<string> {
   return useNoted(name, usual, { read: (text) => text ?? usual, write: (value) => value });
 }

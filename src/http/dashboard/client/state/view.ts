@@ -166,8 +166,8 @@ function groupsOf(known: readonly GroupPicture[] | null): readonly GroupView[] {
 }
 
 /**
- * Formats a count such as `3 topics and 1 internal`. The first number counts the users' topics. The second counts the
- * topics that Kafka creates itself.
+ * Formats a count such as `3 topics and 1 internal`. Topics that users created and Kafka's internal topics are counted
+ * separately.
  */
 export function withInternal(one: string, things: readonly { readonly isInternal: boolean }[]): string {
   const internal = things.filter(({ isInternal }) => isInternal).length;

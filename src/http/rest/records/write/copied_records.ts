@@ -1,6 +1,7 @@
 /**
- * Records that were read and are sent again. They have both bytes and decoded JSON. The bytes are stored unchanged,
- * unless the sender has edited the JSON or has chosen another schema.
+ * Handles copied records: records that a client has read through the REST API and now sends again. Such a record
+ * contains both its original bytes and the decoded JSON. The original bytes are stored if the client has changed
+ * neither the JSON nor the schema.
  */
 
 import { decodeUtf8 } from "../../../../core/bytes/utf8.ts";
@@ -19,8 +20,9 @@ export function decodedOf(record: NewRecord, part: RecordPart): NewRecord["decod
 }
 
 /**
- * Returns the encoded data of a copied key or value, without its schema id. Returns null if it is not a copy, or if its
- * `keySchema` or `valueSchema` is not the one that it was read with.
+ * Returns the original encoded bytes of a key or value that a client has read and now sends again. The result excludes
+ * the schema id. Returns null if the key or value is not such a copy, or if the client has chosen a different schema in
+ * `keySchema` or `valueSchema`.
  */
 export function originalOf(record: NewRecord, part: RecordPart): Uint8Array | null {
   const id = record[`${part}Schema`]?.id;
@@ -28,16 +30,21 @@ export function originalOf(record: NewRecord, part: RecordPart): Uint8Array | nu
   try {
     const bytes = bytesOf(part, record[part], record[`${part}Base64`]);
     const named = schemaDataOf(part, bytes, headersOf(record.headers));
-    // A response gives the id of the schema even if the record has a GUID.
+    // The bytes may name their schema by a GUID (a string) instead of an id. A GUID is accepted without comparison,
+    // because REST responses give clients only the numeric id.
     return named !== null && (named.schema === id || typeof named.schema === "string") ? named.data : null;
   } catch (error) {
-    // Invalid bytes are replaced by the encoded JSON. Invalid headers are refused later, with their position.
+    // With invalid bytes, the record is not treated as a copy, and its JSON is encoded instead. Invalid headers are
+    // rejected later, by code that can report their position in the request.
     if (error instanceof InvalidValue) return null;
     throw error;
   }
 }
 
-/** Removes the keys and values whose JSON is still what their original data decodes to. */
+/**
+ * Returns the keys and values that must be encoded. A copied key or value is left out if the client has not edited it,
+ * that is, if its original bytes decode to the same JSON.
+ */
 export async function withoutUnchanged<
   Part extends { readonly writer: Writer; readonly json: string; readonly original: Uint8Array | null },
 >(parts: readonly Part[], party: string): Promise<Part[]> {

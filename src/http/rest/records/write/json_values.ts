@@ -1,6 +1,7 @@
 /**
- * Represents bytes in JSON, as `sluice produce` and `sluice consume` do with `--format json`. A string stands for its
- * UTF-8 bytes. Any other value stands for its JSON text. Bytes that are not text go into another field as base64.
+ * Converts between bytes and JSON values, in the same way as `sluice produce` and `sluice consume` with `--format
+ * json`. A JSON string is stored as its UTF-8 bytes. Any other JSON value is stored as its JSON text. Binary data uses
+ * a separate field in base64.
  */
 
 import type { ProducerRecord } from "../../../../client/producer/options.ts";

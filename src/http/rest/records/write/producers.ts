@@ -1,10 +1,11 @@
 /**
- * The producers of the REST interface: one for each acks setting, shared by all requests. Records that arrive in the
- * same iteration of the event loop go into one batch per partition. So a thousand single-record requests cause only a
- * few appends.
+ * The Kafka producers of the REST interface. All requests share one producer for each acks setting. Records that arrive
+ * in the same iteration of the event loop go into one batch per partition. A thousand single-record requests therefore
+ * cause only a few appends.
  *
- * Records that name a schema use other producers, called lanes. A broker may need seconds to validate such a record,
- * and it answers the requests of a connection in order.
+ * Records with a schema id use a separate pool of producers, called lanes. A broker may need seconds to validate such a
+ * record. On the shared producer, that would delay all later records, because a broker answers the requests of a
+ * connection in order.
  */
 
 import type { Cluster } from "../../../../client/cluster.ts";
@@ -14,7 +15,7 @@ import { within } from "../../../../platform/time/within.ts";
 import type { ProducerOptions, ProducerRecord } from "../../../../client/producer/options.ts";
 import { schemaDataOf } from "../../../../schemas/wire_format.ts";
 
-/** The values of acks in a query. */
+/** The valid values of the `acks` query parameter. */
 export const acksNames = ["all", "1", "0"] as const;
 export type AcksName = (typeof acksNames)[number];
 
@@ -48,14 +49,17 @@ const MAX_TOPICS = 1_000;
 /** How long shutdown waits for pending records to be stored, in milliseconds. */
 const CLOSE_MS = 1_000;
 
-/** The maximum number of lanes for each acks setting, and how many of them one topic may use at a time. */
+/**
+ * `MAX_LANES` is the number of separate producers (lanes) for records with a schema id, per acks setting.
+ * `MAX_LANES_OF_TOPIC` is the number of these producers that one topic may occupy at a time.
+ */
 const MAX_LANES = 16;
 const MAX_LANES_OF_TOPIC = 2;
 
-/** A producer and the requests that are using it. */
+/** A producer, and the number of HTTP requests that are using it. */
 interface Lane {
   producer: Producer | null;
-  /** The topic for which the lane was taken when it was idle. */
+  /** The topic that occupies this producer. It is set when a request starts to use the idle producer. */
   topic: string;
   requests: number;
 }
@@ -65,7 +69,9 @@ const newLane = (): Lane => ({ producer: null, topic: "", requests: 0 });
 export class Producers {
   readonly #open: () => Cluster;
   readonly #createsTopics: boolean;
-  /** For each acks setting, the producer of records without a schema, and the lanes of the other records. */
+  /**
+   * The producers for each acks setting. `plain` sends records without a schema id, and `lanes` send records with one.
+   */
   readonly #byAcks = new Map(
     acksNames.map((acks) => [acks, { plain: newLane(), lanes: Array.from({ length: MAX_LANES }, newLane) }]),
   );
@@ -116,7 +122,11 @@ function namesSchema({ key, value, headers = [] }: ProducerRecord): boolean {
   return (schemaDataOf("key", key, headers) ?? schemaDataOf("value", value, headers)) !== null;
 }
 
-/** Returns an idle lane if the topic may take one. Otherwise returns the least busy lane, preferably of the topic. */
+/**
+ * Chooses the producer (lane) for records with a schema id. Returns an idle lane, if there is one and the topic
+ * occupies fewer than `MAX_LANES_OF_TOPIC` lanes. Otherwise returns the least busy of the topic's lanes. If the topic
+ * occupies no lane, returns the least busy of all lanes.
+ */
 function laneFor(topic: string, lanes: readonly Lane[]): Lane {
   const own = lanes.filter((lane) => lane.requests > 0 && lane.topic === topic);
   const idle = own.length < MAX_LANES_OF_TOPIC ? lanes.find((lane) => lane.requests === 0) : undefined;

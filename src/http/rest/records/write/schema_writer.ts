@@ -141,7 +141,8 @@ function* partsOf(
       const writer = writers[part].get(choice)!;
       const original = originalOf(record, part);
       if (writer instanceof Problem) {
-        // A copied record keeps its bytes, also in a cluster that lacks its schema.
+        // The schema cannot be used, for example because this cluster lacks it. That is no error for a record that was
+        // read and is sent again, because its original bytes can be stored.
         if (original === null) throw writer;
         continue;
       }
@@ -155,8 +156,8 @@ function* partsOf(
 }
 
 /**
- * If a key or value specifies a schema, rejects the record when it also has a base64 field or a schema header for that
- * part.
+ * Validates a key or value that specifies a schema. Throws `InvalidValue` if the record also has a base64 field or a
+ * schema header for the same key or value.
  */
 function checkAlone(record: NewRecord, part: RecordPart): void {
   if (record[`${part}Base64`] !== undefined) {

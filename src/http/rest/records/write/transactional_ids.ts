@@ -1,4 +1,4 @@
-/** Reuses transactional ids, because brokers remember each id for a week. */
+/** A pool of transactional ids. Ids are reused, because brokers keep the state of each id for a week. */
 export class TransactionalIds {
   readonly #prefix: string;
   readonly #free: string[] = [];

@@ -20,8 +20,8 @@ interface StoreView {
 }
 
 /**
- * Finds a program's state stores by the names of their changelog topics. A topic name may match two application ids if
- * one id is a prefix of the other. The topic then belongs to the longer id.
+ * Finds a program's state stores by the names of their changelog topics. A topic name can match two application ids,
+ * such as `shop` and `shop-eu`. Such a topic belongs to the longer id.
  */
 function storesOf(
   groupId: string,

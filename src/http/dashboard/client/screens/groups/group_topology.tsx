@@ -10,8 +10,8 @@ import type { GroupView } from "../../state/view.ts";
 const ASSIGNORS = "sluice-stream-";
 
 export function GroupTopology({ group: { groupId, assignor } }: { group: GroupView }) {
-  // Requests the topology only for a stream program. During a rebalance the group has no assignor, so nothing is
-  // requested then. The program itself does not change in a rebalance.
+  // Requests the topology only if the group is a stream program, which the name of its assignor shows. During a
+  // rebalance the group has no assignor, so no request is made until the rebalance ends.
   const address = assignor.startsWith(ASSIGNORS) ? path("consumer-groups", groupId) : null;
   const topology = useAnswer<{ readonly topology?: string | null }>(address).answer?.topology;
   if (!topology) return null;
