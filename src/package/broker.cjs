@@ -1,4 +1,4 @@
-/** Loads the program when the first broker starts. */
+/** Implements `startBroker`. The broker's code is loaded only at the first call. */
 
 exports.startBroker = async function startBroker(options) {
   const { load } = await import("./load.js");

@@ -1,6 +1,7 @@
 /**
- * The program as a bundle in JavaScript. Stripping the types of all sources takes longer than most commands, so the
- * first start does it once and keeps the result: within the package where that can be written, else in the user's cache.
+ * Builds and caches a JavaScript bundle of Sluice's TypeScript sources. Removing the types from all sources takes
+ * longer than most commands run, so it is done only at the first start. The bundle is stored inside the package if that
+ * folder is writable, and in the user's cache folder otherwise.
  */
 
 import { createHash } from "node:crypto";
@@ -11,7 +12,10 @@ import { fileURLToPath } from "node:url";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
 
-/** How many bundles stay in a cache: three of each entry. A broker that still runs may load more of an older one. */
+/**
+ * The number of bundles that a cache keeps: about three versions of each entry point. Old bundles are kept because a
+ * running broker may still load more files from its bundle.
+ */
 const KEPT_BUNDLES = 12;
 
 function caches() {
@@ -21,8 +25,9 @@ function caches() {
 }
 
 /**
- * Differs when any source was written anew. Package managers and archives set times of modification as they like, so
- * the time of change counts, which only the system sets.
+ * Returns a cache key for the entry point `source`. The key changes whenever any source file is rewritten. It uses each
+ * file's ctime, which only the operating system sets. The mtime is unreliable, because package managers and archives
+ * set it to arbitrary values.
  */
 function version(source) {
   const seen = [source];
@@ -42,7 +47,10 @@ function version(source) {
   return createHash("sha256").update(seen.join("\n")).digest("hex").slice(0, 32);
 }
 
-/** Whether a folder exists and belongs to somebody whose code this process runs anyway. */
+/**
+ * Returns whether a folder exists and its code is safe to run. The folder's owner must be the current user or the owner
+ * of this package.
+ */
 function isTrusted(folder) {
   try {
     return [process.getuid?.(), fs.statSync(root).uid].includes(fs.statSync(folder).uid);
@@ -59,16 +67,20 @@ function removeOld(cache) {
   for (const path of bundles.slice(KEPT_BUNDLES)) fs.rmSync(path, { recursive: true, force: true });
 }
 
-/** Makes a bundle, unless another process is faster; whether there is one then. */
+/**
+ * Builds the bundle of `source` in `folder`. Returns whether the folder holds a usable bundle afterwards. That bundle
+ * may come from another process that finished first.
+ */
 async function make(folder, source) {
   let unfinished = null;
   try {
     fs.mkdirSync(dirname(folder), { recursive: true });
     unfinished = fs.mkdtempSync(`${folder}-`);
-    // mkdtemp lets only its own user in.
+    // mkdtemp creates a folder that only its owner can read, but other users need the bundle too.
     fs.chmodSync(unfinished, 0o755);
-    // The command is worth a small bundle with its libraries. A test would wait for that, so the other entries import
-    // their libraries where they can find them: within the package.
+    // The bundle of the `sluice` command is minified and includes its libraries. That takes time, and tests should not
+    // wait for it. The other entry points are therefore not minified. They also leave the libraries out if the bundle
+    // is stored inside the package, where imports can find the libraries.
     const minify = source === "main.ts";
     const external = !minify && folder.startsWith(root) ? [/^@?[a-z][\w.-]*(\/|$)/] : [];
     const { build } = await import("rolldown");
@@ -90,7 +102,10 @@ async function make(folder, source) {
   return isTrusted(folder);
 }
 
-/** The folder of the bundle of one entry, in which `main.ts` is `main.ts.mjs`; null where none can be made or kept. */
+/**
+ * Returns the folder with the bundle of the entry point `source`, and builds the bundle if needed. The bundled file has
+ * the suffix `.mjs`, such as `main.ts.mjs`. Returns null if no bundle can be built or stored.
+ */
 export async function bundleFolder(source) {
   const name = version(source);
   const folders = caches().map((cache) => join(cache, name));

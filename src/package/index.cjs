@@ -1,6 +1,9 @@
 /**
- * What programs import from the package. CommonJS, which every runtime, `require` and Jest can load. Jest runs what a
- * test loads in a context of its own, without `import()` and with other classes; the broker is loaded outside of it.
+ * The main entry point of the package. It is CommonJS, so that every runtime and Jest can load it, with `import` or
+ * `require`.
+ *
+ * Jest runs the modules of a test in a sandbox (a separate VM context). The sandbox lacks `import()` and has its own
+ * copies of the built-in classes. The broker is therefore loaded outside of the sandbox.
  */
 
 const vm = require("node:vm");

@@ -1,35 +1,41 @@
 /// <reference lib="esnext.disposable" />
-/** A broker inside another program, for tests above all. */
+/** The API for running a broker inside another program, mainly for tests. */
 
-/** What a broker may be given; nothing is needed. */
+/** The options of {@link startBroker}. All of them are optional. */
 export interface BrokerOptions {
-  /** 127.0.0.1 unless said. */
+  /** The host to listen on; 127.0.0.1 by default. */
   readonly host?: string;
-  /** A free port unless said. */
+  /** The port to listen on; any free port by default. */
   readonly port?: number;
-  /** Where its data stays after it has stopped; otherwise a temporary directory that is removed then. */
+  /**
+   * The data directory, which is kept after the broker stops. By default, the broker uses a temporary directory and
+   * removes it when it stops.
+   */
   readonly dataDir?: string;
-  /** Kafka's broker configs by their names. */
+  /** Kafka broker configs, keyed by config name. */
   readonly configs?: Readonly<Record<string, string | number | boolean>>;
-  /** The topics, users, ACLs, quotas and schemas to create: the path of a cluster file, or an object of the same form. */
+  /**
+   * The topics, users, ACLs, quotas and schemas to create. Pass the path of a cluster file (YAML), or an object with
+   * the same structure.
+   */
   readonly apply?: string | Readonly<Record<string, unknown>>;
   /**
-   * Whether the broker's log is written to standard error, or from which level on, or what is called with each line.
-   * Nothing is logged unless said.
+   * Enables the broker's log, which is off by default. `true` writes the log to standard error. A level name does the
+   * same, and sets the minimum level. A function is called with each log line.
    */
   readonly log?: boolean | "trace" | "debug" | "info" | "warning" | "error" | ((line: string) => void);
 }
 
-/** A broker that serves. */
+/** A running broker. */
 export interface RunningBroker extends AsyncDisposable {
   readonly host: string;
   readonly port: number;
-  /** `HOST:PORT`, as clients want it. */
+  /** The bootstrap address for Kafka clients, as `HOST:PORT`. */
   readonly bootstrap: string;
   readonly clusterId: string;
-  /** The URL of its schema registry, as Confluent's clients want it. */
+  /** The URL of the broker's schema registry, for use with Confluent's clients. */
   readonly schemaRegistry: string;
-  /** Resolves when its connections are closed and its files are complete. */
+  /** Stops the broker. Resolves when its connections are closed and its files are completely written. */
   stop(): Promise<void>;
 }
 

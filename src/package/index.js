@@ -1,3 +1,3 @@
-/** The same as `index.cjs`, for programs that name this file. */
+/** Re-exports `index.cjs`, for programs that import `index.js` by its path. */
 
 export { startBroker } from "./index.cjs";

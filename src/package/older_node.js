@@ -1,4 +1,4 @@
-/** What Sluice uses of today's language and Node 20 lacks. */
+/** Polyfills for the JavaScript features that Sluice uses and Node 20 lacks. */
 
 import { spareZstd } from "./older_zstd.js";
 
@@ -22,7 +22,9 @@ Map.groupBy ??= function (items, keyOf) {
   return groups;
 };
 
-/** Node 20 leaves the memory of what is not kept to the garbage collector. */
+/**
+ * Unlike the native method, this polyfill does not free the old memory at once. The garbage collector frees it later.
+ */
 ArrayBuffer.prototype.transfer ??= function (length = this.byteLength) {
   const moved = structuredClone(this, { transfer: [this] });
   if (length === moved.byteLength) return moved;

@@ -1,7 +1,10 @@
 /**
- * Zstandard for Node 20, whose zlib has none: the reference library as WebAssembly. The package's own loader is
- * asynchronous, and every start would pay for it, so its module is instantiated here at the first use. The short names
- * are those of the pinned version.
+ * Zstandard compression for Node 20, whose zlib module lacks it. This file uses the reference library, compiled to
+ * WebAssembly (@bokuweb/zstd-wasm).
+ *
+ * The loader of that package is asynchronous, so it would have to run at every start. This file instead instantiates
+ * the WebAssembly module synchronously, on first use. The one-letter import and export names are specific to the pinned
+ * version of the package.
  */
 
 import { readFileSync } from "node:fs";
@@ -9,9 +12,12 @@ import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 
 const PAGE_BYTES = 65_536;
-/** The memory of an instance never shrinks, so a larger one is dropped after its use. */
+/**
+ * The memory of a WebAssembly instance never shrinks. An instance whose memory exceeds this size is therefore discarded
+ * after use.
+ */
 const KEPT_BYTES = 32 * 1024 * 1024;
-/** ZSTD_error_dstSize_tooSmall, as a result. */
+/** The value that the library returns if the output buffer is too small (ZSTD_error_dstSize_tooSmall). */
 const TOO_SMALL = -70;
 
 let compiled = null;
@@ -36,10 +42,13 @@ function instantiate() {
   return { memory, compressBound, compress, decompress, malloc, free };
 }
 
-/** The output of a function of the library; null when it needs more than `capacity` bytes. */
+/**
+ * Calls the library function `name` on `bytes` and returns the output. Returns null if the output needs more than
+ * `capacity` bytes.
+ */
 function run(name, { bytes, capacity, level }) {
   const used = library ?? instantiate();
-  // An instance that has thrown is not used again.
+  // Clears the cached instance until this call succeeds, so that an instance is never reused after an error.
   library = null;
   const { memory, malloc, free } = used;
   capacity ??= used.compressBound(bytes.length);
@@ -55,7 +64,7 @@ function run(name, { bytes, capacity, level }) {
   return output;
 }
 
-/** See `SpareZstd` in src/records/compression/zstd.ts. */
+/** The fallback implementation of Zstandard. See `SpareZstd` in src/records/compression/zstd.ts. */
 export const spareZstd = {
   compress: (bytes, level) => run("compress", { bytes, level }),
   decompress: (bytes, capacity) => run("decompress", { bytes, capacity }),

@@ -1,6 +1,6 @@
 /**
- * `sluice/stream` for `require`, as Jest uses it. It is the same library that stream.js imports, and is loaded outside
- * of Jest's context, as in index.cjs.
+ * The CommonJS entry point of `sluice/stream`, for `require` and Jest. It exports the same library as stream.js. The
+ * library is loaded outside of Jest's sandbox; index.cjs explains why.
  */
 
 const vm = require("node:vm");
@@ -8,7 +8,10 @@ const vm = require("node:vm");
 const outer = vm.runInThisContext("process");
 const load = outer.getBuiltinModule("node:module").createRequire(__filename);
 
-/** `require` cannot wait for the bundle, so another process makes it. */
+/**
+ * Returns the path of the bundled library. Bundling is asynchronous and `require` is synchronous, so a child process
+ * builds the bundle while this process blocks.
+ */
 function bundled() {
   const script = load.resolve("./stream_bundle.js");
   const words = outer.versions.deno === undefined ? [script] : ["run", "-A", script];

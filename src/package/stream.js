@@ -1,4 +1,7 @@
-/** What programs import as `sluice/stream` outside of the command, as in their tests. */
+/**
+ * The ES module entry point of `sluice/stream`. Stream programs use it when they run without the `sluice` command, for
+ * example in their tests.
+ */
 
 import { load } from "./load.js";
 

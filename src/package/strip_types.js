@@ -1,10 +1,16 @@
-/** Hooks for Node: types become spaces, so that the lines of errors stay right, and pages of the manual text. */
+/**
+ * Module hooks that let Node import TypeScript and Markdown files. Type annotations are replaced by spaces, so that
+ * line numbers in errors stay correct. A Markdown file (a page of the manual) is imported as a string.
+ */
 
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import swc from "@swc/wasm-typescript";
 
-/** Enums and the like are more than types: they need other code, whose lines may move. */
+/**
+ * Converts TypeScript to JavaScript. Removing the types is tried first. Syntax such as enums needs a full
+ * transformation, which may change line numbers.
+ */
 function translated(text, url) {
   try {
     return swc.transformSync(text, { mode: "strip-only" }).code;

@@ -1,4 +1,7 @@
-/** `sluice/client` for `import` and `require`. The client is loaded outside of Jest's context, as in ../index.cjs. */
+/**
+ * The entry point of `sluice/client`, for `import` and `require`. The client is loaded outside of Jest's sandbox;
+ * ../index.cjs explains why.
+ */
 
 const vm = require("node:vm");
 
@@ -6,5 +9,8 @@ const { createRequire } = vm.runInThisContext("process").getBuiltinModule("node:
 
 exports.connect = createRequire(__filename)("./loader.cjs").connect;
 
-/** By name, because Jest has other classes than the client. */
+/**
+ * Checks the error's name instead of using `instanceof`, because Jest's sandbox and the client do not share their
+ * classes.
+ */
 exports.isKafkaError = (error) => error?.name === "KafkaError";

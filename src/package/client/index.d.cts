@@ -14,23 +14,32 @@ export interface Signal {
   removeEventListener(type: "abort", listener: () => void): void;
 }
 
-/** The runtime's `AbortSignal` where its type is declared, so that `fetch` accepts it. */
+/**
+ * The runtime's `AbortSignal` type if that type is declared, so that the signal can be passed to `fetch`. Otherwise
+ * {@link Signal}.
+ */
 type RuntimeSignal = typeof globalThis extends { AbortSignal: { prototype: infer Own } } ? Own : Signal;
 
 export interface CallOptions {
-  /** Rejects the call with the signal's reason. A request that was sent may still take effect. */
+  /**
+   * Aborting this signal rejects the call with the signal's reason. A request that was already sent may still take
+   * effect.
+   */
   readonly signal?: Signal | undefined;
 }
 
 export interface ConnectOptions extends CallOptions {
   /** The name of this client in logs and quotas; "sluice-client" by default. */
   readonly clientId?: string | undefined;
-  /** True trusts the runtime's authorities. `ca`, `cert` and `key` are PEM text; `passphrase` decrypts the key. */
+  /**
+   * Enables TLS. With `true`, the client trusts the runtime's default certificate authorities. `ca`, `cert` and `key`
+   * are PEM text; `passphrase` decrypts the key.
+   */
   readonly tls?:
     | boolean
     | { readonly ca?: string; readonly cert?: string; readonly key?: string; readonly passphrase?: string }
     | undefined;
-  /** Without `mechanism` the client uses the best one that the brokers offer. */
+  /** The SASL credentials. Without `mechanism`, the client uses the best mechanism that the brokers offer. */
   readonly sasl?: {
     readonly username: string;
     readonly password: string;
@@ -38,20 +47,25 @@ export interface ConnectOptions extends CallOptions {
   } | undefined;
   /** Kafka's `security.protocol`, `ssl.*` and `sasl.*` client configs, for key stores, OAuth and delegation tokens. */
   readonly configs?: Readonly<Record<string, string>> | undefined;
-  /** The URL of the schema registry; the cluster's own by default. */
+  /** The URL of the schema registry. By default, the client uses the cluster's built-in registry. */
   readonly registry?: string | undefined;
   readonly compression?: "none" | "gzip" | "snappy" | "lz4" | "zstd" | undefined;
   /** How long to try to reach any broker; 10 s by default. */
   readonly timeout?: Duration | undefined;
   /** How long a transaction may be open before the brokers abort it; 1 minute by default. */
   readonly transactionTimeout?: Duration | undefined;
-  /** Gets failed jobs and problems from which the client recovers. By default they go to standard error. */
+  /**
+   * Called with a message when a job fails, or when the client meets a problem from which it recovers. By default,
+   * these messages go to standard error.
+   */
   readonly onWarning?: ((message: string) => void) | undefined;
 }
 
 /**
- * How keys or values become bytes. Without a format, text and bytes are written as they are and everything else as
- * JSON; values are read as JSON where they are JSON, and keys and values otherwise as text, or as bytes.
+ * The serialization format of keys or values. Without a format, these defaults apply:
+ * - Writing: strings and bytes are written unchanged, and everything else as JSON.
+ * - Reading: a value that is valid JSON is parsed. Keys and all other values are returned as strings, or as bytes if
+ *   they are not valid UTF-8.
  */
 export type Format<T> =
   | "json"
@@ -63,7 +77,7 @@ export type Format<T> =
   | "double"
   /** Avro, JSON Schema or Protobuf. Writing uses the newest version of `TOPIC-value` or `TOPIC-key`. */
   | "schema"
-  /** The same with another subject, or with another Protobuf message than the first. */
+  /** Like "schema", but selects the subject, or a Protobuf message type other than the first in the schema. */
   | { readonly subject?: string; readonly message?: string }
   | { serialize(value: T, topic: string): Uint8Array }
   | { deserialize(bytes: Uint8Array, topic: string): T };
@@ -80,30 +94,42 @@ export interface Header {
 
 export interface RecordToSend<V = unknown, K = unknown> {
   readonly key?: K | null | undefined;
-  /** Null is a tombstone. */
+  /** The record's value. Null writes a tombstone. */
   readonly value: V | null;
   readonly headers?: Readonly<Record<string, string | Uint8Array | null>> | readonly Header[] | undefined;
-  /** By default the key selects the same partition as in Kafka's Java client. */
+  /** The target partition. By default, the key determines the partition, in the same way as in Kafka's Java client. */
   readonly partition?: number | undefined;
   /** Milliseconds since 1970; now by default. */
   readonly timestamp?: number | undefined;
-  /** Workers get the record after this time. Consumers, and workers on Apache Kafka, get it at once. */
+  /**
+   * Delays the delivery to workers ({@link Client.work}) by this duration. Ordinary consumers get the record at once.
+   * Apache Kafka ignores the delay.
+   */
   readonly delay?: Duration | undefined;
 }
 
 export interface SendOptions<V = unknown, K = unknown> extends Formats<V, K>, CallOptions {}
 
-/** The place of a stored record. */
+/** The partition and offset of a stored record. */
 export interface Sent {
   readonly partition: number;
-  /** -1 when a retry found the record stored and the broker no longer knew where. */
+  /**
+   * The record's offset. It is -1 if the broker recognized a retry as a duplicate but no longer knew the original
+   * offset.
+   */
   readonly offset: number;
 }
 
 export interface Sender {
-  /** Resolves when all in-sync replicas have the record. Records keep the order of the calls, and are stored once. */
+  /**
+   * Sends one record, and resolves when all in-sync replicas have it. Records are stored in the order of the calls, and
+   * retries create no duplicates.
+   */
   send<V, K>(topic: string, record: RecordToSend<V, K>, options?: SendOptions<V, K>): Promise<Sent>;
-  /** Rejects when one of the records fails; {@link KafkaError.sent} lists the others, which only a transaction undoes. */
+  /**
+   * Sends several records, and rejects if any of them fails. {@link KafkaError.sent} then lists the records that were
+   * stored. To store all records or none, use a transaction.
+   */
   send<V, K>(
     topic: string,
     records: readonly RecordToSend<V, K>[],
@@ -118,34 +144,45 @@ export interface ReceivedRecord<V = unknown, K = string> {
   /** Milliseconds since 1970. */
   readonly timestamp: number;
   readonly key: K | null;
-  /** Null for a tombstone: add `| null` to the type where a topic has some. */
+  /** The record's value; null for a tombstone. If the topic has tombstones, add `| null` to the type `V`. */
   readonly value: V;
-  /** As text. The last of several headers with one name counts. */
+  /** The headers as text. If a header name occurs several times, the last value is used. */
   readonly headers: Readonly<Record<string, string | null | undefined>>;
   readonly rawHeaders: readonly Header[];
 }
 
 export interface ConsumeOptions<V = unknown, K = string> extends Formats<V, K> {
-  /** Its members share the partitions and commit their offsets. Without a group, all partitions are read. */
+  /**
+   * The consumer group. Its members share the partitions and commit their offsets. Without a group, the consumer reads
+   * all partitions.
+   */
   readonly group?: string | undefined;
-  /** Where partitions without a committed offset begin; "start" by default. */
+  /** Where to start reading a partition that has no committed offset; "start" by default. */
   readonly from?: "start" | "end" | Date | undefined;
-  /** False leaves commits to {@link Consumer.commit} or {@link Transaction.commitOffsets}. */
+  /**
+   * Set this to false to commit offsets manually, with {@link Consumer.commit} or {@link Transaction.commitOffsets}.
+   */
   readonly autoCommit?: boolean | undefined;
   /** "read_committed" by default. */
   readonly isolation?: "read_committed" | "read_uncommitted" | undefined;
-  /** The protocol of the group; by default "consumer" (KIP-848) where the cluster has it. */
+  /** The group protocol. The default is "consumer" (KIP-848) if the cluster supports it, and "classic" otherwise. */
   readonly protocol?: "consumer" | "classic" | undefined;
-  /** Ends the loop after the current record, without an error. */
+  /** Aborting this signal ends the `for await` loop after the current record, without an error. */
   readonly signal?: Signal | undefined;
 }
 
-/** Records for one `for await` loop. A record counts as processed when the loop asks for the next one. */
+/**
+ * A consumer whose records are read with a single `for await` loop. A record counts as processed when the loop asks for
+ * the next record.
+ */
 export interface Consumer<V = unknown, K = string>
   extends AsyncIterable<ReceivedRecord<V, K>>, AsyncDisposable {
   /** Commits the offsets of all records so far, including the current one. */
   commit(): Promise<void>;
-  /** Ends the loop and leaves the group. Leaving the loop does the same. */
+  /**
+   * Ends the `for await` loop and leaves the group. Exiting the loop, for example with `break`, also closes the
+   * consumer.
+   */
   close(): Promise<void>;
 }
 
@@ -154,7 +191,7 @@ export interface Job<V = unknown, K = string> extends ReceivedRecord<V, K> {
   readonly deliveryCount: number;
   /** Aborted with a "TimeoutError" when the job has reached {@link WorkOptions.timeout}. */
   readonly signal: RuntimeSignal;
-  /** Gives the record up when the handler ends: it is not delivered again. */
+  /** Marks the record as rejected, so that it is not delivered again. This takes effect when the handler ends. */
   reject(reason?: string): void;
 }
 
@@ -163,16 +200,22 @@ export interface WorkOptions<V = unknown, K = string> extends Formats<V, K> {
   readonly group?: string | undefined;
   /** How many jobs run at once; 1 by default. */
   readonly parallel?: number | undefined;
-  /** A job that takes longer is released for a retry, and the worker stops waiting for it. No limit by default. */
+  /**
+   * The time limit for one job; no limit by default. After this time, the worker stops waiting for the job and releases
+   * its record for a retry.
+   */
   readonly timeout?: Duration | undefined;
-  /** Does the same as {@link Worker.close}. */
+  /** Aborting this signal has the same effect as {@link Worker.close}. */
   readonly signal?: Signal | undefined;
 }
 
 export interface Worker extends AsyncDisposable {
   /** Resolves when the worker is closed, and rejects when it cannot continue. */
   readonly done: Promise<void>;
-  /** Takes no more records, and resolves when the running jobs are finished and acknowledged; in a job, at once. */
+  /**
+   * Stops taking records, and resolves when the running jobs are finished and acknowledged. When called from inside a
+   * job, it resolves at once.
+   */
   close(): Promise<void>;
 }
 
@@ -189,15 +232,21 @@ export interface Client extends Sender, AsyncDisposable {
     topics: string | readonly string[],
     options?: ConsumeOptions<V, K>,
   ): Consumer<V, K>;
-  /** Runs `handle` for each record of a queue. Returning accepts the record; throwing releases it for a retry. */
+  /**
+   * Consumes a topic as a queue, and calls `handle` for each record. If `handle` returns, the record is accepted. If
+   * `handle` throws, the record is released for a retry.
+   */
   work<V = unknown, K = string>(
     topic: string,
     options: WorkOptions<V, K>,
     handle: (job: Job<V, K>) => unknown,
   ): Worker;
   /**
-   * Commits when `run` returns, and aborts when it throws or a record fails. Transactions with one id run one after the
-   * other. Another client that uses the id fences this one for good.
+   * Calls `run` inside a transaction with the transactional id `id`. Commits when `run` returns. Aborts when `run`
+   * throws or a record cannot be stored.
+   *
+   * Transactions with the same id run one after the other. If another client uses the same id, this client is
+   * permanently fenced for that id.
    */
   transaction<T>(
     id: string,
@@ -205,11 +254,14 @@ export interface Client extends Sender, AsyncDisposable {
     options?: CallOptions,
   ): Promise<T>;
   readonly admin: Admin;
-  /** Closes its consumers and workers, waits for its transactions and records, and disconnects. */
+  /** Closes the client's consumers and workers, waits for pending transactions and records, and disconnects. */
   close(): Promise<void>;
 }
 
-/** A refusal by a broker, or a lost connection. Invalid arguments are `TypeError`s instead. */
+/**
+ * The error for a request that a broker rejected, or for a lost connection. Invalid arguments cause a `TypeError`
+ * instead.
+ */
 export interface KafkaError extends Error {
   readonly name: "KafkaError";
   /** Kafka's name of the error, such as "TOPIC_AUTHORIZATION_FAILED"; "NETWORK_EXCEPTION" when no broker responds. */
@@ -218,11 +270,17 @@ export interface KafkaError extends Error {
   readonly errorCode: number;
   /** Whether the same call may succeed later. */
   readonly retriable: boolean;
-  /** After `send` of several records: the place of each one, or null if it has failed. */
+  /**
+   * Set when a `send` of several records fails. Holds the partition and offset of each stored record, and null for each
+   * failed record.
+   */
   readonly sent?: readonly (Sent | null)[];
 }
 
 export function isKafkaError(error: unknown): error is KafkaError;
 
-/** Resolves when one of the brokers, each `HOST:PORT`, has responded and accepted the login. */
+/**
+ * Connects to a cluster. Each bootstrap address has the form `HOST:PORT`. Resolves when one of these brokers has
+ * responded and accepted the login.
+ */
 export function connect(bootstrap: string | readonly string[], options?: ConnectOptions): Promise<Client>;

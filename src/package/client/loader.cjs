@@ -1,4 +1,4 @@
-/** Loads the client at the first connection. */
+/** Implements `connect`. The client's code is loaded only at the first call. */
 
 let loaded;
 
