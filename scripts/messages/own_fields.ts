@@ -22,12 +22,12 @@ export const exactIntegers: readonly string[] = [
   "WriteTxnMarkersResponse.producerId",
 ];
 
-const fullLogDirs = "/** Our own: directories whose disk is nearly full. */";
-const machine = "/** Our own: the machine of the broker; empty when unknown. */";
+const fullLogDirs = "/** Sluice extension: the broker's log directories whose disk is nearly full. */";
+const machine = "/** Sluice extension: an id of the machine that the broker runs on; empty if unknown. */";
 
 /** The short form of a share partition's state. */
 const checkpoint = [
-  "/** Our own: the ranges list unfinished records instead of finished ones (coordinator/share/types.ts). */",
+  "/** Sluice extension: if set, state batches list only unfinished records (coordinator/share/types.ts). */",
   'checkpoint: struct("0+", {',
   '  endOffset: int64("0+"),',
   '  dueMs: int64("0+"),',
@@ -35,7 +35,7 @@ const checkpoint = [
   '}, { nullable: "0+", default: null, tag: OWN_TAGS }),',
 ];
 const reason = [
-  "/** Our own: why the worker releases or rejects these records, for their dead letters. */",
+  "/** Sluice extension: why the consumer releases or rejects these records; copied to dead letters. */",
   'reason: string("0+", { nullable: "0+", default: null, tag: OWN_TAGS }),',
 ];
 
@@ -47,47 +47,47 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
   "WriteShareGroupStateRequest.topics.partitions": checkpoint,
   ShareSnapshotValue: checkpoint,
   FetchRequest: [
-    "/** Our own: a node that follows the metadata also requests the keys of gossip. */",
+    "/** Sluice extension: a node that fetches the metadata log also asks for the keys that sign gossip. */",
     'wantsGossipKeys: bool("12+", { default: false, tag: OWN_TAGS }),',
-    "/** Our own: a damaged replica requests batches of one partition from any replica, up to the log end offset. */",
+    "/** Sluice extension: a repair fetch for one damaged partition. Any replica serves it, up to its log end. */",
     'isRepair: bool("12+", { default: false, tag: OWN_TAGS + 1 }),',
   ],
   FetchResponse: [
-    "/** Our own: the first key signs; all are accepted. */",
+    "/** Sluice extension: the keys for gossip messages. Nodes sign with the first key and accept all keys. */",
     'gossipKeys: arrayOf(bytes, "12+", { optional: true, tag: OWN_TAGS }),',
-    "/** Our own, for a repair: the log end offset of the replica; -1 in other responses. */",
+    "/** Sluice extension: the responding replica's log end offset for a repair fetch; -1 for other fetches. */",
     'logEndOffset: int64("12+", { default: -1, tag: OWN_TAGS + 1 }),',
-    "/** The end of the missing records at the fetch offset; -1 when they are not missing. */",
+    "/** If this replica lacks the records at the fetch offset, the end offset of that gap; otherwise -1. */",
     'missingTo: int64("12+", { default: -1, tag: OWN_TAGS + 2 }),',
-    "/** The leader epochs of its log. */",
+    "/** For a repair fetch: the leader epochs in the responding replica's log. */",
     'epochs: array("12+", {',
     '  epoch: int32("12+"),',
     '  startOffset: int64("12+"),',
     '}, { nullable: "12+", default: null, tag: OWN_TAGS + 3 }),',
   ],
   AlterReplicaLogDirsRequest: [
-    "/** Our own: an operator accepts the loss of the records that these replicas lack. */",
+    "/** Sluice extension: the partitions whose missing records an operator accepts as lost. */",
     'acceptedLosses: array("2+", {',
     '  name: string("2+"),',
     '  partitions: arrayOf(int32, "2+"),',
     "}, { optional: true, tag: OWN_TAGS }),",
   ],
   DescribeLogDirsRequest: [
-    "/** Our own: requests details about the storage of replicas. */",
+    "/** Sluice extension: asks for storage details of each replica, such as its segment count and offsets. */",
     'storage: bool("2+", { tag: OWN_TAGS }),',
-    "/** Requests the stray folders of each directory. */",
+    "/** Asks for the stray folders of each log directory: folders with logs that no partition uses. */",
     'strays: bool("2+", { tag: OWN_TAGS + 9 }),',
   ],
   "DescribeLogDirsResponse.results.topics.partitions": [
     'segmentCount: int32("2+", { tag: OWN_TAGS, default: -1 }),',
     'logStartOffset: int64("2+", { tag: OWN_TAGS + 1, default: -1 }),',
     'logEndOffset: int64("2+", { tag: OWN_TAGS + 2, default: -1 }),',
-    "/** The compacted part and the rest; -1 without compaction. */",
+    "/** The sizes of the compacted and the not yet compacted part of the log; -1 without compaction. */",
     'cleanBytes: int64("2+", { tag: OWN_TAGS + 3, default: -1 }),',
     'dirtyBytes: int64("2+", { tag: OWN_TAGS + 4, default: -1 }),',
     "/** The recent traffic in both directions. */",
     'bytesPerSecond: int64("2+", { tag: OWN_TAGS + 5, default: -1 }),',
-    "/** In remote storage, and not there yet; -1 without it. */",
+    "/** The bytes in remote storage, and the bytes not yet copied there; -1 without remote storage. */",
     'remoteSize: int64("2+", { tag: OWN_TAGS + 6, default: -1 }),',
     'remoteCopyLag: int64("2+", { tag: OWN_TAGS + 7, default: -1 }),',
     "/** Why remote storage fails; empty when it does not. */",
@@ -100,39 +100,39 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
     "}, { optional: true, tag: OWN_TAGS + 9 }),",
   ],
   "DescribeLogDirsResponse.results": [
-    "/** Our own: a sync of the disk takes longer than log.dir.slow.ms. */",
+    "/** Sluice extension: true if syncing this directory's disk takes longer than log.dir.slow.ms. */",
     'isSlow: bool("2+", { tag: OWN_TAGS }),',
     "/** On request: the folders with logs that no partition uses. */",
     'strays: arrayOf(string, "2+", { optional: true, tag: OWN_TAGS + 9 }),',
   ],
   DescribeLogDirsResponse: [
-    "/** Our own: the broker's clock in Unix milliseconds, when `storage` is requested; otherwise 0. */",
+    "/** Sluice extension: the broker's time in Unix milliseconds if the request sets `storage`; otherwise 0. */",
     'clockMs: int64("2+", { tag: OWN_TAGS }),',
   ],
   "DescribeQuorumResponse.replicaState": [
-    "/** Our own: it was removed from the cluster, and joins again only on command. */",
+    "/** Sluice extension: true if the node was removed from the cluster. Only an operator can let it rejoin. */",
     'isRemoved: bool("0+", { tag: OWN_TAGS }),',
   ],
   DescribeClusterRequest: [
-    "/** Our own: requests which brokers share a machine. */",
+    "/** Sluice extension: asks for the `machine` field of each broker, to see which brokers share a machine. */",
     'machines: bool("2+", { tag: OWN_TAGS }),',
   ],
   "DescribeClusterResponse.brokers": [
-    "/** Our own: brokers with the same value run on one machine; empty when unknown or not requested. */",
+    "/** Sluice extension: an id of the machine that the broker runs on; empty if unknown or not requested. */",
     'machine: string("2+", { default: "", tag: OWN_TAGS }),',
   ],
   BrokerRegistrationRequest: [
     machine,
     'machine: string("0+", { default: "", tag: OWN_TAGS }),',
-    "/** Our own: it is new or was told to join, so it may join although its id was removed. */",
+    "/** Sluice extension: true if the node is new or started with --join. It may then reuse a removed node id. */",
     'joins: bool("0+", { tag: OWN_TAGS + 1 }),',
   ],
   BrokerHeartbeatRequest: [
-    "/** Our own: directories on nearly full disks: other brokers should lead their partitions. */",
+    "/** Sluice extension: log directories on nearly full disks. Other brokers should lead the partitions there. */",
     'fullLogDirs: arrayOf(uuid, "0+", { optional: true, tag: OWN_TAGS }),',
     "/** Directories on slow disks: other brokers should lead their partitions. */",
     'slowLogDirs: arrayOf(uuid, "0+", { optional: true, tag: OWN_TAGS + 1 }),',
-    "/** The partitions that the broker leads, on request. */",
+    "/** The size and traffic of each partition that the broker leads. Sent only if the controller asks. */",
     'loads: array("0+", {',
     '  topicId: uuid("0+"),',
     '  partitions: array("0+", {',
@@ -142,25 +142,25 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
     '    bytesPerSecond: int64("0+"),',
     "  }),",
     '}, { nullable: "0+", default: null, tag: OWN_TAGS + 2 }),',
-    "/** The terms of remote storage that the broker knows and the metadata lack; null when it has no store. */",
+    "/** Controller terms saved for remote storage but missing from the metadata; null without remote storage. */",
     'storeTerms: arrayOf(string, "0+", { nullable: "0+", default: null, tag: OWN_TAGS + 7 }),',
   ],
   BrokerHeartbeatResponse: [
-    "/** Our own: requests the loads in the next heartbeat. */",
+    "/** Sluice extension: asks the broker to send partition sizes and traffic (`loads`) in its next heartbeat. */",
     'tellLoads: bool("0+", { tag: OWN_TAGS }),',
   ],
   UnregisterBrokerRequest: [
-    "/** Our own: the node, which may be only a controller, joins again only on command. */",
+    "/** Sluice extension: if true, the node (broker or controller) cannot rejoin until an operator allows it. */",
     'staysOut: bool("0+", { tag: OWN_TAGS }),',
   ],
   ControllerRegistrationRequest: [
-    "/** Our own: as in BrokerRegistration. */",
+    "/** Sluice extension: true if the node is new or started with --join. It may then reuse a removed node id. */",
     'joins: bool("0+", { tag: OWN_TAGS }),',
   ],
   RegisterBrokerRecord: [
     fullLogDirs,
     'fullLogDirs: arrayOf(uuid, "0+", { optional: true, tag: OWN_TAGS }),',
-    "/** Our own: the epoch whose records this process had, until it knows its own epoch. */",
+    "/** Sluice extension: the broker epoch of the last clean shutdown, kept until the broker is unfenced; or -1. */",
     'inheritedEpoch: int64("0+", { default: -1, tag: OWN_TAGS + 1 }),',
     machine,
     'machine: string("0+", { default: "", tag: OWN_TAGS + 2 }),',

@@ -44,11 +44,11 @@ export const registerBrokerRecord = message("RegisterBrokerRecord", {
     inControlledShutdown: bool("1+", { default: false }),
     logDirs: arrayOf(uuid, "3+", { optional: true, tag: 0 }),
     cordonedLogDirs: arrayOf(uuid, "4+", { nullable: "4+", default: null, tag: 1 }),
-    /** Our own: directories whose disk is nearly full. */
+    /** Sluice extension: the broker's log directories whose disk is nearly full. */
     fullLogDirs: arrayOf(uuid, "0+", { optional: true, tag: OWN_TAGS }),
-    /** Our own: the epoch whose records this process had, until it knows its own epoch. */
+    /** Sluice extension: the broker epoch of the last clean shutdown, kept until the broker is unfenced; or -1. */
     inheritedEpoch: int64("0+", { default: -1, tag: OWN_TAGS + 1 }),
-    /** Our own: the machine of the broker; empty when unknown. */
+    /** Sluice extension: an id of the machine that the broker runs on; empty if unknown. */
     machine: string("0+", { default: "", tag: OWN_TAGS + 2 }),
   },
 });
@@ -230,7 +230,7 @@ export const brokerRegistrationChangeRecord = message("BrokerRegistrationChangeR
     inControlledShutdown: int8("1+", { default: 0, tag: 1 }),
     logDirs: arrayOf(uuid, "2+", { optional: true, tag: 2 }),
     cordonedLogDirs: arrayOf(uuid, "3+", { nullable: "3+", default: null, tag: 3 }),
-    /** Our own: directories whose disk is nearly full. */
+    /** Sluice extension: the broker's log directories whose disk is nearly full. */
     fullLogDirs: arrayOf(uuid, "0+", { nullable: "0+", default: null, tag: OWN_TAGS }),
   },
 });

@@ -64,9 +64,9 @@ export const fetchRequest = message("FetchRequest", {
       partitions: arrayOf(int32, "7+"),
     }, { optional: true }),
     rackId: string("11+", { default: "" }),
-    /** Our own: a node that follows the metadata also requests the keys of gossip. */
+    /** Sluice extension: a node that fetches the metadata log also asks for the keys that sign gossip. */
     wantsGossipKeys: bool("12+", { default: false, tag: OWN_TAGS }),
-    /** Our own: a damaged replica requests batches of one partition from any replica, up to the log end offset. */
+    /** Sluice extension: a repair fetch for one damaged partition. Any replica serves it, up to its log end. */
     isRepair: bool("12+", { default: false, tag: OWN_TAGS + 1 }),
   },
 });
@@ -113,13 +113,13 @@ export const fetchResponse = message("FetchResponse", {
       port: int32("16+"),
       rack: string("16+", { nullable: "16+", default: null }),
     }, { optional: true, tag: 0 }),
-    /** Our own: the first key signs; all are accepted. */
+    /** Sluice extension: the keys for gossip messages. Nodes sign with the first key and accept all keys. */
     gossipKeys: arrayOf(bytes, "12+", { optional: true, tag: OWN_TAGS }),
-    /** Our own, for a repair: the log end offset of the replica; -1 in other responses. */
+    /** Sluice extension: the responding replica's log end offset for a repair fetch; -1 for other fetches. */
     logEndOffset: int64("12+", { default: -1, tag: OWN_TAGS + 1 }),
-    /** The end of the missing records at the fetch offset; -1 when they are not missing. */
+    /** If this replica lacks the records at the fetch offset, the end offset of that gap; otherwise -1. */
     missingTo: int64("12+", { default: -1, tag: OWN_TAGS + 2 }),
-    /** The leader epochs of its log. */
+    /** For a repair fetch: the leader epochs in the responding replica's log. */
     epochs: array("12+", {
       epoch: int32("12+"),
       startOffset: int64("12+"),

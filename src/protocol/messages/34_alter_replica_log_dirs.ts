@@ -26,7 +26,7 @@ export const alterReplicaLogDirsRequest = message("AlterReplicaLogDirsRequest", 
         partitions: arrayOf(int32, "0+"),
       }),
     }),
-    /** Our own: an operator accepts the loss of the records that these replicas lack. */
+    /** Sluice extension: the partitions whose missing records an operator accepts as lost. */
     acceptedLosses: array("2+", {
       name: string("2+"),
       partitions: arrayOf(int32, "2+"),

@@ -28,9 +28,9 @@ export const describeLogDirsRequest = message("DescribeLogDirsRequest", {
       topic: string("0+"),
       partitions: arrayOf(int32, "0+"),
     }, { nullable: "0+" }),
-    /** Our own: requests details about the storage of replicas. */
+    /** Sluice extension: asks for storage details of each replica, such as its segment count and offsets. */
     storage: bool("2+", { tag: OWN_TAGS }),
-    /** Requests the stray folders of each directory. */
+    /** Asks for the stray folders of each log directory: folders with logs that no partition uses. */
     strays: bool("2+", { tag: OWN_TAGS + 9 }),
   },
 });
@@ -54,12 +54,12 @@ export const describeLogDirsResponse = message("DescribeLogDirsResponse", {
           segmentCount: int32("2+", { tag: OWN_TAGS, default: -1 }),
           logStartOffset: int64("2+", { tag: OWN_TAGS + 1, default: -1 }),
           logEndOffset: int64("2+", { tag: OWN_TAGS + 2, default: -1 }),
-          /** The compacted part and the rest; -1 without compaction. */
+          /** The sizes of the compacted and the not yet compacted part of the log; -1 without compaction. */
           cleanBytes: int64("2+", { tag: OWN_TAGS + 3, default: -1 }),
           dirtyBytes: int64("2+", { tag: OWN_TAGS + 4, default: -1 }),
           /** The recent traffic in both directions. */
           bytesPerSecond: int64("2+", { tag: OWN_TAGS + 5, default: -1 }),
-          /** In remote storage, and not there yet; -1 without it. */
+          /** The bytes in remote storage, and the bytes not yet copied there; -1 without remote storage. */
           remoteSize: int64("2+", { tag: OWN_TAGS + 6, default: -1 }),
           remoteCopyLag: int64("2+", { tag: OWN_TAGS + 7, default: -1 }),
           /** Why remote storage fails; empty when it does not. */
@@ -75,12 +75,12 @@ export const describeLogDirsResponse = message("DescribeLogDirsResponse", {
       totalBytes: int64("4+", { default: -1 }),
       usableBytes: int64("4+", { default: -1 }),
       isCordoned: bool("5+", { default: false }),
-      /** Our own: a sync of the disk takes longer than log.dir.slow.ms. */
+      /** Sluice extension: true if syncing this directory's disk takes longer than log.dir.slow.ms. */
       isSlow: bool("2+", { tag: OWN_TAGS }),
       /** On request: the folders with logs that no partition uses. */
       strays: arrayOf(string, "2+", { optional: true, tag: OWN_TAGS + 9 }),
     }),
-    /** Our own: the broker's clock in Unix milliseconds, when `storage` is requested; otherwise 0. */
+    /** Sluice extension: the broker's time in Unix milliseconds if the request sets `storage`; otherwise 0. */
     clockMs: int64("2+", { tag: OWN_TAGS }),
   },
 });

@@ -25,7 +25,7 @@ const replicaState = {
   logEndOffset: int64("0+"),
   lastFetchTimestamp: int64("1+", { default: -1 }),
   lastCaughtUpTimestamp: int64("1+", { default: -1 }),
-  /** Our own: it was removed from the cluster, and joins again only on command. */
+  /** Sluice extension: true if the node was removed from the cluster. Only an operator can let it rejoin. */
   isRemoved: bool("0+", { tag: OWN_TAGS }),
 } as const;
 

@@ -23,7 +23,7 @@ export const describeClusterRequest = message("DescribeClusterRequest", {
     includeClusterAuthorizedOperations: bool("0+"),
     endpointType: int8("1+", { default: 1 }),
     includeFencedBrokers: bool("2+", { default: false }),
-    /** Our own: requests which brokers share a machine. */
+    /** Sluice extension: asks for the `machine` field of each broker, to see which brokers share a machine. */
     machines: bool("2+", { tag: OWN_TAGS }),
   },
 });
@@ -44,7 +44,7 @@ export const describeClusterResponse = message("DescribeClusterResponse", {
       port: int32("0+"),
       rack: string("0+", { nullable: "0+", default: null }),
       isFenced: bool("2+", { default: false }),
-      /** Our own: brokers with the same value run on one machine; empty when unknown or not requested. */
+      /** Sluice extension: an id of the machine that the broker runs on; empty if unknown or not requested. */
       machine: string("2+", { default: "", tag: OWN_TAGS }),
     }),
     clusterAuthorizedOperations: int32("0+", { default: -2147483648 }),

@@ -41,9 +41,9 @@ export const brokerRegistrationRequest = message("BrokerRegistrationRequest", {
     isMigratingZkBroker: bool("1+", { default: false }),
     logDirs: arrayOf(uuid, "2+", { optional: true }),
     previousBrokerEpoch: int64("3+", { default: -1 }),
-    /** Our own: the machine of the broker; empty when unknown. */
+    /** Sluice extension: an id of the machine that the broker runs on; empty if unknown. */
     machine: string("0+", { default: "", tag: OWN_TAGS }),
-    /** Our own: it is new or was told to join, so it may join although its id was removed. */
+    /** Sluice extension: true if the node is new or started with --join. It may then reuse a removed node id. */
     joins: bool("0+", { tag: OWN_TAGS + 1 }),
   },
 });

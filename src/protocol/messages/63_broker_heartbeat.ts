@@ -32,11 +32,11 @@ export const brokerHeartbeatRequest = message("BrokerHeartbeatRequest", {
     wantShutDown: bool("0+"),
     offlineLogDirs: arrayOf(uuid, "1+", { optional: true, tag: 0 }),
     cordonedLogDirs: arrayOf(uuid, "2+", { nullable: "2+", default: null, tag: 1 }),
-    /** Our own: directories on nearly full disks: other brokers should lead their partitions. */
+    /** Sluice extension: log directories on nearly full disks. Other brokers should lead the partitions there. */
     fullLogDirs: arrayOf(uuid, "0+", { optional: true, tag: OWN_TAGS }),
     /** Directories on slow disks: other brokers should lead their partitions. */
     slowLogDirs: arrayOf(uuid, "0+", { optional: true, tag: OWN_TAGS + 1 }),
-    /** The partitions that the broker leads, on request. */
+    /** The size and traffic of each partition that the broker leads. Sent only if the controller asks. */
     loads: array("0+", {
       topicId: uuid("0+"),
       partitions: array("0+", {
@@ -46,7 +46,7 @@ export const brokerHeartbeatRequest = message("BrokerHeartbeatRequest", {
         bytesPerSecond: int64("0+"),
       }),
     }, { nullable: "0+", default: null, tag: OWN_TAGS + 2 }),
-    /** The terms of remote storage that the broker knows and the metadata lack; null when it has no store. */
+    /** Controller terms saved for remote storage but missing from the metadata; null without remote storage. */
     storeTerms: arrayOf(string, "0+", { nullable: "0+", default: null, tag: OWN_TAGS + 7 }),
   },
 });
@@ -60,7 +60,7 @@ export const brokerHeartbeatResponse = message("BrokerHeartbeatResponse", {
     isCaughtUp: bool("0+", { default: false }),
     isFenced: bool("0+", { default: true }),
     shouldShutDown: bool("0+"),
-    /** Our own: requests the loads in the next heartbeat. */
+    /** Sluice extension: asks the broker to send partition sizes and traffic (`loads`) in its next heartbeat. */
     tellLoads: bool("0+", { tag: OWN_TAGS }),
   },
 });

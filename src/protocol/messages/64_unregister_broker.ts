@@ -19,7 +19,7 @@ export const unregisterBrokerRequest = message("UnregisterBrokerRequest", {
   flexible: "0+",
   fields: {
     brokerId: int32("0+"),
-    /** Our own: the node, which may be only a controller, joins again only on command. */
+    /** Sluice extension: if true, the node (broker or controller) cannot rejoin until an operator allows it. */
     staysOut: bool("0+", { tag: OWN_TAGS }),
   },
 });

@@ -35,7 +35,7 @@ export const controllerRegistrationRequest = message("ControllerRegistrationRequ
       minSupportedVersion: int16("0+"),
       maxSupportedVersion: int16("0+"),
     }),
-    /** Our own: as in BrokerRegistration. */
+    /** Sluice extension: true if the node is new or started with --join. It may then reuse a removed node id. */
     joins: bool("0+", { tag: OWN_TAGS }),
   },
 });

@@ -44,7 +44,7 @@ export const shareFetchRequest = message("ShareFetchRequest", {
           firstOffset: int64("0+"),
           lastOffset: int64("0+"),
           acknowledgeTypes: arrayOf(int8, "0+"),
-          /** Our own: why the worker releases or rejects these records, for their dead letters. */
+          /** Sluice extension: why the consumer releases or rejects these records; copied to dead letters. */
           reason: string("0+", { nullable: "0+", default: null, tag: OWN_TAGS }),
         }),
       }),

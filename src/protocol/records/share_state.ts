@@ -44,7 +44,7 @@ export const shareSnapshotValue = message("ShareSnapshotValue", {
       deliveryState: int8("0+"),
       deliveryCount: int16("0+"),
     }),
-    /** Our own: the ranges list unfinished records instead of finished ones (coordinator/share/types.ts). */
+    /** Sluice extension: if set, state batches list only unfinished records (coordinator/share/types.ts). */
     checkpoint: struct("0+", {
       endOffset: int64("0+"),
       dueMs: int64("0+"),
