@@ -83,18 +83,21 @@ export async function layoutOfCluster(cluster: Cluster): Promise<Omit<Layout, "v
 }
 
 /**
- * Takes topics from the start of `all`, as long as their total number of partitions stays within `maxPartitions`.
- * Returns these topics sorted by name, and the number of omitted topics.
+ * Selects topics with at most `maxPartitions` partitions in total. A topic that does not fit is skipped, and smaller
+ * topics after it may still fit. Returns the selected topics sorted by name, and the number of omitted topics.
  */
 function limited<T extends { readonly partitions: readonly unknown[] }>(
   all: readonly T[],
   maxPartitions: number,
   layoutOf: (topic: T) => TopicLayout,
 ): Pick<Layout, "topics" | "omittedTopics"> {
-  let partitions = 0;
-  const topics = all.filter((topic) => (partitions += topic.partitions.length) <= maxPartitions).map(
-    layoutOf,
-  );
+  let left = maxPartitions;
+  const topics: TopicLayout[] = [];
+  for (const topic of all) {
+    if (topic.partitions.length > left) continue;
+    left -= topic.partitions.length;
+    topics.push(layoutOf(topic));
+  }
   topics.sort((a, b) => a.name < b.name ? -1 : 1);
   return { topics, ...topics.length < all.length && { omittedTopics: all.length - topics.length } };
 }

@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import type { LeaderEpoch, Offset, Uuid } from "../../../../src/core/ids.ts";
-import { isSameLayout } from "../../../../src/http/dashboard/sampling/layout.ts";
+import { isSameLayout, layoutOfImage } from "../../../../src/http/dashboard/sampling/layout.ts";
+import type { HttpContext } from "../../../../src/http/context.ts";
 import { MetadataDelta } from "../../../../src/metadata/replay/delta.ts";
 import { LATEST_METADATA_VERSION } from "../../../../src/metadata/features.ts";
 import { emptyImage, type MetadataImage } from "../../../../src/metadata/image.ts";
@@ -34,4 +35,19 @@ Deno.test("a topic or a config makes a new layout", () => {
   const before = apply(emptyImage("c"), topic);
   assert.equal(isSameLayout(emptyImage("c"), before), false);
   assert.equal(isSameLayout(before, apply(before, config)), false);
+});
+
+Deno.test("a topic with too many partitions for the layout does not hide the topics after it", () => {
+  const partition = { leader: 1, leaderEpoch: 0, replicas: [1], isr: [1] };
+  const sizes = { first: 1, huge: 5_000, last: 2 };
+  const byName = new Map(
+    Object.entries(sizes).map(([name, size]) => [name, { name, partitions: Array(size).fill(partition) }]),
+  );
+  const image = { ...emptyImage("c"), topics: { byName } } as unknown as MetadataImage;
+  const context = {
+    node: { id: 1 },
+    config: new Map([["min.insync.replicas", 1]]),
+  } as unknown as HttpContext;
+  const { topics, omittedTopics } = layoutOfImage(image, context);
+  assert.deepEqual([topics.map(({ name }) => name), omittedTopics], [["first", "last"], 1]);
 });
