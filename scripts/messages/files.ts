@@ -133,12 +133,12 @@ export const recordFiles: readonly RecordFile[] = [
     names: /^Re\w+Header$/,
   },
   {
-    path: "src/protocol/records/consumer_group.ts",
+    path: "src/protocol/records/groups/consumer_group.ts",
     about: "Keys and values of `__consumer_offsets` for KIP-848 consumer groups.",
     names: /^ConsumerGroup\w+(Key|Value)$/,
   },
   {
-    path: "src/protocol/records/consumer_protocol.ts",
+    path: "src/protocol/records/groups/consumer_protocol.ts",
     about:
       'What group members send each other inside JoinGroup and SyncGroup: the "consumer" protocol type. KIP-429, KIP-792, KIP-881.',
     names: /^ConsumerProtocol/,
@@ -151,7 +151,7 @@ export const recordFiles: readonly RecordFile[] = [
       /^(ControlRecordTypeSchema|EndTxnMarker|LeaderChangeMessage|Snapshot\w+Record|KRaftVersionRecord|VotersRecord)$/,
   },
   {
-    path: "src/protocol/records/offsets.ts",
+    path: "src/protocol/records/groups/offsets.ts",
     about: "Keys and values of `__consumer_offsets` for committed offsets and classic groups.",
     names: /^(GroupMetadata|LegacyOffsetCommit|OffsetCommit)(Key|Value)$/,
   },
@@ -167,12 +167,12 @@ export const recordFiles: readonly RecordFile[] = [
     names: /^QuorumStateData$/,
   },
   {
-    path: "src/protocol/records/share_group.ts",
+    path: "src/protocol/records/groups/share_group.ts",
     about: "Keys and values of `__consumer_offsets` for share groups (KIP-932).",
     names: /^ShareGroup\w+(Key|Value)$/,
   },
   {
-    path: "src/protocol/records/share_state.ts",
+    path: "src/protocol/records/groups/share_state.ts",
     about: "Keys and values of `__share_group_state` (KIP-932).",
     names: /^Share(Snapshot|Update)(Key|Value)$/,
   },
@@ -183,7 +183,7 @@ export const recordFiles: readonly RecordFile[] = [
     names: /^(AbortedTxn|ProducerSnapshot|Remote\w+Record)$/,
   },
   {
-    path: "src/protocol/records/streams_group.ts",
+    path: "src/protocol/records/groups/streams_group.ts",
     about: "Keys and values of `__consumer_offsets` for streams groups (KIP-1071).",
     names: /^StreamsGroup\w+(Key|Value)$/,
   },

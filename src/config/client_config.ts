@@ -5,8 +5,8 @@ import { choice, type Definition, list, secret, text, type ValueOf } from "./def
 import { SECURITY_PROTOCOLS } from "./changes/rules.ts";
 import { nearest } from "./suggest.ts";
 import { definitionIn, type Table } from "./table.ts";
-import { saslConfigs as ofLogins } from "./table/sasl.ts";
-import { securityConfigs as ofNodes } from "./table/security.ts";
+import { saslConfigs as ofLogins } from "./table/access/sasl.ts";
+import { securityConfigs as ofNodes } from "./table/access/security.ts";
 import { parseValue } from "./values.ts";
 
 const clientTable = {

@@ -45,8 +45,10 @@ declare class GlobalKTable<K, V> {
 interface StoreOptions<K, V> extends SerdeOptions<K, V> {
   /**
    * The NAME part of the store's changelog topic, `APPLICATION-NAME-changelog`. By default, NAME consists of the
-   * stream's first topic and the operator's name. A number is added if that operator is used more than once. Inserting
-   * an operator can therefore change the numbers of later stores of the same kind. Those stores then lose their state.
+   * stream's first topic and the operator's name, plus a number if that operator is used more than once.
+   *
+   * Inserting an operator into a program can therefore change the default names of later stores. A renamed store loses
+   * its state.
    */
   readonly store?: string;
 }
@@ -188,17 +190,20 @@ declare class KStream<K, V> {
   /** Groups the records by their key, for an aggregate. Drops records without a key. */
   groupByKey(options?: GroupOptions<K, V>): GroupedStream<K, V>;
   /**
-   * Converts the stream to a table with the last value of each key. "Last" means by offset, so a late record replaces
-   * one with a newer timestamp. A record without a value removes the row, and a record without a key is dropped. The
-   * rows are in a store with a changelog.
+   * Converts the stream to a table with the last value of each key. The offset decides which value is last, not the
+   * timestamp. A record without a value removes the row, and a record without a key is dropped. The rows are kept in a
+   * store with a changelog.
    */
   toTable(options?: HistoryOptions<K, V>): KTable<K, V>;
   /**
-   * Joins records of the same key: with those of another stream that are near enough in time, or with the row that a
-   * table has at that moment. Records without a key, a value or a partner are dropped.
+   * Joins each record with matching data of the same key. In a join with a stream, a record matches the other stream's
+   * records within the join window. In a join with a table, a record matches the table's current row. Records without a
+   * key, a value or a match are dropped.
    *
-   * The records of two streams stay in stores with a changelog as long as the window and its grace. A record that comes
-   * later than that finds no partner. When a row of a table changes, earlier results stay as they are.
+   * A join of two streams keeps their records in stores with a changelog, for the join window plus its grace period. A
+   * record that arrives later finds no match.
+   *
+   * In a join with a table, a change of a row does not update earlier results.
    */
   join<V2, R>(
     other: KStream<K, V2>,
@@ -237,9 +242,10 @@ declare class KStream<K, V> {
     windows: JoinWindows,
   ): KStream<K, R>;
   /**
-   * Runs a custom processor with its own stores and timers. Each store has a changelog. The processor's record function
-   * may be a generator. The records that it yields are then forwarded, and they determine the key and value types of
-   * the resulting stream.
+   * Runs a custom processor with its own stores and timers. Each store has a changelog.
+   *
+   * The function that handles a record may be a generator. The records that the generator yields are forwarded, and
+   * their types become the key and value types of the resulting stream.
    */
   process<K2 = K, V2 = V, S extends ProcessorStores = Record<never, never>, R = void>(
     processor: Processor<K, V, K2, V2, S, R>,
@@ -348,7 +354,9 @@ declare class GroupedStream<K, V> {
   /** Aggregates each window separately. */
   windowedBy(windows: SessionWindows): SessionWindowedStream<K, V>;
   windowedBy(windows: Exclude<Windows, SessionWindows>): WindowedStream<K, V>;
-  /** Starts an aggregate of several streams. `aggregator` adds the values of this stream. */
+  /**
+   * Starts a cogroup: one aggregate that several streams contribute to. `aggregator` adds the values of this stream.
+   */
   cogroup<A>(aggregator: (aggregate: A, value: V, key: K) => A): CogroupedStream<K, A>;
 }
 
@@ -369,8 +377,10 @@ declare class KTable<K, V> {
   ): KTable<K, V2>;
   /**
    * Like {@link mapValues}, but the transformer has its own stores and timers. The transformer is also called for
-   * removals, with a null value. If the `store` option is not set, the transformer runs again whenever a row is looked
-   * up or subtracted from an aggregate.
+   * removals, with a null value.
+   *
+   * Without the `store` option, results are not stored. The transformer then runs again whenever a later operator looks
+   * up a row, or subtracts the row's old value from an aggregate.
    */
   transformValues<V2, S extends ProcessorStores = Record<never, never>>(
     transformer: ValueTransformer<K, V, V2, S>,
@@ -396,11 +406,12 @@ declare class KTable<K, V> {
    */
   suppress(suppressed: Suppressed | ((closesAfterMs: number | undefined) => Suppressed)): KTable<K, V>;
   /**
-   * Joins the rows of two tables: those with the same key, or each row with the one whose key `foreignKey` returns.
-   * Each change of either table makes a new result.
+   * Joins the rows of two tables. By default, rows with the same key are joined. With `foreignKey`, each row of this
+   * table is joined with the row of `other` whose key `foreignKey` returns. A change in either table produces a new
+   * result.
    *
-   * With a foreign key the tables may have different numbers of partitions. Requests and responses between their tasks
-   * go through two internal topics, so results come a little later.
+   * In a foreign-key join, the tables may have different numbers of partitions. Their tasks exchange requests and
+   * responses through two internal topics, which delays the results slightly.
    */
   join<V2, R>(
     other: KTable<K, V2>,
@@ -454,7 +465,10 @@ interface HistoryOptions<K, V> extends StoreOptions<K, V> {
   readonly history?: Duration;
 }
 
-/** Called once for each task and each look-up. Returns the function that computes the new value for each change. */
+/**
+ * Creates the function that computes the new value for each change of a table. It is called once for each task, and
+ * again for each operator that looks up rows of the resulting table.
+ */
 type ValueTransformer<K, V, V2, S extends ProcessorStores> = (
   context: Omit<ProcessorContext<K, V, S>, "forward">,
 ) => (record: ProcessorRecord<K, V | null>) => V2 | null;
@@ -593,9 +607,9 @@ interface WindowOptions {
   /** How long a window still accepts late records after it has ended. Defaults to 0. */
   readonly grace?: Duration;
   /**
-   * Whether a window emits every update (the default) or only its final value. As in Kafka Streams, "onClose" loses the
-   * final value if time jumps by more than the window size plus the grace period. `suppress(untilWindowCloses())` does
-   * not have this problem.
+   * Whether a window emits every update (the default) or only its final value. As in Kafka Streams, "onClose" never
+   * emits the final value if stream time jumps forward by more than the window size plus the grace period.
+   * `suppress(untilWindowCloses())` does not have this problem.
    */
   readonly emit?: "onUpdate" | "onClose";
 }
@@ -627,7 +641,9 @@ declare class WindowedStream<K, V> {
   ): KTable<Windowed<K>, A>;
 }
 
-/** A key in one window. The end of a time window is exclusive; a session ends with its last record. */
+/**
+ * A key in one window. For a time window, `end` is exclusive. For a session, `end` is the timestamp of its last record.
+ */
 interface Windowed<K> {
   readonly key: K;
   /** The start of the window, in Unix milliseconds. */
@@ -647,11 +663,12 @@ interface Window {
 }
 
 /**
- * The records of a stream, grouped by key and session. If a record connects two sessions, the sessions are merged and
- * their results are replaced. So aggregates need a merge function.
+ * The records of a stream, grouped by key and session window. A record can fill the gap between two sessions. The two
+ * sessions are then merged into one, so aggregates need a merge function.
  *
- * Aggregates skip records without a key. They also skip a late record if its session has closed. A session closes when
- * the gap plus `grace` has passed since its end. Until then, its result stays in a store with a changelog.
+ * Aggregates skip records without a key, and late records whose session has closed. A session closes when the
+ * inactivity gap plus `grace` has passed since its last record. Until then, the session's result stays in a store with
+ * a changelog.
  */
 declare class SessionWindowedStream<K, V> {
   /** Counts the records of each session. */
@@ -672,7 +689,7 @@ declare class SessionWindowedStream<K, V> {
 
 type Windows = TimeWindows | SlidingWindows | SessionWindows;
 
-/** Windows of one size; a new one begins every `advanceMs`. */
+/** Fixed-size windows. A new window begins every `advanceMs`. */
 interface TimeWindows extends Window {
   readonly kind: "time";
   readonly sizeMs: number;
@@ -733,9 +750,7 @@ type Processor<K, V, K2, V2, S extends ProcessorStores, R = void> = (
   context: ProcessorContext<K2, V2, S>,
 ) => (record: ProcessorRecord<K, V>) => R;
 
-/**
- * If `R` is a generator, this is the type of `Field` in the records that it yields. If not, it is the type `Otherwise`.
- */
+/** The type of `Field` in the records that the generator `R` yields, or `Otherwise` if `R` is not a generator. */
 type Yielded<R, Field extends string, Otherwise> = [R] extends [
   Generator<
     {
@@ -948,7 +963,7 @@ interface TestOptions {
   readonly applicationId?: string;
   /** The initial time of the clock, in milliseconds since 1970. */
   readonly startMs?: number;
-  /** After this time without a record, the time of windows follows the clock, as with `--idle-timeout`. */
+  /** After this time without a record, stream time follows the test's clock, as with `--idle-timeout`. */
   readonly idleTimeout?: Duration;
 }
 

@@ -2,7 +2,7 @@
 
 import type { Message } from "../../src/protocol/schema.ts";
 
-const folders = ["protocol/messages", "protocol/records", "protocol", "metadata"];
+const folders = ["protocol/messages", "protocol/records", "protocol/records/groups", "protocol", "metadata"];
 
 function isMessage(value: unknown): value is Message {
   return typeof value === "object" && value !== null && "name" in value && "versions" in value &&

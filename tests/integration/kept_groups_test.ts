@@ -16,7 +16,7 @@ import { deleteGroups } from "../../src/protocol/messages/42_delete_groups.ts";
 import {
   streamsGroupMetadataKey,
   streamsGroupMetadataValue,
-} from "../../src/protocol/records/streams_group.ts";
+} from "../../src/protocol/records/groups/streams_group.ts";
 import type { Encodable, Message } from "../../src/protocol/schema.ts";
 import { batch } from "../harness/batches.ts";
 import { startBroker } from "../harness/broker.ts";

@@ -18,7 +18,7 @@ import {
   legacyOffsetCommitValue,
   offsetCommitKey,
   offsetCommitValue,
-} from "../../protocol/records/offsets.ts";
+} from "../../protocol/records/groups/offsets.ts";
 import type { Decoded, Encodable, Message } from "../../protocol/schema.ts";
 import { inRange } from "../../protocol/versions.ts";
 import type { KeyValue } from "../coordination/shard_writer.ts";

@@ -23,7 +23,7 @@ import {
   shareSnapshotKey,
   shareSnapshotValue,
   shareUpdateValue,
-} from "../../protocol/records/share_state.ts";
+} from "../../protocol/records/groups/share_state.ts";
 import type { BatchCursor } from "../../records/batch.ts";
 import { possibleReplicas, type TopicToCreate } from "../auto_topics.ts";
 import { type CoordinatorParts, LedShards } from "../coordination/led_shards.ts";

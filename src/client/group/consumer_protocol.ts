@@ -13,7 +13,7 @@ import {
   consumerProtocolAssignment,
   type ConsumerProtocolSubscription,
   consumerProtocolSubscription,
-} from "../../protocol/records/consumer_protocol.ts";
+} from "../../protocol/records/groups/consumer_protocol.ts";
 
 /** The JoinGroup protocol type that consumers of all languages use. */
 export const CONSUMER_PROTOCOL = "consumer";

@@ -4,22 +4,22 @@
  */
 
 import type { Definition } from "../definition.ts";
-import { groupConfigs } from "./group.ts";
-import { httpConfigs } from "./http.ts";
-import { logConfigs } from "./log.ts";
-import { networkConfigs } from "./network.ts";
+import { groupConfigs } from "./coordinators/group.ts";
+import { httpConfigs } from "./access/http.ts";
+import { logConfigs } from "./storage/log.ts";
+import { networkConfigs } from "./access/network.ts";
 import { nodeConfigs } from "./node.ts";
 import { operationsConfigs } from "./operations.ts";
 import { quorumConfigs } from "./quorum.ts";
-import { remoteStorageConfigs } from "./remote_storage.ts";
-import { replicationConfigs } from "./replication.ts";
-import { saslConfigs } from "./sasl.ts";
+import { remoteStorageConfigs } from "./storage/remote_storage.ts";
+import { replicationConfigs } from "./storage/replication.ts";
+import { saslConfigs } from "./access/sasl.ts";
 import { schemaRegistryConfigs } from "./schema_registry.ts";
-import { securityConfigs } from "./security.ts";
-import { shareGroupConfigs } from "./share_group.ts";
+import { securityConfigs } from "./access/security.ts";
+import { shareGroupConfigs } from "./coordinators/share_group.ts";
 import { sluiceConfigs } from "./sluice.ts";
-import { streamsGroupConfigs } from "./streams_group.ts";
-import { transactionConfigs } from "./transaction.ts";
+import { streamsGroupConfigs } from "./coordinators/streams_group.ts";
+import { transactionConfigs } from "./coordinators/transaction.ts";
 
 /** The configs of brokers and controllers, grouped by area. The order is the same as in the documentation. */
 export const brokerAreas = {

@@ -4,7 +4,7 @@
  * `GroupShardState.groupOf`.
  */
 
-import type { OffsetCommitValue } from "../../protocol/records/offsets.ts";
+import type { OffsetCommitValue } from "../../protocol/records/groups/offsets.ts";
 import type { ClassicGroup } from "./classic/classic_group.ts";
 import type { ConsumerGroup } from "./consumer/consumer_group.ts";
 import type { KeptGroup } from "./kept_groups.ts";

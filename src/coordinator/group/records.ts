@@ -2,7 +2,7 @@
 
 import type { ClassicGroup } from "./classic/classic_group.ts";
 import type { GroupRecord } from "./types.ts";
-import type { OffsetCommitKey, OffsetCommitValue } from "../../protocol/records/offsets.ts";
+import type { OffsetCommitKey, OffsetCommitValue } from "../../protocol/records/groups/offsets.ts";
 
 const GROUP_METADATA_VERSION = 3;
 const OFFSET_COMMIT_VERSION = 4;

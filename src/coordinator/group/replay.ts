@@ -1,7 +1,7 @@
 /** Applies records of `__consumer_offsets` to a shard: while it loads, and when its own appends are committed. */
 
 import type { Long } from "../../core/bytes/long.ts";
-import type { GroupMetadataValue } from "../../protocol/records/offsets.ts";
+import type { GroupMetadataValue } from "../../protocol/records/groups/offsets.ts";
 import type { ShardMarker } from "../shard.ts";
 import { ClassicGroup, newMember } from "./classic/classic_group.ts";
 import { ConsumerGroup } from "./consumer/consumer_group.ts";

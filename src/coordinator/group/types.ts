@@ -43,7 +43,7 @@ import type {
   GroupMetadataValue,
   OffsetCommitKey,
   OffsetCommitValue,
-} from "../../protocol/records/offsets.ts";
+} from "../../protocol/records/groups/offsets.ts";
 
 export type { Moment, Token };
 

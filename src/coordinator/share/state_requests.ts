@@ -7,7 +7,7 @@ import type {
   ShareSnapshotKey,
   ShareSnapshotValue,
   ShareUpdateValue,
-} from "../../protocol/records/share_state.ts";
+} from "../../protocol/records/groups/share_state.ts";
 import type { ShardNotice, Token } from "../shard.ts";
 import type { StateWrite } from "./types.ts";
 

@@ -1,14 +1,14 @@
 /** Records of `__consumer_offsets`: committed offsets, and groups of all kinds. */
 
 import { DecodeError } from "../../../core/errors.ts";
-import * as consumer from "../../../protocol/records/consumer_group.ts";
+import * as consumer from "../../../protocol/records/groups/consumer_group.ts";
 import {
   consumerProtocolAssignment,
   consumerProtocolSubscription,
-} from "../../../protocol/records/consumer_protocol.ts";
-import * as classic from "../../../protocol/records/offsets.ts";
-import * as share from "../../../protocol/records/share_group.ts";
-import * as streams from "../../../protocol/records/streams_group.ts";
+} from "../../../protocol/records/groups/consumer_protocol.ts";
+import * as classic from "../../../protocol/records/groups/offsets.ts";
+import * as share from "../../../protocol/records/groups/share_group.ts";
+import * as streams from "../../../protocol/records/groups/streams_group.ts";
 import type { Message } from "../../../protocol/schema.ts";
 import {
   decodeCoordinatorRecord,

@@ -1,6 +1,6 @@
 /** Records of `__share_group_state` (KIP-932). */
 
-import * as share from "../../../protocol/records/share_state.ts";
+import * as share from "../../../protocol/records/groups/share_state.ts";
 import { decodeCoordinatorRecord, type Decoded } from "./coordinator_record.ts";
 
 const kinds = {

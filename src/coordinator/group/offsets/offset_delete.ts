@@ -6,7 +6,7 @@
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { OffsetDeleteResponse } from "../../../protocol/messages/47_offset_delete.ts";
-import type { OffsetCommitValue } from "../../../protocol/records/offsets.ts";
+import type { OffsetCommitValue } from "../../../protocol/records/groups/offsets.ts";
 import { addTo } from "../../../core/collections/lists.ts";
 import { ZERO_UUID } from "../../../core/bytes/uuid.ts";
 import { appendErrorToResponse } from "../../append_error.ts";

@@ -7,7 +7,7 @@
 import { eachOnce } from "../../../core/collections/lists.ts";
 import { ZERO_UUID } from "../../../core/bytes/uuid.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
-import type { OffsetCommitValue } from "../../../protocol/records/offsets.ts";
+import type { OffsetCommitValue } from "../../../protocol/records/groups/offsets.ts";
 import { type GroupOffsets, NO_OFFSETS } from "./offset_store.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { OffsetFetchGroup, OffsetFetchGroupResult, RequestOf } from "../types.ts";

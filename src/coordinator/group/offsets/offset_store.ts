@@ -3,7 +3,7 @@
  * kept in the in-flight appends instead.
  */
 
-import type { OffsetCommitKey, OffsetCommitValue } from "../../../protocol/records/offsets.ts";
+import type { OffsetCommitKey, OffsetCommitValue } from "../../../protocol/records/groups/offsets.ts";
 
 /** Offsets of one group: by topic, then by partition. */
 export type GroupOffsets = ReadonlyMap<string, ReadonlyMap<number, OffsetCommitValue>>;

@@ -5,7 +5,7 @@
  */
 
 import type { Long } from "../../../core/bytes/long.ts";
-import type { OffsetCommitKey, OffsetCommitValue } from "../../../protocol/records/offsets.ts";
+import type { OffsetCommitKey, OffsetCommitValue } from "../../../protocol/records/groups/offsets.ts";
 
 interface PendingOffset {
   readonly producerId: Long;

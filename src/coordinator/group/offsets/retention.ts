@@ -6,7 +6,7 @@
  * topics do not expire. An empty group is deleted together with its last offset.
  */
 
-import type { OffsetCommitValue } from "../../../protocol/records/offsets.ts";
+import type { OffsetCommitValue } from "../../../protocol/records/groups/offsets.ts";
 import { type Group, isOfType, type RetentionStart } from "../group.ts";
 import { buryGroup } from "./offset_delete.ts";
 import { offsetTombstone } from "../records.ts";

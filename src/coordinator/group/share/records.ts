@@ -1,7 +1,7 @@
 /** The `__consumer_offsets` record types that store a share group (KIP-932), all in version 0. */
 
 import type { Uuid } from "../../../core/ids.ts";
-import * as messages from "../../../protocol/records/share_group.ts";
+import * as messages from "../../../protocol/records/groups/share_group.ts";
 import type { Decoded } from "../../../protocol/schema.ts";
 import type { Assignment } from "../consumer/consumer_group.ts";
 import type { GroupRecord } from "../types.ts";

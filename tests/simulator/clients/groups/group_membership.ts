@@ -10,7 +10,7 @@ import { syncGroup } from "../../../../src/protocol/messages/14_sync_group.ts";
 import {
   consumerProtocolAssignment,
   consumerProtocolSubscription,
-} from "../../../../src/protocol/records/consumer_protocol.ts";
+} from "../../../../src/protocol/records/groups/consumer_protocol.ts";
 import type { Decoded, Encodable, Message } from "../../../../src/protocol/schema.ts";
 import { Membership } from "./membership.ts";
 

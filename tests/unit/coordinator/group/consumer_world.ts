@@ -16,7 +16,7 @@ import { codecOf } from "../../../../src/protocol/codec.ts";
 import {
   consumerProtocolAssignment,
   consumerProtocolSubscription,
-} from "../../../../src/protocol/records/consumer_protocol.ts";
+} from "../../../../src/protocol/records/groups/consumer_protocol.ts";
 import type { JoinGroupResponse } from "../../../../src/protocol/messages/11_join_group.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import type {

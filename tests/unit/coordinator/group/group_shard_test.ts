@@ -22,7 +22,7 @@ import {
   groupMetadataValue,
   offsetCommitKey,
   offsetCommitValue,
-} from "../../../../src/protocol/records/offsets.ts";
+} from "../../../../src/protocol/records/groups/offsets.ts";
 import { Args } from "../../../transcripts/commands.ts";
 import { parseRequest } from "../../../transcripts/group/request.ts";
 import { committedOffsets, ShardDriver } from "./driver.ts";

@@ -12,7 +12,7 @@ import {
   consumerProtocolAssignment,
   type ConsumerProtocolSubscription,
   consumerProtocolSubscription,
-} from "../../../../protocol/records/consumer_protocol.ts";
+} from "../../../../protocol/records/groups/consumer_protocol.ts";
 import type { Decoded, Message } from "../../../../protocol/schema.ts";
 import type { Owned } from "../consumer_group.ts";
 import type { NamedPartitions } from "../assignment/reconcile.ts";

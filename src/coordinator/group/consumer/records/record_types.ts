@@ -1,6 +1,6 @@
 /** The `__consumer_offsets` record types that store a consumer group (KIP-848), all in version 0. */
 
-import * as messages from "../../../../protocol/records/consumer_group.ts";
+import * as messages from "../../../../protocol/records/groups/consumer_group.ts";
 import type { Decoded } from "../../../../protocol/schema.ts";
 
 /** The key and value schemas of each record type. `prefix` is Kafka's type number, which is written before the key. */

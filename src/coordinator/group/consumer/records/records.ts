@@ -5,7 +5,7 @@ import type { Long } from "../../../../core/bytes/long.ts";
 import type {
   ConsumerGroupCurrentMemberAssignmentValue,
   ConsumerGroupMemberMetadataValue,
-} from "../../../../protocol/records/consumer_group.ts";
+} from "../../../../protocol/records/groups/consumer_group.ts";
 import {
   type Assignment,
   blankMember,

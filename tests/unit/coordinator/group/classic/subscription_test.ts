@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { subscribedTopicsOf } from "../../../../../src/coordinator/group/classic/subscription.ts";
 import { ByteWriter } from "../../../../../src/core/bytes/bytes.ts";
 import { codecOf } from "../../../../../src/protocol/codec.ts";
-import { consumerProtocolSubscription } from "../../../../../src/protocol/records/consumer_protocol.ts";
+import { consumerProtocolSubscription } from "../../../../../src/protocol/records/groups/consumer_protocol.ts";
 
 const value = {
   topics: ["orders", "", "größe"],

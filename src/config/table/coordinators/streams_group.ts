@@ -1,6 +1,6 @@
 /** Streams groups (KIP-1071). */
 
-import { boolean, int, INT_MAX, javaClass, list, long } from "../definition.ts";
+import { boolean, int, INT_MAX, javaClass, list, long } from "../../definition.ts";
 
 export const streamsGroupConfigs = {
   "group.streams.acceptable.recovery.lag": long(

@@ -1,6 +1,17 @@
 /** The broker configs for SASL authentication. */
 
-import { boolean, choice, double, int, javaClass, list, long, secret, short, text } from "../definition.ts";
+import {
+  boolean,
+  choice,
+  double,
+  int,
+  javaClass,
+  list,
+  long,
+  secret,
+  short,
+  text,
+} from "../../definition.ts";
 
 export const saslConfigs = {
   "cluster.first.users": secret(

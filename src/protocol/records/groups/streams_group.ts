@@ -15,7 +15,7 @@ import {
   string,
   struct,
   uint16,
-} from "../schema.ts";
+} from "../../schema.ts";
 
 const lastAssignmentConfig = {
   key: string("0+"),

@@ -1,6 +1,6 @@
 /** The broker configs for consumer groups and their offsets. */
 
-import { boolean, choice, int, INT_MAX, list, long, short } from "../definition.ts";
+import { boolean, choice, int, INT_MAX, list, long, short } from "../../definition.ts";
 
 export const groupConfigs = {
   "group.coordinator.threads": int(

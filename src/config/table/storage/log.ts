@@ -1,7 +1,7 @@
 /** How partitions are stored: segments, retention, compaction, flushing, timestamps, compression. */
 
-import { boolean, choice, double, DOUBLE_MAX, int, list, long, LONG_MAX } from "../definition.ts";
-import { noneEmpty, someTime } from "../changes/rules.ts";
+import { boolean, choice, double, DOUBLE_MAX, int, list, long, LONG_MAX } from "../../definition.ts";
+import { noneEmpty, someTime } from "../../changes/rules.ts";
 
 export const logConfigs = {
   "log.dir": list("The directory that holds the partitions when log.dirs is not set.", ["sluice-data"], {

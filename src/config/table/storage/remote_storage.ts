@@ -1,7 +1,7 @@
 /** The broker configs for tiered storage (KIP-405). */
 
-import { boolean, double, int, list, long, LONG_MAX, secret, text } from "../definition.ts";
-import { containerUrl, endpointUrl, storageUrl } from "../changes/rules.ts";
+import { boolean, double, int, list, long, LONG_MAX, secret, text } from "../../definition.ts";
+import { containerUrl, endpointUrl, storageUrl } from "../../changes/rules.ts";
 
 export const remoteStorageConfigs = {
   "remote.storage.url": text(

@@ -15,7 +15,7 @@ import {
   string,
   struct,
   uuid,
-} from "../schema.ts";
+} from "../../schema.ts";
 
 const topicPartitions = {
   topicId: uuid("0+"),

@@ -1,7 +1,7 @@
 /** Listeners, connections, sockets and requests. */
 
-import { boolean, choice, int, INT_MAX, list, long, LONG_MAX, text } from "../definition.ts";
-import { atLeastOne, countsOfHosts, protocolMap } from "../changes/rules.ts";
+import { boolean, choice, int, INT_MAX, list, long, LONG_MAX, text } from "../../definition.ts";
+import { atLeastOne, countsOfHosts, protocolMap } from "../../changes/rules.ts";
 
 export const networkConfigs = {
   "listeners": list("The addresses that clients connect to, as NAME://host:port; port 0 picks a free port.", [

@@ -1,7 +1,7 @@
 /** The broker configs for replication, leader election, and broker registration and heartbeats. */
 
-import { boolean, int, long, text } from "../definition.ts";
-import { aboveZero } from "../changes/rules.ts";
+import { boolean, int, long, text } from "../../definition.ts";
+import { aboveZero } from "../../changes/rules.ts";
 
 export const replicationConfigs = {
   "num.replica.fetchers": int("How many connections a broker uses to fetch from each other broker.", 1, {

@@ -1,7 +1,7 @@
 /** Authorization, delegation tokens and TLS. */
 
-import { authorizer, principals } from "../changes/rules.ts";
-import { boolean, choice, javaClass, list, long, secret, text } from "../definition.ts";
+import { authorizer, principals } from "../../changes/rules.ts";
+import { boolean, choice, javaClass, list, long, secret, text } from "../../definition.ts";
 
 const STORE_TYPE =
   "Sluice detects whether a file is PEM, PKCS12 or JKS; the type PEM is rejected for a file in another " +

@@ -1,6 +1,6 @@
 /** The configs of the HTTP server and of the metrics that it serves. */
 
-import { boolean, int, list, long } from "../definition.ts";
+import { boolean, int, list, long } from "../../definition.ts";
 
 export const httpConfigs = {
   "http.allow.remote": boolean(

@@ -1,6 +1,6 @@
 /** Share groups (KIP-932) and the share coordinator. */
 
-import { boolean, int, list, short, text } from "../definition.ts";
+import { boolean, int, list, short, text } from "../../definition.ts";
 
 export const shareGroupConfigs = {
   "errors.deadletterqueue.auto.create.topics.enable": boolean(

@@ -14,7 +14,7 @@ import {
   string,
   struct,
   uuid,
-} from "../schema.ts";
+} from "../../schema.ts";
 
 export const shareSnapshotKey = message("ShareSnapshotKey", {
   versions: "0",

@@ -1,6 +1,6 @@
 /** Transactions and __transaction_state. */
 
-import { boolean, int, short } from "../definition.ts";
+import { boolean, int, short } from "../../definition.ts";
 
 export const transactionConfigs = {
   "transaction.max.timeout.ms": int("The longest timeout a transaction may ask for.", 900_000, {
