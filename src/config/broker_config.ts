@@ -1,6 +1,6 @@
 /**
- * The configs of a broker or controller. They combine the static configs from startup, the dynamic configs for the
- * whole cluster and for this broker (KIP-226), and the defaults. After each change all values are resolved into a
+ * The configs of a broker or controller. A value comes from the dynamic configs of this broker or of the whole cluster
+ * (KIP-226), from the static configs, or from the defaults. After each change, all values are computed and stored in a
  * frozen object, so reading a config is just a property access.
  */
 
@@ -33,8 +33,8 @@ export type StaticSettings = ReadonlyMap<string, StaticSetting>;
 export type Overrides = ReadonlyMap<string, string>;
 
 /**
- * Receives the names of the broker configs that have changed. A change may apply to the whole broker, or to one of its
- * network listeners.
+ * A callback that receives the names of the broker configs that have changed. A name is also included if its value
+ * changed only for one network listener.
  */
 export type ConfigListener = (changed: readonly BrokerConfigName[], values: BrokerValues) => void;
 
@@ -43,7 +43,7 @@ const names = Object.keys(brokerTable) as BrokerConfigName[];
 
 export class BrokerConfig {
   readonly statics: StaticSettings;
-  /** Whether this node starts as its own quorum, because no other nodes are configured. */
+  /** True if no other nodes are configured. The node then starts as the only voter of its metadata quorum. */
   readonly isSingleNode: boolean;
   /**
    * Whether this is the cluster's only node. The value first comes from the static configs, and later from the
@@ -99,7 +99,7 @@ export class BrokerConfig {
     return this.#overrides;
   }
 
-  /** Replaces the settings for all brokers and calls the listeners. */
+  /** Replaces the dynamic settings that apply to all brokers, and calls the `onChange` callbacks. */
   setClusterDefaults(settings: Overrides): void {
     if (isSame(this.#clusterDefaults, settings)) return;
     const ofListeners = listenerConfigs(this.#clusterDefaults, settings);
@@ -107,7 +107,7 @@ export class BrokerConfig {
     this.#refresh(ofListeners);
   }
 
-  /** Replaces the settings for this broker and calls the listeners. */
+  /** Replaces the dynamic settings of this broker, and calls the `onChange` callbacks. */
   setOverrides(settings: Overrides): void {
     if (isSame(this.#overrides, settings)) return;
     const ofListeners = listenerConfigs(this.#overrides, settings);
@@ -125,8 +125,8 @@ export class BrokerConfig {
   }
 
   /**
-   * Sets whether the metadata lists only one node. Some defaults depend on this flag. The flag comes from the metadata,
-   * so that all nodes have the same defaults.
+   * Sets whether the cluster has only one node. Some configs have a different default in that case. The caller takes
+   * the value from the cluster metadata, so that all nodes use the same defaults.
    */
   setAlone(isAlone: boolean): void {
     if (this.#isAlone === isAlone) return;
@@ -160,8 +160,8 @@ export class BrokerConfig {
   }
 
   /**
-   * Resolves all values again, and notifies subscribers of the changed ones. `ofListeners` names configs that changed
-   * only for a single network listener.
+   * Recomputes all config values, and passes the names of the changed configs to the `onChange` callbacks.
+   * `ofListeners` adds the configs whose value changed only for one network listener.
    */
   #refresh(ofListeners: ReadonlySet<string> = new Set()): void {
     const before = this.#values;

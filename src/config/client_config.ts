@@ -1,4 +1,4 @@
-/** The configs of Kafka's clients that the command line uses: connection and login. */
+/** The Kafka client configs that Sluice's command line supports. They control how it connects and logs in. */
 
 import { UsageError } from "../core/errors.ts";
 import { choice, type Definition, list, secret, text, type ValueOf } from "./definition.ts";
@@ -70,7 +70,10 @@ export class ClientConfig {
   /** Whether the settings name a callback handler class from Amazon's MSK IAM library. */
   #hasMskHandler = false;
   readonly #settings = new Map<string, string>();
-  /** The given config names that this client does not use, such as producer and consumer configs in a shared file. */
+  /**
+   * The names of settings that were passed in but that this client does not use. An example is producer configs in a
+   * file that is shared with other clients.
+   */
   readonly unused: string[] = [];
 
   /**

@@ -1,6 +1,6 @@
 /**
- * The rows of the config table, and the functions that build them. The parser, DescribeConfigs, help and
- * documentation are derived from these rows.
+ * Defines the rows of the config table. Each row describes one config: its type, default and valid values. The parser,
+ * DescribeConfigs, the help and the documentation are all derived from these rows.
  */
 
 /** The types of Kafka's configs, as DescribeConfigs names them. */
@@ -50,7 +50,7 @@ export interface RowOptions {
   readonly rule?: (value: ConfigValue) => string | null;
   /** How a broker config can be changed at runtime. Default: read-only. */
   readonly update?: UpdateMode;
-  /** The unit, when the suffix of the name does not imply it. */
+  /** The unit of the value. Needed only if the config's name does not end in a unit such as `.ms`. */
   readonly unit?: Unit;
   /** Whether the config has an effect in Sluice. If not, its value is only stored and shown. */
   readonly acts?: true;
@@ -61,13 +61,13 @@ export interface RowOptions {
   readonly internal?: true;
   /** Marks a config that Sluice has but Apache Kafka does not. */
   readonly own?: true;
-  /** The default on a node that is the only member of its quorum. Omitted if the normal default applies. */
+  /** The default that applies if the cluster has only one node. Omitted if the normal default applies there too. */
   readonly singleNode?: ConfigValue;
   /** How and why Sluice differs from Kafka here, in one sentence. */
   readonly differs?: string;
   /** Kafka's default as text, set only if it differs from Sluice's default. Null means that Kafka has no default. */
   readonly kafkaDefault?: string | null;
-  /** For a topic or group config: the broker config that gives its default. */
+  /** For a topic or group config: the name of the broker config whose value is used as the default. */
   readonly broker?: string;
 }
 

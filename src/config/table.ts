@@ -1,5 +1,6 @@
 /**
- * The whole table of configs: those that Kafka 4.4 lists for brokers, topics, groups and client metrics, and our own.
+ * The table of all configs. It contains Kafka 4.4's configs for brokers, topics, groups and client metrics, and
+ * Sluice's own configs.
  */
 
 import type { Definition, ValueOf } from "./definition.ts";

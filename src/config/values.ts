@@ -116,8 +116,8 @@ function formatDouble(value: number): string {
 }
 
 /**
- * Formats a value as DescribeConfigs shows it; null means "not set". Parsing rounds numbers above 2^53. To get their
- * exact digits, pass the original text as `parsedFrom`.
+ * Formats a config value as DescribeConfigs shows it. Returns null for a value that is not set. A number above 2^53 was
+ * rounded when it was parsed; pass its original text as `parsedFrom` to get the exact digits.
  */
 export function formatValue(
   type: ConfigType,

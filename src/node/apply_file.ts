@@ -1,4 +1,7 @@
-/** Applies a cluster file when a node starts. Only nodes that have such a file load this module. */
+/**
+ * Applies a cluster file, which declares resources such as topics and schemas, when a node starts. This module is
+ * loaded only if the node has such a file.
+ */
 
 import { storeOf } from "../admin/cluster_file/schema_store.ts";
 import type { Planner, PlanOptions } from "../admin/cluster_file/section.ts";
@@ -13,12 +16,14 @@ import type { Node } from "./node.ts";
 
 export { type FileAccess, readClusterFile } from "../admin/cluster_file/cluster_file.ts";
 
-/** How long a node waits for other brokers if the cluster file needs them, in milliseconds. */
+/**
+ * How long a node waits for more brokers to join, if the cluster file cannot be applied without them, in milliseconds.
+ */
 const WAIT_MS = 60_000;
 
 /**
- * Applies the changes that the cluster file requires, with the node's own permissions, and logs them. It deletes
- * nothing.
+ * Makes the changes that are needed for the cluster to match the cluster file, and logs them. It uses the node's own
+ * permissions, and never deletes anything.
  */
 export async function applyAtStart(
   plan: Planner,
@@ -61,8 +66,8 @@ export async function applyAtStart(
  */
 function mayPass(error: unknown, { isSingleNode }: BrokerConfig): boolean {
   const cause = (error instanceof Error ? error.cause : undefined) ?? error;
-  // Retries schema registry errors if the cluster has several nodes. Another node may be registering a subject, so the
-  // subject's settings or versions may be incomplete.
+  // In a cluster of several nodes, a schema registry error may be temporary. Another node may be in the middle of
+  // registering the same subject, so some of the subject's settings or versions may still be missing.
   if (cause instanceof RegistryError) return !isSingleNode && cause.code !== INVALID_SCHEMA;
   const code = cause instanceof BrokerError ? cause.code : null;
   if (code === ErrorCode.INVALID_REPLICATION_FACTOR || code === ErrorCode.INVALID_PARTITIONS) {

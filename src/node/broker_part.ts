@@ -144,7 +144,10 @@ export class BrokerPart {
     );
   }
 
-  /** Leaves the cluster, finishes running requests, and closes the logs so that the next start need not check them. */
+  /**
+   * Leaves the cluster, finishes running requests, and closes the logs cleanly, so that the next start needs no log
+   * recovery.
+   */
   async stop(): Promise<void> {
     this.#place.listeners.stop();
     await this.#remote?.leave();

@@ -29,16 +29,16 @@ import type { PeerListener, QuorumPart } from "./quorum_part.ts";
 const CODE_BYTES = 16;
 
 /**
- * How long a node counts as unreachable after gossip declares it dead, in milliseconds. The time is limited because the
- * node may be healthy, with only its UDP traffic blocked, for example by a firewall. After this time, the normal
- * timeouts apply to the node.
+ * How long a node counts as unreachable after gossip declares it dead, in milliseconds. Gossip can be wrong: a firewall
+ * may block only the UDP traffic of a healthy node. So after this time the node no longer counts as unreachable, and
+ * only the normal timeouts can detect its failure.
  */
 const DEATH_VALID_MS = 10_000;
 
-/** One registered process of another node. */
+/** Another node, as it is registered in the cluster metadata. */
 interface Peer {
   readonly address: Address;
-  /** A random id of its process. */
+  /** A random id that changes each time the node restarts. */
   readonly incarnationId: Uuid;
 }
 
@@ -96,8 +96,8 @@ export class GossipPart {
     this.#place = place;
     this.#gossip = new Gossip({
       localId: place.id,
-      // Uses the wall clock as the incarnation number, so that the number is higher than in the previous process. If
-      // the clock was set back, gossip from other nodes corrects the number.
+      // Gossip needs a higher incarnation number after each restart, so the wall clock is used. If the clock was set
+      // back, the node learns its old number from other nodes and raises its own.
       incarnation: Math.max(0, Math.floor(clock.wallMs())),
       random: (bound) => random.below(bound),
       ...DEFAULT_TIMES,
@@ -131,7 +131,8 @@ export class GossipPart {
     peers.delete(id);
     this.#peers = peers;
     if (peers.size > 0 && this.#socket === null) void this.#open();
-    // Forgets the state of restarted nodes, because they may no longer be reachable over UDP.
+    // Resets the gossip state of nodes that have restarted. The new process may not be reachable over UDP, for example
+    // if gossip is now disabled. With the old state, that healthy node would be declared dead.
     const kept = [...peers].filter(([id, peer]) => isSame(before.get(id) ?? peer, peer)).map(([id]) => id);
     for (const id of this.#deadMs.keys()) if (!kept.includes(id)) this.#deadMs.delete(id);
     if (kept.length < peers.size) this.#setMembers(kept);
@@ -151,7 +152,8 @@ export class GossipPart {
       const socket = await datagrams.open(this.#place.address, (bytes) => this.#onDatagram(bytes));
       if (this.#isStopped) return socket.close();
       this.#socket = socket;
-      // Resets the state of all members. Any messages that were created before the socket was open were never sent.
+      // Removes and adds all members to restart gossip, because the messages created before the socket was open were
+      // dropped.
       this.#setMembers([]);
       this.#setMembers([...this.#peers.keys()]);
     } catch (error) {

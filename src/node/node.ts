@@ -1,6 +1,6 @@
 /**
- * The composition root: builds a running broker, controller or both from a platform and a config, and stops them
- * again. The simulator builds the same node from other components.
+ * Creates and connects all components of a node (a broker, a controller or both) from a platform and a config, and
+ * stops them again. The simulator runs the same code with a simulated platform.
  */
 
 import type { Cluster } from "../client/cluster.ts";
@@ -146,8 +146,8 @@ export class Node {
     const search = { ...platform, ...link, logger, brokers };
     const membership = await findMembership(options.config, directories.metadata, search);
     const { roles, joining, joins, existing } = membership;
-    // Validates the configs of the initial users early. The controller reads them only when it creates the cluster,
-    // which is too late to report errors.
+    // Validates the configs of the initial users now, so that an error fails the startup. The controller does not read
+    // these configs until it creates the cluster.
     if (joining === null && existing === null) firstUserRecords(options.config, platform);
     const isBroker = roles.includes("broker");
 
@@ -168,8 +168,8 @@ export class Node {
     );
     const known = joining?.clusterId ?? existing?.clusterId ?? clusterIdOfVoters(config);
     const clusterId = config.get("cluster.id") ?? known;
-    // Saves the controllers of the joined cluster before it saves the cluster id. If a crash left only the id, the next
-    // start would create a new cluster.
+    // Saves the controller addresses before the cluster id. In the other order, a crash could leave a cluster id
+    // without controllers. The next start would then create a new cluster instead of joining.
     const notes = notesOf(membership, peers.chosenPort);
     await writeNotes(platform.disk, directories.metadata, notes);
     const metas = await openMetas(directories, platform, { nodeId: id, clusterId });
@@ -241,7 +241,10 @@ export class Node {
     return this.#parts.accounts.check(user, password);
   }
 
-  /** Leaves the cluster, answers open requests, and closes the logs so that the next start need not check them. */
+  /**
+   * Leaves the cluster, finishes running requests, and closes the logs cleanly, so that the next start needs no log
+   * recovery.
+   */
   stop(): Promise<void> {
     this.#stopped ??= this.#stop();
     return this.#stopped;

@@ -1,4 +1,4 @@
-/** The state that the components of a node share during the start. */
+/** The state that the components of a node share during startup. */
 
 import type { Broker, NodeLogins } from "../broker/broker.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
@@ -43,7 +43,10 @@ export interface NodeOptions {
   readonly demo?: DemoControl;
   /** The other brokers of this machine that share its HTTP port; none by default. */
   readonly neighbours?: Neighbours;
-  /** A factory for the remote storage. Simulations use it because they cannot wait for a dynamic import. */
+  /**
+   * Creates the remote storage component. Normally its module is imported dynamically; simulations pass this factory
+   * because they cannot wait for an import.
+   */
   readonly remoteStorage?: (parts: Pick<RemoteStorageParts, "url" | "note">) => RemoteStorage;
   /** A hook for simulations. It is called with the node's parts right before the node joins its cluster. */
   readonly onParts?: (parts: WatchedParts) => void;
@@ -61,7 +64,10 @@ export interface WatchedParts {
 /** A function that undoes a step of a failed start. */
 export type Undo = () => void | Promise<void>;
 
-/** The maximum number of in-flight requests per connection. More are read when some of them complete. */
+/**
+ * The maximum number of in-flight requests per connection. At this limit, the server stops reading from the connection
+ * until a request completes.
+ */
 const MAX_IN_FLIGHT = 64;
 /** How long clients may take to read their last responses when a server stops, in milliseconds. */
 export const DRAIN_MS = 3_000;
@@ -126,19 +132,18 @@ export class NodeContext {
   }
 
   /**
-   * Returns the authentication of the controller listener. Unlike {@link loginOf}, it also accepts this node's own peer
-   * credentials.
+   * Returns the SASL authentication of the controller listener. Unlike {@link loginOf}, it also accepts the credentials
+   * that this node itself uses to log in to controllers.
    */
   controllerLoginOf(config: BrokerConfig, listener: string): ListenerLogin | null {
     const { accounts, platform, logger, logins } = this;
     const { who = null } = logins.controllers ?? {};
-    // Passes on this node's own credentials only if they are a password. Tokens come from an identity provider, not
-    // from the nodes.
+    // Accepts this node's own credentials from peers only if they are a user name and password, not a delegation token.
     const peer = who?.isToken === true ? null : who;
     return listenerLogin(config, listener, { accounts, platform, logger, peer });
   }
 
-  /** A server on this node's network, with the limits that it is configured with. */
+  /** Creates a server on this node's network, with the configured connection and request limits. */
   newServer(): Server {
     const { network, logger, platform: { clock, timers } } = this;
     const limits = serverLimits(() => this.config, {

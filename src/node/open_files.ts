@@ -8,7 +8,7 @@ import type { Disk } from "../platform/disk.ts";
  * descriptors.
  */
 const RECOMMENDED_FILES = 4096;
-/** The fraction of the open-file limit that is reserved for logs. */
+/** The fraction of the open-file limit that connections may not use, so that it stays available for partition logs. */
 const RESERVED_SHARE = 1 / 8;
 
 /**
@@ -21,12 +21,15 @@ export function connectionsWithin({ openFilesLimit = 0 }: Pick<Disk, "openFilesL
 
 /** Idle HTTP connections are closed when more than this fraction of the open-file limit is in use. */
 const CROWDED_SHARE = 3 / 4;
-/** The number of file descriptors reserved for logs, capped at a fraction of the system's limit. */
+/**
+ * The number of spare file descriptors that are kept for partition logs: `files`, but at most the fraction `share` of
+ * the open-file limit.
+ */
 const RESERVED_FOR_LOGS = { files: 64, share: 1 / 16 };
 
 /**
- * Reserves file descriptors for logs. Returns true if most descriptors are in use, so that HTTP must limit its
- * connections.
+ * Returns true if most file descriptors are in use; the HTTP server must then close idle connections. As a side effect,
+ * refills the spare descriptors that are kept for partition logs.
  */
 export function isCrowded(disk: Pick<Disk, "openFilesLimit" | "setFilesAside">): boolean {
   const { openFilesLimit = 0 } = disk;

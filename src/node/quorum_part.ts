@@ -182,7 +182,10 @@ export class QuorumPart {
   }
 }
 
-/** Logs why a removed node waits, and how to admit it again. */
+/**
+ * If this node was removed from the cluster, logs that it is waiting for that reason, and how the operator can add it
+ * again.
+ */
 export function tellRemoval(member: QuorumMember, id: NodeId, logger: Logger): void {
   let wasRemoved = false;
   const look = (image: QuorumMember["quorum"]["image"]) => {

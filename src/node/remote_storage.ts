@@ -26,7 +26,10 @@ export class RemoteStorage {
     this.#parts = parts;
   }
 
-  /** The remote storage terms that the broker reports in its heartbeats. */
+  /**
+   * The controller terms that this node has saved for remote storage but that are missing from the cluster metadata.
+   * The broker reports them in its heartbeats. See {@link ClusterStore.reportedTerms}.
+   */
   get reportedTerms(): string[] | null {
     return this.#cluster?.reportedTerms ?? null;
   }
@@ -49,7 +52,10 @@ export class RemoteStorage {
     if (store !== undefined) this.#backup = new StoreBackup({ ...parts, store, rights: store });
   }
 
-  /** Stops using remote storage, and releases it for the next writer. Call it before the broker leaves its cluster. */
+  /**
+   * Stops using remote storage and gives up the write access, so that another writer can take over. Call it before the
+   * broker leaves its cluster.
+   */
   async leave(): Promise<void> {
     this.stop();
     await this.#cluster?.release();

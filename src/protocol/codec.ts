@@ -116,8 +116,8 @@ function copyOf(view: Uint8Array | null): Uint8Array | null {
 }
 
 /**
- * Shortens an error message to fit a protocol string. This is needed because a message may quote names that already
- * have the maximum length.
+ * Truncates an error message to the maximum length of a protocol string. A message can exceed that length if it quotes
+ * a very long name from the request.
  */
 function shortened(text: string | null): string | null {
   return text === null || text.length <= MAX_STRING_BYTES / 3 ? text : text.slice(0, MAX_STRING_BYTES / 3);
@@ -277,8 +277,8 @@ class Compiler {
   }
 
   /**
-   * Generates the default value of a structure that does not exist in this version. The decoded message needs the value
-   * to match its TypeScript type.
+   * Generates the default value for a structure field that does not exist in this version of the message. The
+   * TypeScript type of the decoded message still has the field, so decoding must fill it in.
    */
   #absentStruct(declared: Field): string {
     const members = Object.entries(declared.fields ?? {})
@@ -339,8 +339,8 @@ class Compiler {
           : `${target} ${decode};`;
       }
       default: {
-        // Does not preallocate the array. In JavaScriptCore, a preallocated array is slow and causes compiled code to
-        // be discarded.
+        // Does not preallocate the array. In JavaScriptCore (Bun), a preallocated array is slow and deoptimizes the
+        // JIT-compiled code.
         const element = declared.element!;
         const readElement = this.#read(element, "items[i] =", path, nested);
         const isSmall = element.fields === undefined;

@@ -1,6 +1,6 @@
 /**
- * The version of the frame around record values in the metadata log (KIP-631) and in `__remote_log_metadata` (KIP-405).
- * A value begins with three unsigned varints: this version, the record type and the record version. The body follows.
+ * The framing of record values in the metadata log (KIP-631) and in `__remote_log_metadata` (KIP-405). A value begins
+ * with three unsigned varints: the frame version, the record type and the record version. The body follows.
  */
 
 import { type ByteReader, ByteWriter } from "../core/bytes/bytes.ts";

@@ -1,6 +1,7 @@
 /**
- * The notation in which every message is declared once, for all its versions. The TypeScript type is inferred from
- * the declaration here, and only here; the codec is compiled from it per version (codec.ts).
+ * The notation for declaring protocol messages. Each message is declared once, for all its versions. This file infers
+ * the message's TypeScript type from the declaration. codec.ts compiles a codec for each version from the same
+ * declaration.
  *
  *     export const heartbeatRequest = message("HeartbeatRequest", {
  *       versions: "0-4",
@@ -9,8 +10,9 @@
  *     });
  *     export type HeartbeatRequest = Decoded<typeof heartbeatRequest>;
  *
- * Field names are Kafka's with a small first letter. A field with an explicit default or a tag, or one
- * declared optional, may be left out when encoding; all others must be given, at every version.
+ * Field names are the same as in Kafka, but start with a lower-case letter. When encoding, a field may be omitted if it
+ * has a `default`, a `tag` or the option `optional`. All other fields are required, even for a version that does not
+ * contain them.
  */
 
 import type { BytesSource } from "../core/bytes/bytes.ts";
@@ -35,8 +37,8 @@ export type PrimitiveType =
   | "uuid";
 
 /**
- * The first tag number for Sluice's own fields. Other programs skip these fields (KIP-482). They are sent only on
- * request.
+ * The first tag number of the tagged fields that Sluice adds to Kafka's messages. Other Kafka implementations skip
+ * these unknown tags (KIP-482).
  */
 export const OWN_TAGS = 10_000;
 

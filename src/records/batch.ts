@@ -34,8 +34,8 @@ const PRODUCER_EPOCH_AT = 51;
 const BASE_SEQUENCE_AT = 53;
 export const RECORDS_COUNT_AT = 57;
 /**
- * The size of the batch header, which precedes the records. A complete message of magic 0 or 1 can be shorter than
- * this, so the last entry of a valid file may be shorter too.
+ * The size of the batch header, which precedes the records. A whole message of magic 0 or 1 can be shorter than this
+ * header. So a valid log file may end with an entry that has fewer bytes than this.
  */
 export const BATCH_HEADER_BYTES = 61;
 /** The size of the offset and length fields at the start of a batch. `batchLength` does not include them. */
@@ -90,9 +90,9 @@ export interface VerifyOptions {
   /** The position at which the readable bytes end. Defaults to `bytes.length`. */
   readonly end?: number;
   /**
-   * Whether the batch comes from a producer. It must then have magic 2, offsets without gaps, at least one record and
-   * no unknown attributes. A batch in a log needs only a correct checksum, because Kafka serves such a batch regardless
-   * of its content.
+   * Whether the batch comes from a producer. Such a batch must have magic 2, offsets without gaps, at least one record
+   * and a known compression type. These checks are skipped for a batch that is already in a log, because Kafka serves
+   * any stored batch with a correct checksum.
    */
   readonly fromProducer?: boolean;
   /** Set it to false to skip the checksum, for bytes that were already verified. */
@@ -414,10 +414,7 @@ export class BatchView {
  * verifyBatch} for unverified bytes. Allocates nothing per batch.
  */
 export class BatchCursor extends BatchView {
-  /**
-   * The reason why the iteration stopped before the end of the range. Null while the iteration runs, and null if it
-   * reached the end.
-   */
+  /** The error that stopped the iteration before the end of the range; null if there was no error. */
   fault: BatchFault | null = null;
   /** The start of the next batch; after the iteration, the end of the last complete batch. */
   nextAt: number;

@@ -18,7 +18,9 @@ import {
 import { compress, compressionId, type CompressionName } from "./compression/codec.ts";
 import type { RecordCursor, RecordHeader } from "./record.ts";
 
-/** The header of the batch to build. Every field defaults to the value that a plain producer sends. */
+/**
+ * The header fields of the batch to build. The defaults are those of a producer without idempotence or transactions.
+ */
 export interface BatchOptions {
   readonly baseOffset?: number;
   readonly compression?: CompressionName;
@@ -275,8 +277,9 @@ export function headerOf(batch: BatchView): BatchOptions {
 }
 
 /**
- * Builds an empty batch with the offset range and largest timestamp of `batch`. By default it also keeps the producer's
- * last sequence number. Compaction writes it when it removes all records of a batch.
+ * Builds a batch without records that has the offset range and largest timestamp of `batch`. With the default `header`,
+ * the producer's last sequence number is kept too. Compaction writes such a batch in place of a batch whose records
+ * were all removed.
  */
 export function emptyBatchOf(batch: BatchView, header = headerOf(batch)): Uint8Array<ArrayBuffer> {
   const builder = new BatchBuilder(header);

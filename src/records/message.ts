@@ -1,11 +1,12 @@
 /**
- * The header of a message of magic 0 or 1, which Kafka wrote up to 0.9 and 0.10, and Kafka 4 still serves:
+ * Reads messages in the old formats: magic 0 (written by Kafka up to 0.9) and magic 1 (Kafka 0.10). Kafka 4 still
+ * serves them. The layout is:
  *
  *     offset int64, length int32, CRC32 int32, magic int8, attributes int8, timestamp int64 (magic 1 only),
  *     key and value (an int32 length each, -1 for null)
  *
- * A message is one record. Compressed ones are together the value of another message, their wrapper, whose offset is
- * that of the last of them.
+ * A message holds one record. With compression, several messages are compressed together and stored as the value of one
+ * outer message, called the wrapper. The wrapper has the offset of the last inner message.
  */
 
 import { DecodeError } from "../core/errors.ts";
@@ -66,8 +67,8 @@ export function wrappedMessages(wrapper: Uint8Array): Uint8Array {
 }
 
 /**
- * The position of an LZ4 frame's header, which follows the magic number. The header checksum covers all header bytes
- * that precede it, starting at this position.
+ * The position of the header in an LZ4 frame, after the magic number. The header checksum covers the bytes from this
+ * position up to the checksum itself.
  */
 const LZ4_HEADER_AT = 4;
 

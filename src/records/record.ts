@@ -63,8 +63,8 @@ export class RecordCursor {
   /** The decompressed records. */
   readonly payload: Uint8Array;
   /**
-   * The position in {@link payload} of the current record's key length field. The rest of the record contains no
-   * deltas, so it can be copied unchanged to another batch.
+   * The position in {@link payload} of the current record's key length field. The offset and timestamp deltas come
+   * before this position, so the bytes from here on can be copied unchanged to another batch.
    */
   bodyAt = 0;
   /** The end position of the current record in {@link payload}. */

@@ -16,7 +16,9 @@ export interface PassedRecord {
   readonly index: number;
   readonly timestampDelta: Long;
   readonly hasKey: boolean;
-  /** The position of the record's key length in the payload. The rest of the record contains no deltas. */
+  /**
+   * The position of the record's key length field in the payload. It follows the timestamp delta and the offset delta.
+   */
   readonly bodyAt: number;
   readonly endAt: number;
   /** The size of the record without its length field, in bytes. */
@@ -48,15 +50,16 @@ export class RecordWalk {
   }
 
   /**
-   * Validates records until `count` records are done in total. Returns false if a record is malformed. Throws
-   * {@link DecodeError} if a varint is too long.
+   * Continues to validate records until `count` records of the batch are done, including those of earlier calls.
+   * Returns false if a record is malformed. Throws {@link DecodeError} if a varint is too long.
    */
   pass(payload: Uint8Array, count: number): boolean {
     let least = this.minTimestampDelta;
     let most = this.maxTimestampDelta;
     let at = this.#at;
-    // Reads the bytes directly, which is five times as fast as using a reader. No bounds check is needed. A byte beyond
-    // the end reads as undefined, so the final position will not match the end of the payload.
+    // Reads the bytes directly, which is five times as fast as using a reader. The loop needs no bounds checks: reading
+    // past the end gives undefined and does not throw. The overrun is detected later, because the final position
+    // differs from the payload's length.
     for (let index = this.#passed; index < count; index++) {
       const start = at;
       let byte = payload[at++]!;
@@ -126,8 +129,8 @@ export function* eachRecord(payload: Uint8Array, count: number): Generator<Passe
 }
 
 /**
- * Validates the record at `at` without the fast path's assumptions, and returns its deltas and positions. Returns null
- * if it is malformed.
+ * The slow path: validates the record at `at`, which may have varints of any length and headers. Returns the record's
+ * deltas and positions, or null if the record is malformed.
  */
 function passRecord(
   payload: Uint8Array,

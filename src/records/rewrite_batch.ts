@@ -1,4 +1,7 @@
-/** Rewrites a batch with another codec or other offsets, if it cannot be stored as the producer sent it. */
+/**
+ * Rewrites a produced batch that cannot be stored unchanged, because it needs a different compression type or different
+ * offsets.
+ */
 
 import { addLongs } from "../core/bytes/long.ts";
 import { ATTRIBUTES_AT, BATCH_HEADER_BYTES, type BatchView, setBatchLength } from "./batch.ts";

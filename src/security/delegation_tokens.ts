@@ -9,8 +9,8 @@ export function tokenHmac(secret: string, tokenId: string): Uint8Array {
 }
 
 /**
- * Whether a principal may create and list delegation tokens. The principal must be authenticated, but must not have
- * logged in with a token.
+ * Whether a principal may create and list delegation tokens. Anonymous clients may not, and neither may clients that
+ * logged in with a delegation token.
  */
 export function mayHaveTokens(principal: Principal): boolean {
   return principal.isByToken !== true && principalText(principal) !== principalText(ANONYMOUS);

@@ -101,8 +101,8 @@ function callHandler(body: unknown, called: Called): unknown {
   try {
     let result = handle(body, context);
     if (isSteps(result)) {
-      // If `overlap` is "same", the connection's next request is held back until the handler's steps are done. The next
-      // request may start after that, because the handler then only waits.
+      // If `overlap` is "same", the connection starts its next request only after this handler's generator has
+      // finished. The handler may still return a promise, but the next request does not wait for that promise.
       result = overlap === "same"
         ? runWithRequest(result, called)
         : runSteps(result, { loop, what: api.name });

@@ -30,16 +30,19 @@ export interface ConnectionInfo {
   readonly sendsFiles: boolean;
   /** The preferred maximum size of a response; unlimited by default. */
   readonly answerBytes?: number;
-  /** Missing for a forwarded request. */
+  /**
+   * The client's name and traffic counters, for the list of open connections. Undefined for a request that another
+   * broker forwarded.
+   */
   readonly activity?: ConnectionActivity;
   readonly closed: boolean;
   close(): void;
   /** Logs that a handler failed. Returns false if the connection must close; the caller then rethrows the error. */
   survives(error: unknown, api: Api): boolean;
   /**
-   * Keeps the request's bytes valid and blocks other requests until the returned function is called. The bytes become
-   * invalid if the connection closes, so check {@link closed} first. Only connections that read from a socket have this
-   * method.
+   * Keeps the current request's bytes in the receive buffer until the returned function is called. The connection
+   * starts no other request meanwhile. Closing the connection still frees the bytes, so check {@link closed} before
+   * reading them. Only connections that read from a socket have this method.
    */
   keepRequest?(): () => void;
   /** Stops reading requests for `durationMs`, to throttle the client. Responses are still sent. */
@@ -69,12 +72,14 @@ export const NO_RESPONSE = Symbol("no response");
 type Answer<A extends Api> = Encodable<A["response"]> | typeof NO_RESPONSE;
 
 /**
- * Handles one request. The handler returns the response, a promise of the response, or a generator of steps. Other
- * requests run between the steps. The last step may also return a promise.
+ * Handles one request. The handler returns the response, a promise of the response, or a generator. Other requests run
+ * whenever the generator yields. The generator may also return a promise.
  *
- * The record batches of a Produce request are views of the receive buffer, which the next read overwrites. They are
- * valid until the handler returns or first awaits. If the handler's {@link Overlap} is "same", they stay valid until
- * its last step, unless the connection closes. The handler may keep all other parts of the request.
+ * The record batches of a Produce request point into the receive buffer, which is reused. A handler may read them until
+ * it returns or first awaits. A generator with {@link Overlap} "same" may read them until it ends, as long as the
+ * connection is open.
+ *
+ * All other fields of the request stay valid forever.
  */
 export type Handle<A extends Api> = (
   request: Decoded<A["request"]>,
@@ -82,12 +87,13 @@ export type Handle<A extends Api> = (
 ) => Answer<A> | Promise<Answer<A>> | Steps<Answer<A> | Promise<Answer<A>>>;
 
 /**
- * Which requests of the same connection may start while one is in progress. Kafka starts none, so that each sees the
- * effects of those before. Where that makes no difference, clients that send ahead are faster:
- * - "none", as in Kafka;
- * - "same": more requests of the same API, when the handler has done its work once it returns or its steps end, and
- *   only waits for others;
- * - "all": any, when the handler changes nothing.
+ * Says which later requests of a connection may start while a request of this API is in progress. Kafka handles one
+ * request at a time, so that each request sees the effects of the earlier requests. Overlapping requests, where that is
+ * safe, makes clients that pipeline requests faster.
+ * - "none": no request may start, as in Kafka.
+ * - "same": requests of the same API may start. Use it if the handler makes all its changes before it returns or its
+ *   generator ends, and afterwards only waits, for example for replicas.
+ * - "all": any request may start. Use it if the handler changes nothing.
  */
 export type Overlap = "none" | "same" | "all";
 
@@ -103,8 +109,8 @@ export interface Handler {
   readonly advertisedMin: number;
   readonly overlap: Overlap;
   /**
-   * Whether ApiVersions lists the API only for Sluice's own clients. That applies to APIs that Kafka does not serve on
-   * this listener.
+   * True for an API that Kafka does not serve on this listener. ApiVersions advertises such an API only to Sluice's own
+   * clients.
    */
   readonly isOwn: boolean;
   // deno-lint-ignore no-explicit-any -- each entry's own types are checked where it is made, in handler()

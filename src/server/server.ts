@@ -1,6 +1,6 @@
 /**
- * Accepts connections on the listeners of a node and enforces their limits. After an accept error it retries with a
- * back-off. When it stops, it completes the requests that it has received.
+ * Accepts connections on the listeners of a node, and enforces the connection limits. After an accept error, the server
+ * retries with a back-off. During shutdown, it completes the requests that it has already received.
  */
 
 import { assert } from "../core/assert.ts";
@@ -58,8 +58,8 @@ export interface ServerOptions {
 /** How one listener is served. */
 export interface ServeOptions {
   /**
-   * Disables the connection limits, for a listener that only cluster nodes use. Each such connection carries the
-   * requests of many clients, and these requests do not wait for each other.
+   * Set for a listener that only cluster nodes use. It disables the connection limits. It also lets the requests of one
+   * connection run concurrently, because they come from many different clients.
    */
   readonly unlimited?: boolean;
   /** The SASL settings of the listener; by default there is no SASL login. */
@@ -92,7 +92,7 @@ export class Server {
   readonly #connections = new Set<ServerConnection>();
   readonly #perIp = new Map<string, number>();
   readonly #unlimited = new Set<string>();
-  /** Connections above a rate limit, which wait to be served or closed. */
+  /** Connections that exceeded a connection rate limit. Each waits for a delay, and is then served or closed. */
   readonly #held = new Set<Connection>();
   /** The connection rate quotas per client address; null if there are none. */
   connectionQuota: ConnectionQuota | null = null;
@@ -213,7 +213,10 @@ export class Server {
     }
   }
 
-  /** Waits for the accept rate limit, which also delays later clients. Returns false if the server stops meanwhile. */
+  /**
+   * Delays a new connection if `max.connection.creation.rate` is exceeded. The listener accepts no other connection
+   * during the delay. Returns false if the server stops meanwhile.
+   */
   async #waitForRate(name: string, stream: Connection): Promise<boolean> {
     const { limits: { acceptRate }, clock, timers } = this.#options;
     if (acceptRate === undefined || this.#unlimited.has(name)) return true;
@@ -267,7 +270,8 @@ export class Server {
   }
 
   /**
-   * Handles a connection above the limits. It is closed unless its first request arrives soon and comes from a broker.
+   * Handles a connection that exceeds the connection limits. The connection stays open only if its first request
+   * arrives soon and comes from a broker.
    */
   #onlyBroker(
     stream: Connection,
@@ -324,7 +328,8 @@ export class Server {
       this.#buffers.trim();
       const oldest = clock.monotonicMs() - maxIdleMs;
       for (const connection of this.#connections) {
-        // A client that does not read its response counts as idle. A client that is waiting for a response does not.
+        // The idle timeout also applies to a client that is not reading its response. It does not apply while the
+        // server is still handling the client's request.
         const isAbsent = connection.idle || connection.isWriting;
         if (isAbsent && connection.lastActiveMs < oldest) connection.close();
       }

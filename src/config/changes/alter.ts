@@ -47,8 +47,9 @@ export function validateTopicSettings(settings: RequestedSettings): string | nul
 }
 
 /**
- * Validates a group's own configs. Returns the error, or null. `bound` looks up a broker config that limits all groups,
- * such as `group.consumer.max.session.timeout.ms`. For an unknown name, `bound` returns null.
+ * Validates the configs that are set on a group. Returns the error message, or null. `bound` returns the value of a
+ * broker config that limits all groups, such as `group.consumer.max.session.timeout.ms`, or null if no such config
+ * exists.
  */
 export function validateGroupSettings(settings: RequestedSettings, bound: Bound): string | null {
   return firstProblem(groupTable, "group", settings) ?? boundsProblem(settings, bound) ??

@@ -90,8 +90,9 @@ function documentationOf(definition: Definition): string {
 }
 
 /**
- * Lists the synonyms of a broker config: dynamic, static and default values, highest precedence first. The list starts
- * at the first entry for `name` itself.
+ * Lists the synonyms of a broker config: its dynamic, static and default values, highest precedence first. A synonym
+ * may have another name, such as `log.retention.ms` for `log.retention.hours`. Synonyms that come before the first
+ * entry called `name` are omitted.
  */
 function brokerSynonyms(config: BrokerConfig, name: string): ConfigSynonym[] {
   const base = baseName(name);
@@ -151,7 +152,10 @@ export function describeBroker(config: BrokerConfig): ConfigRow[] {
   return [...names].map((name) => brokerRow(config, name));
 }
 
-/** The configs that are set for all brokers of the cluster: the resource of type broker with an empty name. */
+/**
+ * Describes the dynamic configs that are set for all brokers. Clients request them as the broker resource with an empty
+ * name.
+ */
 export function describeClusterDefaults(config: BrokerConfig): ConfigRow[] {
   return [...config.clusterDefaults].map(([name, text]) => {
     const row = describe(name, definitionIn(brokerTable, baseName(name)), text);

@@ -121,8 +121,8 @@ export function endpointUrl(value: ConfigValue): string | null {
 }
 
 /**
- * Validates the URL that provides container credentials. Plain HTTP is allowed only for this machine and for Amazon's
- * container credential endpoints.
+ * Validates the URL from which a container fetches its AWS credentials. Plain HTTP is allowed only for loopback
+ * addresses and for Amazon's container credential endpoints.
  */
 export function containerUrl(value: ConfigValue): string | null {
   const isNear =
@@ -132,7 +132,7 @@ export function containerUrl(value: ConfigValue): string | null {
     : "expected https://HOST/PATH, or http:// with a loopback address, 169.254.170.2 or 169.254.170.23";
 }
 
-/** The limit on brokers on one machine. A higher value is assumed to be a mistake. */
+/** The maximum number of brokers on one machine. A higher value is assumed to be a mistake. */
 const MAX_CORES = 1_024;
 
 /** Validates the number of brokers: a number, or `all` for one broker per processor. */

@@ -57,8 +57,8 @@ function excess(topic: TopicConfig, unit: Unit): string | null {
 }
 
 /**
- * The copy lag must not exceed local retention. Otherwise segments would have to stay on the disk longer than local
- * retention allows.
+ * The delay before a segment is copied to remote storage (the copy lag) must not exceed local retention. Otherwise the
+ * segment would have to stay on the local disk longer than local retention allows.
  */
 function lag(topic: TopicConfig, unit: Unit): string | null {
   const [name, local] = [`remote.copy.lag.${unit}`, `local.retention.${unit}`] as const;
@@ -68,7 +68,7 @@ function lag(topic: TopicConfig, unit: Unit): string | null {
   return `Invalid value ${value} for configuration ${name}: Value must not exceed ${local} (effective value: ${most})`;
 }
 
-/** When copying is disabled, local retention must equal the topic's retention. */
+/** If copying to remote storage is disabled, local retention must equal the topic's total retention. */
 function difference(topic: TopicConfig, unit: Unit): string | null {
   const [local, total] = [`local.retention.${unit}`, `retention.${unit}`] as const;
   if (!topic["remote.log.copy.disable"] || topic[local] === -2 || topic[local] === topic[total]) return null;

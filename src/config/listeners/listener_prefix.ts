@@ -1,6 +1,6 @@
 /**
- * Some config names contain a part that the operator chooses. These are the configs of one listener, such as
- * `listener.name.internal.ssl.keystore.location` (KIP-103), and the configs for the files of one key pair.
+ * Handles config names that contain a part chosen by the operator. That part is a listener name, as in
+ * `listener.name.internal.ssl.keystore.location` (KIP-103), or the id of an encryption key pair.
  */
 
 const prefixed = /^listener\.name\.[^.]+\.(.+)$/;

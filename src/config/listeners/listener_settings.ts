@@ -23,8 +23,8 @@ const others: ReadonlySet<string> = new Set<BrokerConfigName>([
 ]);
 
 /**
- * Returns the names under which a config can be set for a listener, highest precedence first. The name without a prefix
- * is last.
+ * Returns the names under which a config can be set for a listener, highest precedence first. The last entry is the
+ * plain config name, without a listener prefix.
  */
 function listenerNames(name: string, { listener, mechanism }: ListenerScope): string[] {
   const prefix = `listener.name.${listener.toLowerCase()}.`;
@@ -74,5 +74,8 @@ function staticText({ statics }: BrokerConfig, name: string): string | undefined
   return statics.get(name)?.text ?? texts.get(name);
 }
 
-/** Caches the static settings with lower-case names, because each new connection reads some of them. */
+/**
+ * Caches a copy of the static settings whose names are in lower case. The cache is needed because settings are looked
+ * up for every new connection.
+ */
 const inLowerCase = new WeakMap<StaticSettings, ReadonlyMap<string, string>>();

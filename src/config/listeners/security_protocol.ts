@@ -15,9 +15,10 @@ export function mappedProtocol(config: BrokerConfig, name: string): SecurityProt
 }
 
 /**
- * Returns the protocol of the listener `name` from the protocol map. If the map has no entry and `name` is the name of
- * a protocol, returns that protocol. All other listeners use PLAINTEXT, as Kafka's CONTROLLER listener does when it has
- * no entry in the map.
+ * Returns the security protocol of the listener `name`. The first rule that applies wins:
+ * - the listener's entry in `listener.security.protocol.map`;
+ * - the listener's name, if it is a protocol name such as SSL;
+ * - PLAINTEXT, which Kafka also uses for a CONTROLLER listener without an entry.
  */
 export function securityProtocolOf(config: BrokerConfig, name: string): SecurityProtocol {
   return mappedProtocol(config, name) ?? securityProtocolNamed(name) ?? "PLAINTEXT";

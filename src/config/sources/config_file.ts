@@ -20,7 +20,7 @@ export interface ConfigFileEntries {
   readonly entries: ReadonlyMap<string, string>;
 }
 
-/** A line that occurs only in a .properties file: `name=value` at the top level. */
+/** Matches an unindented `name=value` line, which identifies a .properties file. */
 const assignment = /^[A-Za-z][\w.-]*[ \t]*=/m;
 /** Matches a line that can only be YAML: a name followed by a colon and a space, or a YAML marker. */
 const yamlLine = /^(---|\{|[A-Za-z"'][\w.\-"']*:([ \t]|$))/m;

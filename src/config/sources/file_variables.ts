@@ -1,6 +1,7 @@
 /**
- * Variables in a config file, such as `${env:PASSWORD}`. Their values come from the providers that `config.providers`
- * names (KIP-297, KIP-421). Only Kafka's built-in providers are supported, because all others are Java classes.
+ * Resolves variables in a config file, such as `${env:PASSWORD}`. The values come from the providers listed in
+ * `config.providers` (KIP-297, KIP-421). Only Kafka's built-in providers are supported, because Sluice cannot run
+ * custom Java classes.
  */
 
 import { UsageError } from "../../core/errors.ts";
@@ -36,8 +37,8 @@ const classes: ReadonlyMap<string, ValueOf> = new Map([
 
 /**
  * Resolves the variables in a file's settings. Throws {@link UsageError} for a variable that cannot be resolved.
- * Settings that have no effect in Sluice are left as written. They may be meant for other programs, and must not
- * prevent the node from starting.
+ * Settings that have no effect in Sluice are skipped, because they may be meant for other programs. An unresolvable
+ * variable in such a setting must not prevent the node from starting.
  */
 export function withVariables(
   entries: ReadonlyMap<string, string>,

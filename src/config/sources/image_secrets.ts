@@ -7,7 +7,10 @@ import { savedText } from "../../core/text/text_file.ts";
 
 const DIRECTORY = "/etc/kafka/secrets";
 
-/** Maps each variable that names a secret file to the variable that receives the file's path or content. */
+/**
+ * The environment variables that name a secret file. Each maps to a second variable, which is set to the file's path or
+ * content.
+ */
 const files: Readonly<Record<string, { readonly path?: string; readonly content?: string }>> = {
   KAFKA_SSL_KEYSTORE_FILENAME: { path: "KAFKA_SSL_KEYSTORE_LOCATION" },
   KAFKA_SSL_KEYSTORE_CREDENTIALS: { content: "KAFKA_SSL_KEYSTORE_PASSWORD" },

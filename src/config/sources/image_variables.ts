@@ -18,7 +18,10 @@ export interface ImageSettings {
   readonly unknown: readonly string[];
 }
 
-/** Variables of the images that are not configs. They control the JVM, the JVM's logs and the start script. */
+/**
+ * Matches variables that Kafka's container images use for the JVM, its logging and the start script. They are not
+ * broker configs.
+ */
 const forTheImage =
   /^KAFKA_(HEAP_OPTS|OPTS|JMX_|JVM_|GC_|LOG4J_|TOOLS_LOG4J_|VERSION$|HOME$|BASE_DIR$|DEBUG$|MODE$|CLASSPATH|ZOOKEEPER_)/;
 /** Variables that Kubernetes and Docker links set automatically for a service named kafka. */
@@ -60,8 +63,8 @@ export function imageSettings(
       taken.push(variable);
     } else if (!forTheImage.test(variable) && !serviceVariable.test(variable)) unknown.push(variable);
   }
-  // Uses CLUSTER_ID only if a `KAFKA_` config variable is set too. On its own, such a generic name may belong to
-  // another program.
+  // Uses CLUSTER_ID only if some `KAFKA_` config variable is set too. Otherwise CLUSTER_ID may be meant for another
+  // program, because the name is so generic.
   const idVariable = clusterIdVariables.find((variable) => environment[variable]);
   if (idVariable !== undefined && (taken.length > 0 || idVariable !== "CLUSTER_ID")) {
     entries.push(["cluster.id", environment[idVariable]!]);

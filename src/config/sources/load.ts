@@ -28,7 +28,10 @@ export interface ConfigSources {
   readonly environment?: Readonly<Record<string, string | undefined>>;
   /** The config file: YAML or Kafka's format. */
   readonly file?: ConfigFile;
-  /** The config file that SLUICE_CONFIG names. It has lower priority, and holds the defaults of a container image. */
+  /**
+   * The config file named by the variable SLUICE_CONFIG. It holds the defaults of a container image, and has lower
+   * priority than `file`.
+   */
   readonly defaults?: ConfigFile;
   /** Reads the files that are named in KAFKA_OPTS and in variables of the config file. */
   readonly readFile?: (path: string) => Uint8Array;
@@ -99,7 +102,7 @@ class Layers {
     for (const [name, setting] of added) this.settings.set(name, setting);
   }
 
-  /** Adds the file with the defaults of a container image or a machine. */
+  /** Adds the settings of the defaults file (SLUICE_CONFIG), which a container image or a machine provides. */
   addDefaults(entries: Iterable<readonly [string, string]>): void {
     this.add("file", entries, "refuse");
     this.#advertisedByDefault = this.settings.get("advertised.listeners");
@@ -142,9 +145,9 @@ class Layers {
   }
 
   /**
-   * Removes the synonyms that earlier sources have set for the added settings, so that the later source wins. For
-   * example, log.retention.ms normally has precedence over log.retention.hours. But a flag for log.retention.hours must
-   * override log.retention.ms in the file.
+   * Removes existing settings that are synonyms of the `added` settings, so that the source with the higher priority
+   * wins. For example, log.retention.ms normally has precedence over log.retention.hours. But log.retention.hours on
+   * the command line must override log.retention.ms in the config file.
    */
   #coverSynonyms(added: ReadonlyMap<string, StaticSetting>): void {
     for (const names of sameMeaning) {
@@ -153,8 +156,8 @@ class Layers {
     }
     if (added.has("node.id")) this.settings.delete("broker.id");
     if (added.has("broker.id")) this.settings.delete("node.id");
-    // If a later source sets `listeners`, drops the `advertised.listeners` of the defaults file. That value only fits
-    // the default listeners.
+    // If the added settings change `listeners`, drops the `advertised.listeners` that came from the defaults file.
+    // Those addresses are only correct for the default listeners.
     const advertised = this.settings.get("advertised.listeners");
     if (added.has("listeners") && advertised !== undefined && advertised === this.#advertisedByDefault) {
       this.settings.delete("advertised.listeners");
@@ -228,8 +231,8 @@ export async function loadConfig(sources: ConfigSources = {}): Promise<LoadedCon
 }
 
 /**
- * Returns a predicate that says whether the quotes around a value may be intended. This is the case for a password. It
- * is also the case for a log directory whose name, including the quotes, is an existing directory with data.
+ * Returns a predicate that says whether the quotes around a config value may be part of the value. That is possible for
+ * a password. It is also possible for a log directory, if a data directory with quotes in its name already exists.
  */
 function mayHaveQuotes({ readFile }: ConfigSources) {
   const hasData = (directory: string) => {

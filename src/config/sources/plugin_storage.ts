@@ -1,6 +1,6 @@
 /**
- * Translates the storage configs of Aiven's tiered storage plugin for Kafka into Sluice's configs. A Sluice broker can
- * then reuse the config file of a Kafka broker that has this plugin, without further settings.
+ * Translates the storage configs of Aiven's tiered storage plugin for Kafka into Sluice's configs. Sluice can then use
+ * the unchanged config file of a Kafka broker that runs this plugin.
  */
 
 import { UsageError } from "../../core/errors.ts";
@@ -22,7 +22,7 @@ const renamed: Readonly<Record<string, BrokerConfigName>> = {
 /** The plugin's configs from which `remote.storage.url` is built. */
 const places = ["storage.s3.bucket.name", "storage.root", "key.prefix", "storage.backend.class"];
 
-/** Whether `name` is one of the plugin's configs that set the location of its objects. */
+/** Whether `name` is a plugin config that says where the remote objects are stored, such as the bucket name. */
 export function isPluginStorage(name: string): boolean {
   const own = name.slice(PREFIX.length);
   return name.startsWith(PREFIX) && (own in renamed || places.includes(own));

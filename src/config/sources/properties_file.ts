@@ -52,8 +52,8 @@ export function parseProperties(text: string): Map<string, string> {
 }
 
 /**
- * Removes shell-style quotes around whole values. Java would keep these quotes. If `mayHaveQuotes` says that the quotes
- * may be intended, as in a password, this function keeps them and returns a warning.
+ * Removes shell-style quotes around config values, although Java would treat the quotes as part of the value. If
+ * `mayHaveQuotes` returns true for a value, such as a password, the quotes are kept and a warning is returned.
  */
 export function withoutQuotes(
   entries: ReadonlyMap<string, string>,

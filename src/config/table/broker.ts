@@ -64,8 +64,8 @@ export const brokerTable = {
 export type BrokerConfigName = keyof typeof brokerTable;
 
 /**
- * Builds the row of a topic or group config whose default is the value of a broker config. The row is a copy of the
- * broker's row, with `differences` applied.
+ * Defines a topic or group config whose default is the value of the broker config `name`. The definition is a copy of
+ * the broker config's definition, with `differences` applied.
  */
 export function follows<Name extends BrokerConfigName>(
   broker: Name,

@@ -13,7 +13,7 @@ const SUBJECT_NAME_STRATEGIES = [
 ] as const;
 export type SubjectNameStrategy = (typeof SUBJECT_NAME_STRATEGIES)[number];
 
-/** The subject name strategies as Confluent's server names them: by Java class. */
+/** The Java class names of the subject name strategies. Confluent's server uses these names in its configs. */
 const classNames = SUBJECT_NAME_STRATEGIES.map((name) =>
   `io.confluent.kafka.serializers.subject.${name}` as const
 );

@@ -8,8 +8,8 @@ import type { HttpHandler, HttpRequestInfo } from "../../platform/http.ts";
 import { isCrowded } from "../open_files.ts";
 
 /**
- * Sets how often the open files are counted, because each request may have opened a new connection. The number of
- * requests between two counts is this fraction of the open-file limit.
+ * Open files are counted again after a number of HTTP requests, because each request may have opened a connection. That
+ * number is the open-file limit multiplied by this fraction.
  */
 const SHARE_PER_LOOK = 1 / 16;
 

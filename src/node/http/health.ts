@@ -40,7 +40,7 @@ export class NodeHealth implements HealthSource {
     );
   }
 
-  /** Whether this node has applied all committed metadata that it knows. */
+  /** Checks whether this node has applied the metadata log up to the last commit that it knows of. */
   #metadata(): HealthCheck {
     const { quorum, serving } = this.#node;
     const applied = serving?.broker.image.offset ?? quorum.image.offset;
@@ -125,9 +125,9 @@ function storage({ broker }: ShownBroker): HealthCheck[] {
 }
 
 /**
- * Checks that no log still needs recovery after an unclean shutdown. In a cluster, the broker is ready only when this
- * check passes, so that a rolling restart waits for this broker. A single broker is ready at once, and serves each
- * partition as soon as that partition is recovered.
+ * Checks that no log still needs recovery after an unclean shutdown. A broker in a cluster is not ready until this
+ * check passes, which makes a rolling restart wait for the recovery. A standalone broker is ready at once, and serves
+ * each partition as soon as that partition is recovered.
  */
 function logs({ broker }: ShownBroker): HealthCheck {
   const unchecked = broker.metrics.directories().reduce((sum, disk) => sum + disk.uncheckedLogs, 0);
@@ -138,7 +138,8 @@ function logs({ broker }: ShownBroker): HealthCheck {
 }
 
 /**
- * Checks for damaged or lost records. Damage does not make the node unready, because it still serves its other records.
+ * Checks for damaged or lost records. The node stays ready despite damage, because it can still serve the undamaged
+ * records.
  */
 function records({ broker }: ShownBroker): HealthCheck {
   const ranges = [...broker.partitions()].flatMap((partition) =>

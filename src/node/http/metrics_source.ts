@@ -163,7 +163,7 @@ export class NodeMetrics implements MetricsSource {
     return this.#node.serving?.broker.image ?? this.#node.quorum.image;
   }
 
-  /** Counts an election when the quorum has a new leader. The period without a leader is not counted separately. */
+  /** Counts one election each time the quorum has a new leader or leader epoch. Losing the leader does not count. */
   #onLeader(): void {
     const { leaderId: id, leaderEpoch: epoch } = this.#node.quorum.leadership;
     if (id < 0 || (id === this.#leader.id && epoch === this.#leader.epoch)) return;

@@ -1,6 +1,7 @@
 /**
- * The brokers of one machine share the first broker's HTTP port. The first broker forwards a request with `?node=N` to
- * broker N. The other brokers accept only forwarded requests, which carry a key that only these brokers know.
+ * Lets several brokers on one machine share one HTTP port. The first broker listens on that port, and forwards a
+ * request with `?node=N` to broker N. Forwarded requests carry a secret key that only these brokers know. The other
+ * brokers reject HTTP requests without that key.
  */
 
 import { pathOf } from "../../http/origin/url.ts";
@@ -75,7 +76,10 @@ export function withNeighbours(
   };
 }
 
-/** The node that a request is for. Null if the request names no node, or if all nodes would give the same response. */
+/**
+ * Returns the `node` parameter of a URL. Returns null if the parameter is missing, or if every node gives the same
+ * response for this path.
+ */
 function nodeIn(url: string): string | null {
   const from = url.indexOf("?");
   return from < 0 || !OWN_PATHS.test(pathOf(url)) ? null : new URLSearchParams(url.slice(from)).get("node");

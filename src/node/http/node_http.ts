@@ -1,6 +1,6 @@
 /**
- * The HTTP server of a node. It listens from the very beginning of startup. So an unavailable address is reported at
- * once, and probes get responses while logs are being checked. The routes are loaded on the first request.
+ * The HTTP server of a node. It starts listening first during startup. An address that is in use is therefore reported
+ * at once, and health probes get responses during log recovery. The routes are loaded on the first request.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -34,12 +34,12 @@ import { RemoteEnds } from "./remote_ends.ts";
 
 const LOOK_INTERVAL_MS = 1_000;
 /**
- * The maximum number of requests that start in one iteration of the event loop. That many requests take a millisecond
- * or two. Without a limit, HTTP could starve all other work, because the runtime keeps accepting pending connections
- * and fast clients reconnect within the same iteration.
+ * The maximum number of HTTP requests that start in one iteration of the event loop. That many requests take 1 to 2 ms.
+ * Without a limit, HTTP could starve all other work: fast clients reconnect immediately, and the runtime accepts their
+ * connections in the same iteration.
  */
 const REQUESTS_PER_TURN = 8;
-/** How long open responses may take when the node stops, in milliseconds. */
+/** How long a stopping node waits for unfinished HTTP responses, in milliseconds. */
 const STOP_GRACE_MS = 1_000;
 /**
  * The delay before the dashboard's history is loaded, in milliseconds. It keeps the loading from slowing down startup.
@@ -132,8 +132,8 @@ export class NodeHttp {
   }
 
   /**
-   * Returns `config` with the actual port in `http.listen`, if the operating system chose the port. Tools read that
-   * setting to find the schema registry.
+   * If the operating system chose the HTTP port, returns a copy of `config` with that port in `http.listen`. Tools read
+   * `http.listen` to find the schema registry.
    */
   settled(config: BrokerConfig): BrokerConfig {
     const wanted = httpAddress(config);
@@ -189,7 +189,7 @@ export class NodeHttp {
     this.#historyTimer = this.#context.platform.timers.after(HISTORY_AFTER_MS, () => void whole());
   }
 
-  /** Marks the node as stopping. It then reports that it is not ready, and ends its streams. */
+  /** Marks the node as stopping. Health checks then report "not ready", and streaming HTTP responses end. */
   retire(): void {
     if (this.#serving === null) return;
     this.#serving.health.isStopping = true;
@@ -241,7 +241,7 @@ export class NodeHttp {
   }
 }
 
-/** The HTTP context without the two parts that sample the node periodically: the live snapshot and the history. */
+/** The HTTP context without `live` and `history`, the two components that sample the node's state periodically. */
 type NodePart = Omit<HttpContext, "live" | "past">;
 
 async function withLive(context: NodePart, loopDelay: LoopDelay): Promise<HttpContext> {

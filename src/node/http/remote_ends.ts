@@ -1,6 +1,6 @@
 /**
- * Fetches end offsets for the computation of consumer lag. This is needed for partitions that have no replica on this
- * broker. The offsets are requested from the leaders only while somebody views the lag.
+ * Fetches the end offsets of partitions that have no replica on this broker, in order to compute consumer lag. The
+ * partition leaders are queried only while somebody is viewing the lag.
  */
 
 import { EndOffsetHistory, type Followed } from "../../broker/metrics/end_offset_history.ts";
@@ -19,7 +19,7 @@ export interface RemoteEndsParts {
 
 const INTERVAL_MS = 5_000;
 const TIMEOUT_MS = 3_000;
-/** How long a partition's end offset is still refreshed after its lag was last viewed. */
+/** A partition's end offset is no longer refreshed if nobody has viewed its lag for this many milliseconds. */
 const UNUSED_MS = 120_000;
 
 class Wanted implements Followed, RemoteEnd {

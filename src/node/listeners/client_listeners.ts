@@ -1,7 +1,7 @@
 /**
- * The listeners for clients and other brokers. They follow config changes while the broker runs (KIP-226): listeners
- * are opened, moved or closed, and the registration is updated. The inter-broker listener and the controller listeners
- * never change while the broker runs, because a wrong change to these listeners could not be corrected.
+ * The listeners for clients and other brokers. When the configs change at runtime (KIP-226), listeners are opened,
+ * moved or closed, and the broker's registration is updated. The inter-broker listener and the controller listeners
+ * cannot be changed at runtime, because a mistake there could not be undone.
  */
 
 import type { BrokerConfig, Overrides } from "../../config/broker_config.ts";
@@ -46,7 +46,7 @@ export class ClientListeners {
   readonly features = supportedFeatures;
   readonly #context: NodeContext;
   readonly #open = new Map<string, ConfiguredListener>();
-  /** The name of the listener between brokers. */
+  /** The name of the inter-broker listener. */
   readonly #among: string;
   /** The request handlers of the listeners; undefined until they start serving. */
   #apis: HandlerTable | undefined;
@@ -229,8 +229,8 @@ export class ClientListeners {
     const { name, advertised, protocol } = listener;
     const endpoint = endpointOf(listener, this.addresses.get(name)!, this.#context.hostName);
     this.#open.set(name, listener);
-    // A TLS listener always advertises a fixed name, because clients verify the certificate against the advertised
-    // name. It never advertises the IP address that a client connected to.
+    // Without an advertised address, a listener advertises the IP address that the client connected to. A TLS listener
+    // advertises a fixed host name instead, because clients verify the certificate against that name.
     if (advertised !== null || protocol.endsWith("SSL")) this.advertised.set(name, endpoint);
     else this.advertised.delete(name);
   }

@@ -81,7 +81,8 @@ export function endpointOf(listener: ConfiguredListener, bound: Address, hostNam
 
 /**
  * Returns the listener on which other nodes reach this node's controller. By default it uses the host of the first
- * listener and a free port. Later starts reuse that port (`rememberedPort`), because the other nodes know it.
+ * listener and any free port. After a restart it uses the same port again (`rememberedPort`), because other nodes still
+ * connect to that port.
  */
 export function controllerListener(
   config: BrokerConfig,
@@ -92,7 +93,8 @@ export function controllerListener(
   const name = (config.get("controller.listener.names")[0] ?? "CONTROLLER").toUpperCase();
   const protocol = securityProtocolOf(config, name);
   const voter = quorumVoters(config).find(({ id }) => id === config.get("node.id"))?.endpoints[0];
-  // Advertises this node's address from the list of voters, because other nodes connect to that address.
+  // If the configured voter list contains this node, advertises the address from that list, because other nodes connect
+  // to it.
   const advertised = voter === undefined ? null : { host: voter.host, port: voter.port };
   const listen = config.get("controller.listen");
   if (listen !== null) {

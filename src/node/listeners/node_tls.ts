@@ -18,14 +18,17 @@ import { interBrokerListener } from "../login/peer_login.ts";
 import type { NodeOptions } from "../node_context.ts";
 
 /**
- * A listener name that stands for the HTTP server. It lets the HTTP server have its own `ssl.*` configs, like a real
+ * A pseudo listener name for the HTTP server. With it, the HTTP server can have its own `ssl.*` configs, like a Kafka
  * listener.
  */
 const HTTP = "HTTP";
 
 export class NodeTls {
   readonly #options: NodeOptions;
-  /** The node's config. It is replaced by the dynamic config once the node knows its id. */
+  /**
+   * The node's config. It contains only static settings at first. Once the node knows its id, it is replaced by a
+   * config that includes dynamic settings.
+   */
   #config: BrokerConfig;
   /** The TLS keys and certificates of each listener, keyed by its name in upper case. */
   readonly #kept = new Map<string, KeptTls>();

@@ -13,8 +13,8 @@ import { interBrokerListener } from "../login/peer_login.ts";
 const MAP = "listener.security.protocol.map";
 
 /**
- * Checks that every listener is in the protocol map, if that map has any secured listener. Throws {@link UsageError}
- * with one line for each missing listener.
+ * If `listener.security.protocol.map` gives any listener TLS or SASL, checks that all listeners are in that map. Throws
+ * {@link UsageError} with one line for each missing listener.
  */
 export function refuseUnmappedListeners(config: BrokerConfig): void {
   if (!isProtectionMapped(config)) return;
@@ -45,7 +45,9 @@ export function refuseOpenPeers(config: BrokerConfig): void {
   );
 }
 
-/** The listeners that the node opens or connects to. Each comes with the config that refers to it. */
+/**
+ * Lists the listeners that the node opens or connects to, each with the name of the config that mentions the listener.
+ */
 function namedListeners(config: BrokerConfig): { setting: BrokerConfigName; value: string }[] {
   const amongBrokers = config.get("inter.broker.listener.name");
   return [

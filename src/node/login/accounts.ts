@@ -1,6 +1,6 @@
 /**
- * The cluster's users, from the metadata log. Their SCRAM credentials are used to verify all password logins: SCRAM,
- * HTTP and PLAIN. The exception is a PLAIN mechanism that is configured with its own user list.
+ * The cluster's users, from the metadata log. Their SCRAM credentials are used to verify passwords for SCRAM, PLAIN and
+ * HTTP logins. A listener whose PLAIN mechanism has its own user list does not use these users for PLAIN.
  */
 
 import { createHmac } from "node:crypto";
@@ -38,7 +38,10 @@ const MAX_CACHED_PASSWORDS = 1_000;
 
 export class Accounts {
   readonly #image: () => MetadataImage;
-  /** A random key of this process. */
+  /**
+   * A random HMAC key, created at startup. It is used to derive fake credentials for unknown users, token salts and
+   * password digests.
+   */
   readonly #secret: Uint8Array;
   readonly #right = new Set<string>();
   readonly #tokenSecret: () => string | null;
@@ -69,9 +72,11 @@ export class Accounts {
   }
 
   /**
-   * Returns the account with which nodes log in to controllers. The account also accepts the password from this node's
-   * own configs, to avoid a deadlock. Controllers learn the current users only from a leader. But they can elect a
-   * leader only after they have logged in to each other.
+   * Returns the account with which nodes log in to controllers. Besides the user's stored password, the account accepts
+   * the password in this node's own configs.
+   *
+   * This avoids a deadlock. Controllers get the current stored passwords from the quorum leader, but they must log in
+   * to each other before they can elect a leader.
    */
   async findPeer(mechanism: ScramMechanism, { user, password }: PasswordLogin): Promise<ScramAccount> {
     const account = this.find(mechanism, user);
@@ -125,7 +130,10 @@ export class Accounts {
     return isRight;
   }
 
-  /** A value that changes with the user's password without revealing it; null when there is no such user. */
+  /**
+   * Returns a digest that changes when the user's password changes, but does not reveal the password. Returns null for
+   * an unknown user.
+   */
   digestOf(name: string): string | null {
     const { scramCredentials } = this.#image();
     const keys = SCRAM_MECHANISMS.flatMap(({ type }) => scramCredentials.get(scramKey(name, type)) ?? [])
@@ -142,7 +150,7 @@ export class Accounts {
     return isSameKey(storedKeyOf(mechanism, clientKeyOf(mechanism, salted)), credential.storedKey);
   }
 
-  /** Salts a password on another thread, a limited number at a time. */
+  /** Computes the salted password hash on another thread. The number of concurrent hashes is limited. */
   #salt(
     mechanism: ScramMechanism,
     password: string,

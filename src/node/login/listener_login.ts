@@ -18,7 +18,7 @@ import type { ListenerLogin } from "../../server/access/login_gate.ts";
 import { tokenCheck } from "./oauth_tokens.ts";
 import type { Accounts } from "./accounts.ts";
 
-/** The default SASL mechanisms of a listener. They differ from Kafka's default, which is Kerberos. */
+/** The SASL mechanisms that a listener offers by default. Kafka's default is Kerberos instead. */
 const DEFAULT_MECHANISMS: readonly SaslMechanism[] = ["SCRAM-SHA-256", "SCRAM-SHA-512"];
 
 /** The services that verify credentials. */

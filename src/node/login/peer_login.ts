@@ -57,9 +57,9 @@ function firstUserLogin(config: BrokerConfig, platform: Platform): ClientLogin |
 type MechanismConfig = "sasl.mechanism.inter.broker.protocol" | "sasl.mechanism.controller.protocol";
 
 /**
- * The credentials for the listener `listener` of another node; null if it requires none. By default, nodes log in as
- * the first initial user of the cluster. Throws {@link UsageError} if there are other nodes but no credentials are
- * configured.
+ * Returns the credentials with which this node logs in to `listener` on other nodes, or null if that listener does not
+ * use SASL. By default, nodes log in as the first of the cluster's initial users. Throws {@link UsageError} if there
+ * are other nodes but no credentials are configured.
  */
 function peerLogin(
   config: BrokerConfig,

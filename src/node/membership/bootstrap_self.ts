@@ -1,6 +1,7 @@
 /**
  * Removes this node from `controller.quorum.bootstrap.servers`. Kafka's sample configs include the node itself in that
- * list. If no other controller remains, the node creates its own cluster, as after `kafka-storage format --standalone`.
+ * list. If the list is then empty, the node creates a new cluster, as Kafka does after `kafka-storage format
+ * --standalone`.
  */
 
 import { BrokerConfig } from "../../config/broker_config.ts";

@@ -1,6 +1,6 @@
 /**
- * Finds the cluster again when all known controllers are gone. The controllers may have been replaced since this node
- * last ran. Any known node can report the current controllers.
+ * Finds the current controllers when none of the known controllers is reachable. The controllers may have been replaced
+ * while this node was down. This node then asks the other nodes that it knows.
  */
 
 import { peerEndpoint } from "../../metadata/machines.ts";

@@ -26,8 +26,8 @@ export interface ClusterFacts {
   /** The address of the active controller; null while there is none. */
   readonly leader: Address | null;
   /**
-   * The id of the active controller, or -1. That node is known to be running, because only the active controller can
-   * return the quorum's state.
+   * The id of the active controller, or -1 if there is none. The id is never stale, because it comes from the active
+   * controller's own DescribeQuorum response.
    */
   readonly leaderId: number;
   /** Every known node id in use. */

@@ -1,6 +1,6 @@
 /**
- * Warns when a node has known no quorum leader for a long time, and searches for the leader. The node cannot serve
- * requests without a leader.
+ * Logs a warning and searches for the quorum leader when a node has been without a leader for a long time. The node
+ * cannot serve requests without a leader.
  */
 
 import type { PeerTransport } from "../../quorum/peers/peer_transport.ts";
@@ -32,7 +32,10 @@ export class LeaderWatch {
     this.#recall = tools.recall;
   }
 
-  /** Call this when the node joins the quorum. Before that the node is checking its logs and cannot know a leader. */
+  /**
+   * Call this when the node joins the quorum. Before that, the node is still recovering its logs, and it is normal that
+   * it has no leader.
+   */
   start(): void {
     this.#member.quorum.onLeadership(() => this.#look());
     this.#look();

@@ -1,6 +1,6 @@
 /**
- * Finds the node's id and cluster. After the first start, both are stored in the data directory. On the first start
- * they come from the configs or, if not configured, from the cluster that the node joins.
+ * Determines the node's id and its cluster. On the first start, they come from the configs, or else from the cluster
+ * that the node joins. Later starts read them from the data directory.
  */
 
 import { type Registrant, registrationRequest } from "../../broker/controller_link/registration.ts";
@@ -34,7 +34,7 @@ export interface Membership {
   readonly notes: NodeNotes;
   /** Whether the node is new or was started with `--join`. Such a node may join even if it was removed earlier. */
   readonly joins: boolean;
-  /** The addresses at which to look for controllers, until the metadata log provides a controller. */
+  /** The addresses at which the node looks for controllers until it learns a controller from its metadata log. */
   readonly controllers: readonly Address[];
 }
 
@@ -42,7 +42,7 @@ export type MembershipSearch = ClusterSearchOptions & Parameters<typeof readMeta
 
 /** How long a node waits for the cluster that it joins, in milliseconds. */
 const FIRST_JOIN_TIMEOUT_MS = 30_000;
-/** If the cluster has this many voters, a new node without configured roles becomes only a broker. */
+/** A new node without configured roles does not become a controller if the quorum already has this many voters. */
 const MAX_AUTOMATIC_VOTERS = 5;
 
 /**
@@ -85,8 +85,8 @@ export async function findMembership(
 }
 
 /**
- * Returns the name of the config that lists the nodes to contact. If the node must learn the cluster id from the
- * bootstrap controllers, the config is `controller.quorum.bootstrap.servers`. Otherwise it is `cluster.join`.
+ * Returns the name of the config that lists the nodes to ask about the cluster. This is normally `cluster.join`. It is
+ * `controller.quorum.bootstrap.servers` if the node has to get the cluster id from those controllers.
  */
 function memberSetting(config: BrokerConfig, existing: MetaProperties | null) {
   const isToldApart = existing !== null || config.get("cluster.id") !== null ||
@@ -95,8 +95,9 @@ function memberSetting(config: BrokerConfig, existing: MetaProperties | null) {
 }
 
 /**
- * Contacts `members` to find the cluster. On its first start, a node waits for a response and fails if none arrives. On
- * later starts, the node tries only once and returns null on failure, because it can use its metadata log.
+ * Asks the nodes in `members` about their cluster. On the first start, it waits for a response and throws after a
+ * timeout. On later starts, it tries once and returns null on failure, because the node can rely on its own metadata
+ * log.
  */
 async function lookFor(
   members: readonly Address[],
@@ -114,8 +115,8 @@ async function lookFor(
 }
 
 /**
- * Returns the configured roles. By default a node is both broker and controller. The node is only a broker if voters
- * are configured and it is not one of them, or if the cluster has enough voters.
+ * Returns the node's roles. If no roles are configured, the node is both broker and controller, with two exceptions. It
+ * is only a broker if a configured voter list does not contain it, or if the cluster already has enough voters.
  */
 function rolesOf(config: BrokerConfig, joining: ClusterFacts | null): readonly string[] {
   const roles = config.get("process.roles");
@@ -127,8 +128,9 @@ function rolesOf(config: BrokerConfig, joining: ClusterFacts | null): readonly s
 }
 
 /**
- * Returns the id of this node. If no id is configured or stored, uses the highest id in use plus one. A new broker
- * claims its id by registering. So two nodes that join at the same time get different ids.
+ * Returns the id of this node. If no id is configured or stored, uses the highest id in the cluster plus one. A new
+ * broker registers with the controller at once, and tries the next id if that id is taken. So two brokers that join at
+ * the same time get different ids.
  */
 export async function nodeIdOf(
   config: BrokerConfig,
@@ -188,8 +190,8 @@ async function tryId(
 ): Promise<number> {
   const connection = await ClientConnection.open(leader, search);
   try {
-    // Uses a temporary directory id, because the directories get their ids only after the node has its id. The final
-    // registration reports the real ids.
+    // Registers with a temporary log directory id, because the real directory ids are assigned only after the node has
+    // its node id. The broker registers again later with the real ids.
     const logDirs = [uuidFromRandom((length) => search.random.bytes(length))];
     const response = await connection.send(
       brokerRegistration,
@@ -211,8 +213,8 @@ function hasJoined({ joining, notes }: Membership): boolean {
 
 /** Returns the controller port and addresses to save for the next start. */
 export function notesOf(membership: Membership, controllerPort: number): NodeNotes {
-  // Saves controller addresses only for a node that joined a cluster. The node that created the cluster finds the
-  // others in its metadata log, and ignores a later --join.
+  // Saves controller addresses only if this node joined an existing cluster. A node that created its cluster finds the
+  // other controllers in its metadata log. It must ignore a --join option on a later start.
   const controllers = hasJoined(membership) ? membership.controllers : [];
   return { ...membership.notes, controllerPort, controllers };
 }
@@ -243,8 +245,8 @@ export function settledConfig(
 }
 
 /**
- * Derives the cluster id from `controller.quorum.voters`; undefined if that is not set. The voters start at the same
- * time and cannot ask each other, so each computes the same id from the list.
+ * Derives a cluster id from `controller.quorum.voters`. Returns undefined if that config is not set. The voters of a
+ * new cluster have no running node to ask for the id, so each voter computes the same id from the list.
  */
 export function clusterIdOfVoters(config: BrokerConfig): Uuid | undefined {
   const voters = [...config.get("controller.quorum.voters")].sort().join();

@@ -1,6 +1,6 @@
 /**
- * FindSchema (1000) is a Sluice API that Kafka does not have. Sluice's commands use it to get one schema, with the
- * login and permissions that they use for records. It is not advertised to other clients.
+ * FindSchema (1000) is a Sluice API that Kafka does not have. Sluice's commands use it to fetch a schema over the Kafka
+ * protocol, so that they need no separate login for the schema registry. It is not advertised to other clients.
  */
 
 import { api, array, arrayOf, bytes, int16, int32, message, string } from "../schema.ts";
@@ -10,15 +10,15 @@ const findSchemaRequest = message("FindSchemaRequest", {
   flexible: "0+",
   fields: {
     /**
-     * The subject whose latest version is requested. A request with an id or a GUID does not ask for the latest
-     * version. This field then names the subject that the records normally use.
+     * The subject whose latest schema is requested. If `id` or `guid` is set, that field selects the schema instead,
+     * and this field only names the subject that the records normally use.
      */
     subject: string("0+"),
     id: int32("0+", { default: -1 }),
     guid: string("0+", { default: "" }),
     /**
-     * If this type is set, the request registers `schema` under the subject, unless the subject already has that
-     * schema.
+     * If not empty, the request registers `schema` with this type under the subject. Nothing changes if the subject
+     * already has that schema.
      */
     schemaType: string("0+", { default: "" }),
     schema: bytes("0+"),

@@ -1,14 +1,14 @@
 /** The headers of records that share groups read or write. All values are text. */
 
 /**
- * The header with a record's delivery time, in milliseconds since 1970. Only groups with
- * `share.delayed.delivery.enable` delay the record until then.
+ * The header with a record's earliest delivery time, in Unix milliseconds. Share groups with
+ * `share.delayed.delivery.enable` do not deliver the record before that time. Other groups ignore the header.
  */
 export const DELIVER_AT_HEADER = "sluice-deliver-at";
 
 /**
- * The headers of a dead-letter record, in order (KIP-1191). The `reason` header is a Sluice extension, and its text
- * comes from a worker.
+ * The headers of a dead-letter record, in order (KIP-1191). The `reason` header is a Sluice extension. It holds the
+ * text that the consumer gave when it released or rejected the record.
  */
 export const DeadLetterHeader = {
   topic: "__dlq.errors.topic",

@@ -1,6 +1,6 @@
 /** The numeric codes of transaction states in `__transaction_state`. */
 
-/** The stored states, indexed by their numbers. */
+/** The transaction states that are written to `__transaction_state`. The array index is the state's numeric code. */
 export const storedTransactionStates = [
   "Empty",
   "Ongoing",
@@ -10,7 +10,10 @@ export const storedTransactionStates = [
   "CompleteAbort",
 ] as const;
 
-/** All states that Kafka has numbers for, indexed by those numbers. */
+/**
+ * All of Kafka's transaction states, including those that are never stored. The array index is the state's numeric
+ * code.
+ */
 export const transactionStateNames: readonly string[] = [
   ...storedTransactionStates,
   "Dead",

@@ -1,4 +1,4 @@
-/** The reflected CRC32 polynomial, as in gzip. CRC32 is the checksum of old-format messages (magic 0 and 1). */
+/** Computes CRC32 with the same polynomial as gzip. CRC32 is the checksum of old-format messages (magic 0 and 1). */
 
 const POLYNOMIAL = 0xedb88320;
 

@@ -1,4 +1,4 @@
-/** Why a compressed payload could not be used. */
+/** The errors for a payload that cannot be decompressed. */
 
 import { DecodeError } from "../../core/errors.ts";
 

@@ -19,8 +19,8 @@ import { snappyCompressSteps, snappySteps } from "./lz/snappy.ts";
 import { zstdCompressInSlices, zstdDecompressInSlices } from "./zstd.ts";
 
 /**
- * A simulation compresses synchronously. No simulated time passes during compression, and other threads would make runs
- * unrepeatable.
+ * Whether the code runs in a simulation, which must compress synchronously. Blocking does no harm there, because no
+ * simulated time passes. Using other threads would make the simulation non-deterministic.
  */
 function isSimulated({ loop }: Work): boolean {
   return loop.timers.work !== undefined;
@@ -36,8 +36,8 @@ export async function decompressInSlices(
   { maxOutputBytes, ...work }: Work & { readonly maxOutputBytes: number },
 ): Promise<Uint8Array> {
   if (codec === "none" || isSimulated(work)) return decompress(codec, bytes, maxOutputBytes);
-  // Allocates the maximum size up front. Untouched memory costs nothing, while growing the buffer would block the event
-  // loop to copy many megabytes.
+  // Allocates the maximum size up front. The operating system provides memory pages only when they are written, so this
+  // is cheap. Growing the buffer later would copy many megabytes and block the event loop.
   const output = new Output(codec, maxOutputBytes, maxOutputBytes);
   switch (codec) {
     case "gzip":

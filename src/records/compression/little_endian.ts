@@ -1,4 +1,7 @@
-/** LZ4 and Zstandard are little-endian, unlike everything else in Kafka. */
+/**
+ * Reads and writes little-endian integers for the LZ4 and Zstandard formats. The rest of Kafka's protocol is
+ * big-endian.
+ */
 
 /** Reads the little-endian uint32 at `at`. The caller must check the bounds. */
 export function uint32At(bytes: Uint8Array, at: number): number {

@@ -1,7 +1,6 @@
 /**
- * Shared functions of the codecs that use node:zlib. The functions are synchronous, because asynchronous calls would
- * break deterministic replay. The exception is large payloads, which go through a stream. Simulations never use a
- * stream.
+ * Shared functions of the codecs that use node:zlib. Ordinary payloads use synchronous calls, because asynchronous
+ * calls would make simulations non-deterministic. Large payloads use asynchronous streams, but never in a simulation.
  */
 
 import type { Transform } from "node:stream";
@@ -19,8 +18,8 @@ const STREAM_CHUNK_BYTES = 256 * 1024;
 export const IN_PIECES = { chunkSize: STREAM_CHUNK_BYTES };
 
 /**
- * The highest output limit that is passed to node:zlib. That library accepts limits from 1 up to the runtime's maximum
- * buffer size. That size differs between runtimes, but is never below this value.
+ * The highest `maxOutputLength` that is passed to node:zlib. node:zlib rejects a value above the runtime's maximum
+ * buffer size. Every supported runtime allows at least this value.
  */
 const MAX_BUFFER_BYTES = 0x7fffffff;
 

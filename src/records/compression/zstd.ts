@@ -21,8 +21,8 @@ const MAX_BLOCK_BYTES = 131_072;
 const hasZstd = typeof zlib.zstdDecompressSync === "function";
 
 /**
- * A zstd implementation that the package provides for older Node versions. It processes a whole frame in one call, so a
- * large frame blocks the event loop for longer.
+ * A fallback zstd implementation, which the package includes for Node versions without zstd. It processes a whole frame
+ * in one call, so a large frame blocks the event loop until it is done.
  */
 interface SpareZstd {
   compress(bytes: Uint8Array, level: number): Uint8Array<ArrayBuffer>;

@@ -23,8 +23,8 @@ interface TypeIndex {
   readonly literal: Map<string, IndexedAcl[]>;
   readonly prefixed: Map<string, IndexedAcl[]>;
   /**
-   * The distinct lengths of all ACL prefixes. A look-up cuts the resource name to each of these lengths, and need not
-   * try other prefixes.
+   * The distinct lengths of the names in `prefixed`. A look-up tries only those prefixes of a resource name that have
+   * one of these lengths.
    */
   readonly prefixLengths: Set<number>;
 }

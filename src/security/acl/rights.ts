@@ -14,7 +14,8 @@ export interface Right {
 }
 
 /**
- * The valid operations for each resource type. They are also the candidates for the authorized operations of KIP-430.
+ * The valid operations for each resource type. These operations are also checked when a client asks for its authorized
+ * operations (KIP-430).
  */
 export const operationsOf: Readonly<Record<number, readonly number[]>> = {
   [ResourceType.TOPIC]: [

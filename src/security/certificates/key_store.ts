@@ -15,9 +15,9 @@ export interface StoreContent {
   readonly keys: readonly string[];
   readonly certificates: readonly string[];
   /**
-   * The certificates that Java would trust in this store. These are the entries marked as trusted, plus the certificate
-   * of each private key, without its issuers. If no entry is marked as trusted, this field is omitted and all
-   * certificates are trusted.
+   * The certificates that Java would trust in this store: the entries marked as trusted, and the first certificate in
+   * the chain of each private key. Omitted if no entry is marked as trusted; all certificates of the store are then
+   * trusted.
    */
   readonly trusted?: readonly string[];
 }
@@ -80,7 +80,8 @@ function privateKey(text: string, password: string | null) {
   try {
     return createPrivateKey({ key: text, ...(password === null ? {} : { passphrase: password }) });
   } catch {
-    // Determines the cause from the key's text, because the error message differs between runtimes.
+    // Looks at the key's PEM text to find out whether the key is encrypted. The error message cannot be used for this,
+    // because it differs between runtimes.
     const isEncrypted = text.includes("ENCRYPTED");
     if (!isEncrypted) throw new UsageError("its private key is damaged or of an unknown kind");
     throw new UsageError(

@@ -70,8 +70,8 @@ export class RateMeters extends Meters<SampledRate> {
   }
 
   /**
-   * Returns the largest amount that a client may use at once. A larger amount could throttle the client for longer than
-   * the total length of the quota windows.
+   * Returns the largest usage, such as bytes, that one request of the client should have. With more, the throttle time
+   * could exceed the total length of the quota windows.
    */
   most(client: MeasuredClient): number {
     const found = this.find(client);
@@ -103,8 +103,8 @@ export class TokenMeters extends Meters<TokenBucket> {
   }
 
   /**
-   * Takes tokens even if the bucket is overdrawn, because the requests of older clients cannot be rejected. Returns the
-   * throttle time in milliseconds.
+   * Takes tokens even if the bucket is already empty. This is for old API versions, whose requests cannot be rejected
+   * for exceeding the quota. Returns the throttle time in milliseconds.
    */
   overdraw(client: MeasuredClient, tokens: number, nowMs: number): number {
     const found = this.find(client);

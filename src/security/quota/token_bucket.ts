@@ -1,6 +1,6 @@
 /**
- * A token bucket for the controller mutation quota (KIP-599). Its capacity is the rate times the total length of the
- * quota windows. One request may overdraw it.
+ * A token bucket for the controller mutation quota (KIP-599). Its capacity is the rate multiplied by the total length
+ * of the quota windows. A request may take more tokens than are left, which makes the balance negative.
  */
 
 import type { QuotaWindows } from "./sampled_rate.ts";

@@ -27,13 +27,17 @@ export interface ClientExchange {
 /** A SASL mechanism with credentials, from which a client starts logins. */
 export interface ClientLogin {
   readonly mechanism: string;
-  /** The name and password to log in with. Null or omitted if the login supplies its own credentials. */
+  /**
+   * The user name and password of this login. Null or omitted if the mechanism uses other credentials, such as OAuth
+   * tokens.
+   */
   readonly who?: PasswordLogin | null;
   /** Starts a SASL exchange. `server` is the broker's address, if the client knows it. */
   begin(server?: Address): ClientExchange;
   /**
-   * Switches to another mechanism after the server has rejected the requested one. Returns false if there is no other.
-   * Throws an `Error` if the remaining mechanism is unsafe to use with that server.
+   * Switches to another SASL mechanism after the server has rejected the current mechanism. Returns false if no other
+   * mechanism is available. Throws an `Error` if the only alternative is unsafe, such as PLAIN to a remote server
+   * without TLS.
    */
   choose?(refused: RefusedMechanism, address: Address): boolean;
 }

@@ -19,7 +19,7 @@ export interface LoginState {
   readonly mechanism: string | null;
   /** Whether the client sends raw SASL tokens without a request header, as it does after SaslHandshake v0. */
   readonly isBare: boolean;
-  /** The last successful login; null before the first. The next login must have the same principal. */
+  /** The last successful login; null before the first login. A re-authentication must have the same principal. */
   readonly login: SaslLogin | null;
   /** The time by which the client must re-authenticate, in monotonic milliseconds. Null if it never has to. */
   readonly endsMs: number | null;

@@ -108,8 +108,8 @@ export class Access {
   }
 
   /**
-   * Returns a guard for {@link handler}. The guard rejects a client that has neither `right` nor any of `others` on the
-   * cluster.
+   * Returns a permission check to pass to {@link handler}. The check passes if the client has `right`, or one of
+   * `others`, on the cluster resource.
    */
   onCluster(right: Right, ...others: readonly Right[]): Guard {
     return (context) => {

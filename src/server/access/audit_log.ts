@@ -1,6 +1,7 @@
 /**
- * The audit log: one line for each request that changed something. It contains names but no values, because values may
- * be secrets. Anonymous clients are logged only if an authorizer is configured.
+ * The audit log: one line for each request that changed something. A line contains the names of the changed items, but
+ * not their values, because values may be secrets. Requests of anonymous clients are logged only if an authorizer is
+ * configured.
  */
 
 import { BoundedLog } from "../../core/bounded_log.ts";

@@ -1,4 +1,7 @@
-/** Permissions to see and change the configs of a resource, for DescribeConfigs and both APIs that alter configs. */
+/**
+ * Checks the permissions to read and change the configs of a resource, for DescribeConfigs, AlterConfigs and
+ * IncrementalAlterConfigs.
+ */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { ClusterRight, GroupRight, type Right, TopicRight } from "../../security/acl/rights.ts";

@@ -21,8 +21,8 @@ export type NameCertificate = (certificate: Uint8Array | null) => Principal | nu
 
 /**
  * Waits for the TLS handshake and returns the principal of the client's certificate. Returns null if `options.name` is
- * null, because a SASL login then follows. Rejects with `NetworkError` if the handshake fails. The error's code is
- * "tls" if the client caused the failure.
+ * null, which means that the listener authenticates clients with SASL instead. Rejects with `NetworkError` if the
+ * handshake fails. The error's code is "tls" if the client caused the failure.
  */
 export async function shakeHands(
   stream: Connection,

@@ -187,8 +187,8 @@ export class LoginGate {
   async #leave<Answer>(answer: Answer, reason: string): Promise<Answer> {
     this.#tools.stats.loginsRefused++;
     this.#report(reason);
-    // Yields so that the connection registers this request first. Otherwise the connection would see no request in
-    // progress and close immediately.
+    // Waits one microtask, so that the connection first adds this request to its requests in progress. Otherwise
+    // `drain` would find the connection idle and close it before the response is sent.
     await Promise.resolve();
     this.#connection.drain();
     await this.#tools.timers.sleep(this.#listener.refusalDelayMs);

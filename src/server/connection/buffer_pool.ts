@@ -1,6 +1,6 @@
 /**
- * A bounded pool of large receive buffers and response writers. Idle connections hold neither, so a thousand of them
- * need little memory.
+ * A bounded pool of large receive buffers and response writers. Connections borrow them only when needed, so a thousand
+ * idle connections need little memory.
  */
 
 import { Buffer } from "node:buffer";
@@ -20,8 +20,8 @@ export class BufferPool {
   readonly #writers: ByteWriter[] = [];
   #writerBytes = 0;
   /**
-   * The lowest number of free buffers, and of free writers, since the last {@link trim}. These buffers and writers were
-   * never needed in that period, so the next trim frees them.
+   * The lowest number of buffers in the pool since the last {@link trim}. That many buffers were never used in that
+   * period, so the next trim frees them. The next field is the same for writers.
    */
   #unneededBuffers = 0;
   #unneededWriters = 0;

@@ -25,7 +25,7 @@ import { FREE_REQUEST_BYTES } from "../limits/request_memory.ts";
 import { type FrameHandler, type ReaderTools, RequestReader } from "./request_reader.ts";
 import { type PendingResponse, ResponseQueue, type ResponseTools } from "./response_queue.ts";
 
-/** How many requests may be in progress while the client has unread responses. */
+/** The maximum number of requests in progress on a connection whose client is not reading its responses fast enough. */
 const MAX_IN_FLIGHT_UNREAD = 4;
 /** The maximum time that a closing connection waits for a login in progress, in milliseconds. */
 const LOGIN_GRACE_MS = 500;
@@ -42,7 +42,7 @@ type Obstacle =
   | "order"
   /** Other clients are ahead in the login queue. */
   | "login"
-  /** The time budget of this event loop iteration is used up. */
+  /** Other connections have used up the time budget of this event loop iteration. */
   | "turn";
 
 /** The services that all connections of a listener share. */
@@ -59,7 +59,10 @@ export interface ConnectionShared extends ReaderTools, ResponseTools, FailureToo
   readonly maxRequestBytes: number;
   /** How many requests of one connection may be in progress. */
   readonly maxInFlight: number;
-  /** Whether each connection carries the requests of many clients. Such requests do not wait for each other. */
+  /**
+   * Whether each connection carries the requests of many different clients. If so, a request may start before the
+   * earlier requests of its connection have finished.
+   */
   readonly isShared: boolean;
   /** The principal of clients without a login; ANONYMOUS unless set. */
   readonly principal?: Principal;
@@ -91,16 +94,16 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   readonly #reader: RequestReader;
   readonly #responses: ResponseQueue;
   /**
-   * The number of requests in progress that later requests must wait for. They all have the API key
-   * {@link #awaitedKey}.
+   * The number of requests in progress that may block later requests on this connection, to preserve their order. All
+   * of these requests have the API key {@link #awaitedKey}.
    */
   #awaited = 0;
   #awaitedKey = -1;
   /** The reason why the reader is waiting; null if it is not waiting. */
   #obstacle: Obstacle | null = null;
   /**
-   * Set when the next request has finished waiting and may start. The value names the queue in which it waited: the
-   * login queue or the fairness queue.
+   * The queue that has just allowed the next request to start: "login" for the login queue, or "turn" for the queue
+   * that shares the event loop between connections. Null otherwise.
    */
   #granted: "login" | "turn" | null = null;
   /** Whether the client has yet to log in. */
@@ -110,8 +113,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   /** Whether to close as soon as the client has logged in. */
   #closesAfterLogin = false;
   /**
-   * The number of handlers that are still reading the current request's bytes. The next field says whether the
-   * request's frame must be dropped when they finish.
+   * The number of handlers that are still reading the current request from the receive buffer. If `#isDropLate` is
+   * true, the request must be removed from the buffer once they have finished.
    */
   #requestReaders = 0;
   #isDropLate = false;
@@ -163,9 +166,9 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   /**
-   * Starts the requests that have arrived. Returns false if the next request must wait; {@link room} then resolves when
-   * that request may start. Also flushes finished responses if `isLast` is true. Pass false for `isLast` if more frames
-   * follow immediately.
+   * Starts the requests that are complete in the receive buffer. Returns false if the next request cannot start yet,
+   * for example because of a quota. The caller then waits for {@link room} and calls this method again. Pass false for
+   * `isLast` if more data follows immediately; finished responses are then not flushed yet.
    */
   handleFrames(isLast = true): boolean {
     if (this.#isDropLate && !this.closed) {
@@ -173,7 +176,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
       this.#isDropLate = false;
       this.#reader.dropFrame();
     }
-    // The fairness check runs once per call and covers all requests that the client has sent so far.
+    // Checks the time budget of the event loop only once per call. If the check passes, all received requests of this
+    // connection may start.
     let hasTurn = this.#shared.fairTurns === undefined || this.#shared.fairTurns === null;
     while (!this.closed && !this.isDraining) {
       if (this.#responses.size >= this.#maxInFlight) return this.#waitFor("answers");
@@ -286,10 +290,11 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   /**
-   * Handles an error from a request handler, and returns whether the connection stays open. If it stays open, the error
-   * is logged. An invalid request or a failed login closes the connection, as in Kafka. While the server is stopping,
-   * every error closes the connection. The client then tries another broker, whereas it would treat an error code as
-   * final.
+   * Decides whether the connection stays open after a request handler has thrown `error`. If so, logs the error and
+   * returns true.
+   *
+   * An invalid request or an error during a login closes the connection, as in Kafka. During shutdown, every error
+   * closes the connection. This makes the client retry on another broker; an error code would make it give up.
    */
   survives(error: unknown, api: Api): boolean {
     if (error instanceof DecodeError || this.isDraining || this.gate?.isUnderWay === true) return false;
@@ -315,8 +320,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   /**
-   * Signals that `obstacle` no longer blocks the next request. If the reader was waiting because of this obstacle, it
-   * wakes up and checks for other obstacles.
+   * Reports that one reason for waiting, `obstacle`, has ended. If the request reader was paused for this reason, it
+   * wakes up and tries again to start the next request.
    */
   #end(obstacle: Obstacle): void {
     if (this.#obstacle !== obstacle) return;
@@ -370,8 +375,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   /**
-   * Closes the connection after responding to all received requests. A login in progress is allowed to finish first.
-   * Otherwise kafkajs would treat the close as a wrong password and never retry.
+   * Closes the connection after responding to all received requests. A login in progress may finish first, because
+   * kafkajs treats a disconnect during the login as a wrong password and never retries.
    */
   drain(): void {
     if (this.gate?.isUnderWay === true && !this.#closesAfterLogin) {
@@ -407,10 +412,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     this.#closeTasks.clear();
   }
 
-  /**
-   * Whether the client is logged in. False only if the listener requires a login and the first login has not happened
-   * yet.
-   */
+  /** Whether the client has logged in at least once. Always true on a listener that requires no login. */
   get isLoggedIn(): boolean {
     return this.gate === null || this.principal !== ANONYMOUS;
   }

@@ -13,15 +13,15 @@ import type { Clock, Timers } from "../../platform/platform.ts";
 /** The time budget for serving connections in one iteration of the event loop, in milliseconds. */
 const MAX_TURN_MS = 12;
 /**
- * The minimum time between two checks for the end of an event loop iteration, in milliseconds. The checks are limited
- * because they cost time.
+ * The minimum interval between two measurements of an event loop iteration, in milliseconds. Measuring every iteration
+ * would be too expensive.
  */
 const CHECK_INTERVAL_MS = 3;
 /** The minimum number of connections served per iteration of the event loop, even if that exceeds the time budget. */
 const MIN_CONNECTIONS_PER_TURN = 8;
 /**
- * After a slow iteration of the event loop, each following iteration wakes only a fraction of the connections. It wakes
- * as many as the slow iteration served, divided by this value.
+ * Limits how many queued connections are woken per event loop iteration. The limit is the number of connections that
+ * the overloaded iteration served, divided by this value.
  */
 const TURN_FRACTION = 4;
 
@@ -41,9 +41,9 @@ export class FairTurns {
   }
 
   /**
-   * Whether a connection may be served at `nowMs`. If not, the connection is queued and `wake` is called later.
-   * `isFirst` selects the high-priority queue. That queue is for small requests from known clients that have read all
-   * their responses.
+   * Whether a connection may be served at `nowMs`. If not, the connection is queued and `wake` is called later. Set
+   * `isFirst` to use the high-priority queue. That queue is for small requests from established clients that have read
+   * all their responses.
    */
   mayServe(nowMs: number, isFirst: boolean, wake: () => void): boolean {
     if (!this.#isCounting) {

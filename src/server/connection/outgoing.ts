@@ -1,6 +1,7 @@
 /**
- * Writes responses that refer to records instead of containing them. Large ranges of records are not copied into the
- * writer. They go to the socket directly from their read buffer, or from their file if the network supports that.
+ * Writes responses to a socket without copying large record data into the response buffer. The response only references
+ * the records. They are sent directly from the buffer that they were read into, or from their file if the network
+ * supports that.
  */
 
 import { assert } from "../../core/assert.ts";

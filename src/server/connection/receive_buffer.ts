@@ -1,10 +1,12 @@
 /**
- * The bytes that a connection has received and not yet handled. A frame is an int32 length, followed by that many
- * bytes. The buffer is reused for every read. It grows for a large frame and shrinks afterwards. It grows only after
- * part of the frame has arrived, so that a length field alone never causes a large allocation.
+ * The bytes that a connection has received and not yet handled. They consist of frames: an int32 length, followed by
+ * that many bytes.
  *
- * Some networks deliver chunks in their own memory ({@link ReceiveBuffer.accept}). Frames are then read in place; only
- * a frame that spans two chunks is copied.
+ * The buffer is reused for every read. It grows for a large frame and shrinks afterwards. It grows to the full size
+ * only after part of the frame has arrived, so that a client cannot cause a large allocation by sending just a length.
+ *
+ * Some network implementations allocate their own chunks of received data ({@link ReceiveBuffer.accept}). Frames are
+ * then read directly from the chunk. Only a frame that spans two chunks is copied.
  */
 
 import { ByteReader } from "../../core/bytes/bytes.ts";
@@ -22,8 +24,8 @@ const NORMAL_BYTES = 64 * 1024;
  */
 const BUSY_BYTES = 512 * 1024;
 /**
- * The largest allocation, in bytes, that a frame's length field alone can cause. A larger frame gets its full buffer
- * only when its received bytes reach half of this limit.
+ * The largest buffer, in bytes, that is allocated just because a frame's length field asks for it. For a larger frame,
+ * the client must first send half this many bytes; then the buffer grows to the frame's full size.
  */
 const TRUSTED_BYTES = 1024 * 1024 + 64 * 1024;
 /** Chunks up to this size, in bytes, are copied, which costs less than using them in place. */
@@ -41,8 +43,8 @@ export class ReceiveBuffer {
   /** The memory that holds the received frames: the reusable buffer, or a chunk from the network. */
   bytes: Uint8Array<ArrayBuffer> = EMPTY;
   /**
-   * Holds the reusable buffer while {@link bytes} points to a chunk. Null while {@link bytes} is itself the reusable
-   * buffer.
+   * The connection's reusable buffer, set aside while {@link bytes} points to a chunk from the network. Null at all
+   * other times.
    */
   #own: Uint8Array<ArrayBuffer> | null = null;
   /** Reads the frame that {@link nextFrame} has found. */
@@ -69,9 +71,10 @@ export class ReceiveBuffer {
   }
 
   /**
-   * Takes ownership of a chunk from the network, and consumes its bytes starting at `from`. Returns the number of bytes
-   * consumed. The method may stop early, once it has completed a partial frame. In that case, call it again for the
-   * rest, after {@link nextFrame} has returned false.
+   * Takes ownership of a chunk from the network, and adds its bytes from position `from` to the received data. Returns
+   * the number of bytes added. If the buffer holds an incomplete frame, the method may add only the bytes that this
+   * frame needs. The caller then handles frames until {@link nextFrame} returns false, and calls this method again for
+   * the rest of the chunk.
    */
   accept(chunk: Uint8Array<ArrayBuffer>, from = 0): number {
     const held = this.#to - this.#from;
@@ -94,12 +97,12 @@ export class ReceiveBuffer {
   }
 
   /**
-   * Switches from a network chunk back to the reusable buffer, so that the large chunk can be freed. The unhandled
-   * bytes are copied to that buffer. `isHeldBack` means that reading is paused, so no space is reserved for the rest of
-   * the frame.
+   * Stops reading from the current network chunk, so that the chunk can be freed. Copies its unhandled bytes to the
+   * connection's reusable buffer, and returns false.
    *
-   * If reading is paused and most of the chunk is unhandled, nothing is copied. The chunk itself then becomes the
-   * reusable buffer. Only in this case does the method return true.
+   * `isHeldBack` means that reading from the socket is paused. The buffer then gets no extra space for the rest of an
+   * incomplete frame. If more than half of the chunk is also unhandled, the method keeps the chunk as the new reusable
+   * buffer and returns true. The caller must then not free the chunk.
    */
   leaveChunk(isHeldBack = false): boolean {
     if (this.#own === null) return false;
@@ -215,7 +218,8 @@ export class ReceiveBuffer {
   #wantedBytes(held: number, capacity: number): number {
     const frameBytes = held >= 4 ? 4 + this.frameLength : 0;
     if (frameBytes > capacity) {
-      // Grows in at most two steps. Growing gradually would touch and copy several times as much memory.
+      // Grows the buffer to the frame's size with at most two allocations. Many small increases would allocate and copy
+      // several times as much memory.
       return held < TRUSTED_BYTES / 2 ? Math.min(frameBytes, TRUSTED_BYTES) : frameBytes;
     }
     if (this.#lastReadFilled && capacity < BUSY_BYTES) {
@@ -243,8 +247,8 @@ export class ReceiveBuffer {
 }
 
 /**
- * Returns the name of the other protocol that a client uses by mistake, judging by the first four bytes. Returns an
- * empty string if no other protocol is detected.
+ * Detects a client that speaks TLS or HTTP on this port by mistake. `length` holds the first four bytes that the client
+ * sent. Returns a hint to append to the error message, or an empty string.
  */
 function otherProtocol(length: number): string {
   // These first bytes start a handshake record of TLS 1.0 to 1.3.

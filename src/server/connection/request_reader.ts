@@ -1,6 +1,7 @@
 /**
- * Reads from the socket of one connection into the {@link ReceiveBuffer}, and lets the connection handle each complete
- * frame. Reading continues when the frames are handled and memory is available for the next large request.
+ * Reads from the socket of one connection into the {@link ReceiveBuffer}, and passes each complete frame to the
+ * connection. Reading pauses while the connection cannot start the next request, and while a large request waits for
+ * memory.
  */
 
 import type { BoundedLog } from "../../core/bounded_log.ts";
@@ -42,8 +43,9 @@ export interface FrameHandler {
   /** The client's address, for log messages. */
   readonly client: string;
   /**
-   * Handles the complete frames in the buffer. Returns false if the next frame has to wait. `isLast` is false when more
-   * received data follow immediately.
+   * Starts the requests that are complete in the receive buffer. Returns false if the next request cannot start yet;
+   * the caller then waits for {@link room} and calls again. Pass false for `isLast` if more received data follows
+   * immediately.
    */
   handleFrames(isLast?: boolean): boolean;
   /** Resolves when the next frame may be handled, or the connection is closed. */
@@ -59,7 +61,10 @@ export class RequestReader implements Sender {
   readonly #handler: FrameHandler;
   readonly #tools: ReaderTools;
   readonly #times: ConnectionTimes;
-  /** The current chunk, kept while part of it is unhandled, and the number of bytes consumed from it. */
+  /**
+   * The chunk from the network that is only partly handled, or null. The next field is the number of its bytes that are
+   * already consumed.
+   */
   #chunk: Uint8Array<ArrayBuffer> | null = null;
   #chunkAt = 0;
   /** The memory reservation for the request being received; null for a small request, which needs none. */
@@ -149,8 +154,9 @@ export class RequestReader implements Sender {
   }
 
   /**
-   * Handles a chunk immediately. Returns false if a frame has to wait, or if the rest of a large frame should be read
-   * directly into its buffer.
+   * Handles a chunk as soon as the socket delivers it. Returns true to receive more chunks. Returns false to pause the
+   * delivery: when a request cannot start yet or needs memory, when the connection is closed, or when the rest of a
+   * large request is to be read with `readNow` instead.
    */
   readonly #onChunk = (chunk: Uint8Array<ArrayBuffer>): boolean => {
     try {
@@ -163,7 +169,10 @@ export class RequestReader implements Sender {
     }
   };
 
-  /** Handles the frames of a chunk until one of them must wait. `#chunk` then keeps the chunk for the next call. */
+  /**
+   * Starts the requests in a chunk. If a request cannot start yet, stops and keeps the chunk in `#chunk`, so that the
+   * next call can continue.
+   */
   #handleChunk(chunk: Uint8Array<ArrayBuffer>): void {
     this.#chunk = chunk;
     while (this.#chunkAt < chunk.length && !this.#handler.closed && !this.#handler.isDraining) {
@@ -195,13 +204,16 @@ export class RequestReader implements Sender {
       this.#onFilled(count);
       if (!this.#handler.handleFrames()) yield this.#handleRest();
       if (this.#lacksMemory()) yield this.#memory();
-      // Yields to the event loop only for very large requests. Ordinary requests arrive in one piece and need no yield.
-      // On Bun, a yield would delay the following chunks until the next iteration.
+      // Yields to the event loop only while much of a very large request is still missing. A yield would slow down
+      // ordinary requests: on Bun, it delays the following chunks until the next iteration.
       if (this.#received.missingBytes > MAX_READ_BYTES) yield;
     }
   }
 
-  /** Waits until the connection may continue, and then handles the frames that had to wait. */
+  /**
+   * Waits until the connection can start requests again, and then starts the requests that are waiting in the receive
+   * buffer.
+   */
   async #handleRest(): Promise<void> {
     this.#readsSinceMs = Infinity;
     do {

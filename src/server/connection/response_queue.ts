@@ -1,6 +1,7 @@
 /**
- * The responses of one connection. They are written in request order, whichever handler finishes first. A response is
- * encoded only when the socket can take it, so a client that does not read needs little memory.
+ * The response queue of one connection. Responses are written in request order, even if a later handler finishes first.
+ * A response is encoded only when the socket can accept more data. So a client that stops reading does not fill the
+ * server's memory with encoded responses.
  */
 
 import type { BoundedLog } from "../../core/bounded_log.ts";
@@ -93,8 +94,8 @@ export class ResponseQueue {
   }
 
   /**
-   * Defers the flush, so that several responses can go out in one write. Requests that waited for the same event
-   * complete together.
+   * Delays the flush briefly, so that several responses can be sent in one write. This helps when one event completes
+   * several waiting requests.
    */
   async #flushSoon(): Promise<void> {
     if (this.#isFlushDue) return;

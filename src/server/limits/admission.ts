@@ -1,7 +1,7 @@
 /**
- * Decides which connections a server accepts when it reaches its limits. Other brokers may still connect, because
- * replicas would fall out of sync if they could not fetch. A broker is recognized by its first request. So the server
- * accepts a few connections beyond the limits, and lets them send that request.
+ * Decides which connections a server accepts when it has reached its connection limits. Other brokers must still be
+ * able to connect, or their replicas would fall out of sync. The server can recognize a broker only by its first
+ * request. So it accepts a few connections beyond the limits, and closes them if that request is not from a broker.
  */
 
 import type { ByteReader } from "../../core/bytes/bytes.ts";
@@ -9,7 +9,10 @@ import { canonicalHost } from "../../security/acl/hosts.ts";
 
 /** The number of extra connections, beyond the limits, that are reserved for brokers. */
 const RESERVED_FOR_BROKERS = 64;
-/** The time that a connection beyond the limits has to send its first request, in milliseconds. */
+/**
+ * A connection that was accepted beyond the connection limits must send its first request within this time, in
+ * milliseconds.
+ */
 export const FIRST_REQUEST_TIMEOUT_MS = 2_000;
 
 /** The current limits on the number of connections. */

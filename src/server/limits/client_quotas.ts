@@ -89,8 +89,8 @@ export class ClientQuotas {
 
   /** Calls the handler and measures the client's usage. */
   *#measure({ api, handle }: Handler, request: unknown, context: RequestContext): Steps<unknown> {
-    // Counts the produced bytes before calling the handler, because the request's records are valid only until the
-    // handler waits.
+    // Counts the produced bytes before calling the handler, because the receive buffer that holds the records may be
+    // reused afterwards.
     const sentBytes = api.key === produce.key ? producedBytes(request as ProduceRequest) : 0;
     let busyMs = 0;
     const steps = function* (): Steps<unknown> {
@@ -106,7 +106,8 @@ export class ClientQuotas {
   #settle({ api, context, sentBytes, busyMs }: Done, body: unknown): unknown {
     const nowMs = this.#clock.monotonicMs();
     const client = clientOf(context);
-    // Converts to percent of one processor: 10 ms are 1% of a second. The throttle time is capped at one window.
+    // Divides by 10 to convert milliseconds to percent of one processor: 10 ms is 1% of a second. The throttle time is
+    // at most the length of one quota window.
     const waitForTimeMs = Math.min(
       this.requestTime.record(client, busyMs / 10, nowMs),
       this.#windows.sizeMs,
@@ -116,7 +117,8 @@ export class ClientQuotas {
       : api.key === fetch.key || api.key === shareFetch.key
       ? this.consumed.record(client, consumedBytes(body as FetchResponse), nowMs)
       : 0;
-    // The handler may have set a throttle time, too: the controller has quotas of its own.
+    // The response may already contain a throttle time, for example from the controller mutation quota. The longest
+    // time wins.
     const { throttleTimeMs: toldMs = 0 } = body === NO_RESPONSE ? {} : body as { throttleTimeMs?: number };
     const waitMs = Math.max(waitForTimeMs, waitForBytesMs, toldMs);
     if (waitMs === 0) return body;

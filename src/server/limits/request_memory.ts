@@ -1,8 +1,9 @@
 /**
- * Limits the memory that large requests use while they are being received (`queued.max.request.bytes`). Above the
- * limit, a new request is not read until other requests are done. Smaller requests are admitted sooner than larger
- * ones. While requests are waiting for memory, a client that stalls in the middle of a request is disconnected.
- * Requests of ordinary size have a separate share of the memory, so they never wait for very large requests.
+ * Limits the memory that large requests use while they are being received (`queued.max.request.bytes`). When the limit
+ * is reached, new requests wait in a queue and are not read from their sockets. Smaller requests leave the queue
+ * sooner. While the queue is not empty, a client that stalls in the middle of a request is disconnected.
+ *
+ * Part of the memory is reserved for requests of up to about 1 MiB, so that they never wait for very large requests.
  */
 
 import type { Clock, Timer, Timers } from "../../platform/platform.ts";
@@ -19,16 +20,16 @@ const ORDINARY_SHARE = 0.25;
 const STALL_TIMEOUT_MS = 3_000;
 const CHECK_INTERVAL_MS = 1_000;
 /**
- * Lets small requests overtake large ones in the queue for memory. A request's size divided by this value is its
- * penalty in milliseconds. The request is queued as if it had arrived that much later.
+ * Lets small requests overtake large requests in the queue for memory. A request is queued as if it had arrived `size /
+ * BYTES_PER_MS` milliseconds later.
  */
 const BYTES_PER_MS = 10 * 1024;
 
 /** The connection on which a request is being received. */
 export interface Sender {
   /**
-   * The time of the last activity on the connection, in monotonic milliseconds. Resuming to read from the connection
-   * also counts as activity. Infinity while the server has paused reading.
+   * The last time that the connection was active or that the server resumed reading from it, in monotonic milliseconds.
+   * Infinity while the server has paused reading, so that the client does not count as stalled.
    */
   readonly lastActiveMs: number;
   /** Closes the connection, because other requests are waiting for the memory that its request holds. */
@@ -49,8 +50,8 @@ export interface MemoryClaim {
 }
 
 /**
- * The requests of one size class. The next request is granted memory only while the requests in progress use less than
- * the limit.
+ * The memory budget and the queue for one class of requests: ordinary or very large. A waiting request gets its memory
+ * only while the class uses less than its budget.
  */
 class SizeClass {
   readonly granted = new Set<MemoryClaim>();

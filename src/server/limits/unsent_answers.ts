@@ -1,8 +1,9 @@
 /**
- * Limits the memory of responses that clients do not read (`queued.max.response.bytes`). One slow reader needs little
- * memory, but hundreds need a lot. As memory runs low, responses contain fewer records. While memory use exceeds the
- * limit, a connection is closed if its response has been unsent for several seconds. If memory use exceeds twice the
- * limit, the connections with the oldest unsent responses are closed immediately.
+ * Limits the memory of responses that clients have not read yet (`queued.max.response.bytes`). This protects the server
+ * from hundreds of slow readers. There are three stages:
+ * - As memory use approaches the limit, responses contain fewer records.
+ * - Above the limit, a connection is closed if its response has been unsent for several seconds.
+ * - Above twice the limit, the connections with the oldest unsent responses are closed immediately.
  */
 
 import type { Clock, Timer, Timers } from "../../platform/platform.ts";
@@ -15,9 +16,7 @@ const STALL_TIMEOUT_MS = 5_000;
 const CHECK_INTERVAL_MS = 1_000;
 /** Each response may use this fraction of the remaining memory. */
 const SHARE_OF_ROOM = 1 / 16;
-/**
- * The minimum of the response size limit, in bytes. The limit never drops below this, even if little memory is left.
- */
+/** A response may always have this size, in bytes, even if little memory is left. */
 const MIN_ANSWER_BYTES = 64 * 1024;
 
 /** A response that a client has not read completely. */

@@ -58,8 +58,9 @@ function versionsErrorCode(
 }
 
 /**
- * Builds a handler table from `handlers`, the login handlers, and an ApiVersions handler that describes the table. If
- * `servedBy` is null, as on controller listeners, clients that expect another node are not rejected.
+ * Builds a handler table from `handlers`, and adds the SASL handlers and an ApiVersions handler. `servedBy` identifies
+ * this node, so that ApiVersions can reject a client that expects a different node. Controller listeners pass null,
+ * which disables that check.
  */
 export function handlerTable(
   handlers: readonly Handler[],

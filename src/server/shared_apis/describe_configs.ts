@@ -90,8 +90,8 @@ function describeRow(
 ): Result["configs"][number] {
   const hasRoom = isFlexible(describeConfigs.response, request.apiVersion);
   /**
-   * Reports a value as null if it is too long for the strings of early API versions. Such a value can come from a
-   * config file or an older node.
+   * Replaces a value with null if it is too long for the int16 string length of the older DescribeConfigs versions.
+   * Such a long value can come from a config file or from an older node.
    */
   const shown = (value: string | null) => value === null || hasRoom || fitsString(value) ? value : null;
   return {

@@ -27,8 +27,8 @@ export interface KeySource {
   readonly clock: Pick<Clock, "monotonicMs" | "wallMs">;
   readonly refreshMs: number;
   /**
-   * The back-off after the first failed fetch. It doubles with each failure, up to `maxBackoffMs`. After a successful
-   * fetch, the next fetch waits for at least `maxBackoffMs`.
+   * The back-off after the first failed fetch, in milliseconds. It doubles with each failure, up to `maxBackoffMs`.
+   * `maxBackoffMs` is also the minimum time between a successful fetch and the next fetch.
    */
   readonly backoffMs: number;
   readonly maxBackoffMs: number;

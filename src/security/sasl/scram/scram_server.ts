@@ -20,11 +20,14 @@ export interface ScramAccount {
   /** The expiry time of the credential, in Unix milliseconds. Null if it never expires. */
   readonly expiresAtMs: number | null;
   /**
-   * True for a dummy account that stands in for an unknown user. A login to it succeeds only with the password of
-   * {@link peer}.
+   * True for a dummy account that stands in for an unknown user. A login to a dummy account always fails, unless the
+   * password matches {@link peer}.
    */
   readonly isMadeUp: boolean;
-  /** The credential of a second accepted password. It has the same salt and iteration count as `credential`. */
+  /**
+   * A second credential that is also accepted, for logins between nodes. It has the same salt and iteration count as
+   * `credential`.
+   */
   readonly peer?: ScramCredential;
 }
 
@@ -41,13 +44,13 @@ export type FindAccount = (
 const NONCE_BYTES = 18;
 const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** The state of the exchange before the client's proof. */
+/** The state that the server keeps while it waits for the client's final SCRAM message. */
 interface Challenge {
   readonly account: ScramAccount;
   readonly nonce: string;
   /**
-   * The client's first message and the server's first message, joined together. The client's proof signs them in this
-   * form.
+   * The client's first message followed by the server's first message. This text is part of the input for the client's
+   * proof.
    */
   readonly said: string;
 }
@@ -80,8 +83,8 @@ export function scramExchange(
   const decide = (text: string, { account, nonce, said }: Challenge): SaslStep => {
     const final = parseClientFinal(text);
     if (final === null) return invalid("its last SCRAM message is malformed");
-    // Checks only the end of the nonce, because librdkafka up to 2.1 prepends its own nonce a second time. This is
-    // safe, because the proof still covers the server's message.
+    // Compares only the end of the nonce, because librdkafka up to 2.1 sends its client nonce twice at the start. This
+    // is safe, because the client's proof also covers the server's first message, which contains the correct nonce.
     if (!final.nonce.endsWith(nonce)) return invalid("its last SCRAM message belongs to another login");
     const covered = `${said},${final.withoutProof}`;
     const isProven = ({ storedKey }: ScramCredential) => {
