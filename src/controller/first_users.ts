@@ -90,8 +90,8 @@ export function tellLateUsers(
   }
   if (users.length === 0) return;
   logger.warn(
-    "the configured initial users were not created, because that happens only in a new cluster; this " +
-      "cluster has no users",
+    "this cluster has no users: the configured initial users were ignored, because they are created " +
+      "only in a new cluster",
     {
       users: [...new Set(users.map(({ name }) => name))].join(", "),
       do: "sluice user create NAME, over a listener without authentication",

@@ -57,8 +57,8 @@ export function nodeDirectories(config: BrokerConfig, { disk, logger }: Director
   }
   if (missing.size === logs.length) {
     throw new UsageError(
-      `log.dirs: no log directory is usable; ${[...missing.keys()].join()} held replicas before, but ` +
-        `cannot be used now: ${problemOf(disk, logs[0]!)}`,
+      "log.dirs: no log directory is usable. These directories held replicas before: " +
+        `${[...missing.keys()].join()}. The first one cannot be used: ${problemOf(disk, logs[0]!)}`,
     );
   }
   return { logs, metadata, missing };

@@ -100,7 +100,10 @@ export class LogReports {
       return this.#logger.warn("moved a log, but failed to delete its old files", fields);
     }
     if (event.kind === "rebuilt") {
-      return this.#logger.warn("rebuilt or ignored an auxiliary file of a log", fields);
+      return this.#logger.warn(
+        "rebuilt or ignored an index, checkpoint or producer snapshot of a log",
+        fields,
+      );
     }
     this.#recovered++;
     this.#scannedBytes += event.scannedBytes;

@@ -111,7 +111,7 @@ function refuse(problem: Problem, { url }: Request): Response {
 function tooBusy({ maxRequests }: GateLimits): Problem {
   return new Problem(
     503,
-    `too many requests: ${maxRequests} are in progress, the limit of http.max.requests`,
+    `too many requests: ${maxRequests} are in progress, which is the limit (http.max.requests)`,
   );
 }
 

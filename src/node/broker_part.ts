@@ -37,8 +37,8 @@ async function remoteStorageOf(
   if (url === null) {
     if (note.url === null) return null;
     throw new UsageError(
-      `remote.storage.url is not set, but this node has uploaded records to ${note.url}, and consumers ` +
-        "cannot read them without it. Set remote.storage.url again; if no topic needs those records, " +
+      `cannot start: remote.storage.url is not set, but this node has uploaded records to ${note.url}. ` +
+        "Set remote.storage.url again, so that consumers can read those records. If no topic needs them, " +
         `delete ${note.path} instead`,
     );
   }

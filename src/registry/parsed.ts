@@ -116,8 +116,8 @@ class References {
     this.#length += found.schema.length;
     if (this.#texts.size + this.#open.size >= MAX_REFERENCES || this.#length > MAX_REFERENCED_LENGTH) {
       throw new SchemaError(
-        `too many references; expected at most ${MAX_REFERENCES} schemas with ${MAX_REFERENCED_LENGTH} ` +
-          "characters in total",
+        `the referenced schemas exceed a limit: at most ${MAX_REFERENCES} schemas and ` +
+          `${MAX_REFERENCED_LENGTH} characters in total are allowed`,
       );
     }
     this.#open.add(found);

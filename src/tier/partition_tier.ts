@@ -435,8 +435,8 @@ export class PartitionTier {
     const to = Math.min(firstOffset, this.#owner.log.logStartOffset);
     if (to <= this.#start || isFirstOffsetCertain || this.#schedule.hasWaited) return;
     throw new StoreError(
-      `the listing of ${this.#name} in remote storage may be incomplete: it has no segment for offsets ` +
-        `${this.#start} to ${to} yet`,
+      `remote storage lists no segment for offsets ${this.#start} to ${to} of ${this.#name} yet; the ` +
+        "listing may be incomplete",
     );
   }
 
@@ -479,8 +479,8 @@ export class PartitionTier {
     // again.
     if (log.copiedTo >= copied.endOffset || log.isBusy || !this.#isReconciled) return true;
     throw new StoreError(
-      `${this.#name}: the segment uploaded up to offset ${copied.endOffset} is ignored, because its ` +
-        "leader epochs do not match the log",
+      `${this.#name}: ignored the uploaded segment that ends at offset ${copied.endOffset}, because its ` +
+        "leader epochs do not match the local log",
     );
   }
 

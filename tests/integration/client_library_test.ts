@@ -69,7 +69,7 @@ Deno.test("client: big integers come back exactly, and bytes that JSON would los
   for (const value of [new ArrayBuffer(2), { file: new Blob(["a"]) }]) {
     await assert.rejects(kafka.send("exact", { value }), {
       name: "TypeError",
-      message: /expected a Uint8Array/,
+      message: /convert it to a Uint8Array/,
     });
   }
 });

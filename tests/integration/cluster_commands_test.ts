@@ -155,8 +155,8 @@ cluster("wrong words end with 2 and say what was wanted", async () => {
     ["reassign -p orders:0", /missing broker ids for partition orders:0; pass/],
     ["reassign -p orders:0=1 --throttle fast", /invalid rate "fast"; expected bytes per second/],
     ["elect orders", /exactly one of --preferred and --unclean is required/i],
-    ["elect --preferred", /either name the partitions .* or pass --all/],
-    ["elect --preferred --all orders", /either name the partitions .* or pass --all/],
+    ["elect --preferred", /select the partitions in exactly one way: by name .* or with --all/],
+    ["elect --preferred --all orders", /select the partitions in exactly one way: by name .* or with --all/],
     ["quorum add", /missing controller id; run "sluice cluster quorum add NODE"/],
   ] as const;
   for (const [words, wanted] of cases) {

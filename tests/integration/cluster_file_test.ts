@@ -218,5 +218,8 @@ Deno.test("a user with few rights keeps the super users, and hears of own ACLs a
   const pruned = await run("apply", saved("users:\n  ops:"), "--prune", "--yes");
   assert.match(pruned.stderr, /cannot delete user "admin", a super user/);
   assert.match(await done("apply", saved("acls: []"), "--prune", "--plan"), /warning: you may lose/);
-  assert.match((await run("export", "--only", "topics")).stderr, /only the topics that this user may see/);
+  assert.match(
+    (await run("export", "--only", "topics")).stderr,
+    /only the topics that this user is authorized to see/,
+  );
 });

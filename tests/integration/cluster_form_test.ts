@@ -207,7 +207,7 @@ cluster("a data directory of another cluster is refused with what differs and wh
   const configs = { "cluster.id": id };
   assert.match(
     await failure({ configs, args: ["--join", bootstrapOf(here.address)] }),
-    new RegExp(`cluster\\.id: "${id}" does not match the cluster at .*, which is [\\w-]{22};`),
+    new RegExp(`cluster\\.id is "${id}", but the cluster at .* has the id [\\w-]{22};`),
   );
 });
 

@@ -244,7 +244,11 @@ Deno.test("cores: a single node grows by a broker that takes its share, and shri
   const { stderr } = await broker.stop();
 
   broker.args = [];
-  await assert.rejects(broker.start(), /has the data of 2 brokers; pass --cores 2 .* or --cores 1/, stderr);
+  await assert.rejects(
+    broker.start(),
+    /has the data of 2 brokers, but .* Pass --cores 2 .* or --cores 1/,
+    stderr,
+  );
   broker.args = ["--cores", "1"];
   await broker.start();
   await eventually(async () => assert.deepEqual((await brokersOf(broker)).map(({ id }) => id), [1]), 60_000);

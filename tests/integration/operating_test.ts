@@ -102,7 +102,7 @@ Deno.test("cluster upgrade raises the features that are below what the brokers s
   assert.deepEqual(await json("cluster upgrade transaction.version=1"), [{ ...transaction, to: 1 }]);
   assert.match(
     (await run("cluster upgrade group.version=7")).stderr,
-    /invalid feature level in "group.version=7"; expected a level from 0 to 1/,
+    /invalid feature level in "group.version=7"; expected a level between 0 \(current\) and 1 \(highest/,
   );
   assert.match((await run("cluster upgrade groups")).stderr, /unknown feature "groups"/);
   assert.equal((await run("cluster upgrade")).code, 0);

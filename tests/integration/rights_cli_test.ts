@@ -86,7 +86,7 @@ const wrong: readonly [string[], RegExp][] = [
   [["acl", "add", "alice", "reed", "topic:t"], /unknown operation "reed"; expected one or more of .*read/],
   [
     ["acl", "add", "alice", "read", "topics:t"],
-    /invalid resource "topics:t"; expected cluster, or one of topic/,
+    /invalid resource "topics:t"; expected "cluster" or TYPE:NAME, .* The types are topic/,
   ],
   [["acl", "add", "alice", "read", "any"], /invalid resource "any" for an ACL/],
   [["acl", "add", "alice", "read", "topic:t", "--host", "10.0.0.0/99"], /Invalid CIDR/],

@@ -161,7 +161,7 @@ Deno.test("a large record passes where topics allow it, and is a dead letter whe
     large.groupBy(() => "all").reduce((_, text) => text).to(to);
     large.to(w.output);
   }, { deadLetterTopic });
-  await run.says(/was written without its value: .* at offset 0: .* is too large for topic .*\.out"/);
+  await run.says(/was written there without its value: .* at offset 0: .* is too large for topic .*\.out"/);
   await eventually(async () => assert.equal((await w.values(to))[0]?.length, 2_000_000));
   assert.deepEqual(await w.values(deadLetterTopic), [null]);
 });
@@ -271,5 +271,5 @@ Deno.test("a result that a broker refuses ends the program, which names the reco
   await using run = await w.start(() =>
     stream(w.input).mapValues(() => "x".repeat(2_000_000)).to(() => w.output)
   );
-  await run.says(/rejected an output record .* from .*\.in-0 at offset 0: .*\.out-0/);
+  await run.says(/rejected an output record \(its input was .*\.in-0 at offset 0\): .*\.out-0/);
 });

@@ -184,7 +184,7 @@ Deno.test("recover: refuses to write over records whose manifest cannot be read"
   assert.notEqual(code, 0);
   assert.match(
     stderr,
-    /orders-.*\/0{18}30-.*rsm-manifest: cannot read manifest: .*or delete the object first if you accept losing them/,
+    /orders-.*\/0{18}30-.*rsm-manifest: cannot read manifest: .*if you accept the loss of those records, delete the object first/,
   );
 });
 

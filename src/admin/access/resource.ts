@@ -36,10 +36,8 @@ export function parseResource(text: string): ResourceWord {
   const isCluster = resourceType === ResourceType.CLUSTER;
   if (resourceType === undefined || (isCluster ? at >= 0 : name === "")) {
     throw new UsageError(
-      `invalid resource "${text}"; expected cluster, or one of ` +
-        `${
-          Object.keys(types).filter((one) => one !== "cluster").join(", ")
-        } with a name, such as topic:orders`,
+      `invalid resource "${text}"; expected "cluster" or TYPE:NAME, such as topic:orders. The types are ` +
+        `${Object.keys(types).filter((one) => one !== "cluster").join(", ")}`,
     );
   }
   if (isCluster) return { resourceType, resourceName: CLUSTER_NAME, patternType: PatternType.LITERAL };

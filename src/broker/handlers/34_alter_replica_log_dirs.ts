@@ -52,7 +52,7 @@ async function acceptLoss(
     return ErrorCode.NONE;
   } catch (error) {
     if (!(error instanceof DiskError || error instanceof StoreError)) throw error;
-    logger.error("failed to save that an operator has accepted the loss of records", {
+    logger.error("cannot accept the loss of records: failed to save the operator's decision", {
       log: partition.log.name,
       reason: error.message,
     });

@@ -205,7 +205,7 @@ export class IsrManager {
         // state arrives in the metadata. Meanwhile, the members of both the old ISR and the proposed ISR count as in
         // sync.
         this.#parts.logger.info(
-          "the state of the partition changed while its ISR change was in progress",
+          "the controller has a newer partition state; the ISR change stays pending until that state arrives",
           fields,
         );
         return true;

@@ -151,7 +151,7 @@ export class LogRepairs {
     const { highWatermark, logEndOffset: from } = log;
     const to = new BatchView(records!).baseOffset;
     if (to >= from) return resume(followed, backoffMs);
-    logger.warn("truncating a log, because it ends in the middle of a batch of the leader", {
+    logger.warn("truncating a log, because its end offset is inside one of the leader's batches", {
       partition: followed.name,
       from,
       to,

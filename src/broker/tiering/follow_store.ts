@@ -117,7 +117,8 @@ export class StoreFollower implements StoreRights {
     await log.truncateFullyAndStartAt(offset);
     partition.fetches.finish();
     this.#parts.logger.info(
-      "clearing a local log that does not match remote storage; it continues after the last stored record",
+      "cleared a local log that did not match remote storage; the log now starts after the last record " +
+        "in remote storage",
       {
         ...{ partition: log.name, logEndOffset, offset },
       },

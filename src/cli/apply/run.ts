@@ -108,7 +108,8 @@ export async function runExport(options: ExportOptions, context: CliContext): Pr
     const filtered = names.filter((name) => name === "topics" || name === "schemas");
     if (filtered.length > 0 && await isHidden(target.cluster, "_schemas")) {
       target.note(
-        `the export may be incomplete: it has only the ${filtered.join(" and ")} that this user may see`,
+        `the export may be incomplete: it contains only the ${filtered.join(" and ")} that this user is ` +
+          "authorized to see",
       );
     }
     if (options.only.length > 0) return await exportCluster(target, options.only);

@@ -14,8 +14,8 @@ export async function makeCertificates(options: CertificateOptions, context: Cli
   const { disk, clock } = context.platform;
   if (nodes.length + clients.length === 0) {
     throw new UsageError(
-      "nothing to create a certificate for; pass the hosts of a node (such as node-1,10.0.0.1) or " +
-        "--client NAME",
+      "missing node or client for the certificate; pass the hosts of a node (such as node-1,10.0.0.1), " +
+        "or pass --client NAME",
     );
   }
   const holders = [
@@ -40,7 +40,9 @@ export async function makeCertificates(options: CertificateOptions, context: Cli
 /** Validates the name of a node or client, which is also used as a file name. */
 function nameOf(text: string): string {
   if (/^[\p{L}\p{N}_][\p{L}\p{N}_.:@ -]*$/u.test(text) && text !== "ca") return text;
-  throw new UsageError(`invalid name "${text}"; expected letters, digits and ._:@-, and not "ca"`);
+  throw new UsageError(
+    `invalid name "${text}"; use only letters, digits and the characters ._:@- (the name "ca" is reserved)`,
+  );
 }
 
 async function authorityIn(directory: string, context: CliContext): Promise<Identity> {

@@ -58,7 +58,7 @@ export const electCommand = defineCommand({
     const isNamed = topics.length > 0 || partitions.length > 0;
     if (all === isNamed) {
       throw new UsageError(
-        "either name the partitions (with topic names or --partition) or pass --all, but not both",
+        "select the partitions in exactly one way: by name (topic names, --partition) or with --all",
       );
     }
     return await withCluster(options, context, async (cluster) => {

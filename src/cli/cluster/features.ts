@@ -74,6 +74,7 @@ function namedChange(text: string, features: readonly Feature[]) {
     return { name: feature.name, from: feature.level, to };
   }
   throw new UsageError(
-    `invalid feature level in "${text}"; expected a level from ${feature.level} to ${feature.supportedLevel}`,
+    `invalid feature level in "${text}"; expected a level between ${feature.level} (current) and ` +
+      `${feature.supportedLevel} (highest supported)`,
   );
 }

@@ -128,8 +128,8 @@ async function accessForUsers(options: DashboardOptions, context: CliContext): P
   if (obstacle !== null) {
     throw new UsageError(
       `the dashboard cannot check the passwords of visitors, because the cluster uses ${obstacle}. ` +
-        "Listen on a loopback address, or pass --no-login to let every visitor use this command's " +
-        "credentials",
+        "Listen on a loopback address, or pass --no-login. With --no-login, every visitor uses the " +
+        "credentials of this command",
     );
   }
   const accessFor: AccessFor = (name, password) => {

@@ -30,7 +30,8 @@ export type InstanceOptions = ProgramOptions & ConnectionOptions & { readonly st
 export function checkedApplicationId(id: unknown, how: string): string {
   if (typeof id === "string" && isProgramName(id)) return id;
   throw new UsageError(
-    `invalid application id "${id}"; expected up to 100 letters, digits, ".", "_" and "-": ${how}`,
+    `invalid application id "${id}"; expected up to 100 letters, digits, ".", "_" and "-". Pass a valid ` +
+      `id as ${how}`,
   );
 }
 

@@ -43,7 +43,7 @@ function sectionsOf(text: string): Map<string, string[]> {
     if (token === "{" && entries === null) sections.set(part.trim().toLowerCase(), entries = []);
     else if (token === ";" && entries !== null) entries.push(`${part.trim()};`);
     else if (token === "{" || part.trim() !== "") {
-      throw new Error(`unexpected "${token}" in section ${sections.size}`);
+      throw new Error(`unexpected "${token}" in section number ${sections.size}`);
     } else entries = null;
     part = "";
   }

@@ -1796,10 +1796,10 @@ function AclDialog({ onDone, onClose }) {
       /* @__PURE__ */ jsx(TextField, {
         label: "Host",
         value: host,
-        hint: "An address or a range; by default all"
+        hint: "An address or a range; the default is all hosts"
       }),
       /* @__PURE__ */ jsx(Check, {
-        label: "Deny it, whatever other ACLs allow",
+        label: "Deny, even if other ACLs allow it",
         value: deny
       })
     ]
@@ -1876,7 +1876,7 @@ function QuotaDialog({ onDone, onClose }) {
       /* @__PURE__ */ jsx(TextField, {
         label: "User",
         value: user,
-        hint: "* is the default for all others"
+        hint: "* sets the default for users without their own quota"
       }),
       /* @__PURE__ */ jsx(TextField, {
         label: "Client id",
@@ -1894,7 +1894,7 @@ function QuotaDialog({ onDone, onClose }) {
       /* @__PURE__ */ jsx(TextField, {
         label: "Limit",
         value: limit,
-        hint: "For each broker; rates are per second"
+        hint: "Limits apply per broker; rates are per second"
       })
     ]
   });
@@ -2004,7 +2004,8 @@ function Decisions() {
           /* @__PURE__ */ jsx("code", {
             children: "allow.everyone.if.no.acl.found"
           }),
-          " opens resources without any ACL."
+          " ",
+          "allows access to resources that have no ACL."
         ]
       })
     ]
@@ -2022,7 +2023,7 @@ function Access({ tab = "" }) {
     children: [
       /* @__PURE__ */ jsx(PageHead, {
         title: "Access",
-        lead: "Users with a password, their permissions and their limits."
+        lead: "SCRAM users, ACLs and quotas."
       }),
       /* @__PURE__ */ jsx(Tabs, {
         label: "Parts of access",
@@ -2105,7 +2106,7 @@ function MorePartitions({ topic, onClose }) {
     onClose,
     children: [
       /* @__PURE__ */ jsx("p", {
-        children: "Records that have the same key go to another partition from then on, so their order across the change is not kept. Partitions cannot be taken away again."
+        children: "After the change, a key may map to a different partition, so records with the same key may be read out of order. Partitions cannot be removed later."
       }),
       /* @__PURE__ */ jsx(TextField, {
         label: "New number of partitions",
@@ -2192,7 +2193,7 @@ function ConfigTable({ owner, children }) {
           return /* @__PURE__ */ jsx(Panel, {
             flush: true,
             children: rows.length === 0 ? /* @__PURE__ */ jsx(Empty, {
-              title: "No config has this in its name"
+              title: "No config name matches"
             }) : /* @__PURE__ */ jsx(ColumnTable, {
               label: "Configs",
               rows,
@@ -2292,7 +2293,7 @@ function BalanceButton() {
       start,
       onClose: close,
       children: /* @__PURE__ */ jsx("p", {
-        children: "Moves replicas and preferred leaders so that each broker has its share."
+        children: "Moves replicas and preferred leaders to spread them evenly across the brokers."
       })
     })
   });
@@ -2309,7 +2310,7 @@ function DrainDialog({ id, onClose }) {
     children: [
       /* @__PURE__ */ jsxs("p", {
         children: [
-          "Moves all replicas to other brokers. It gets no new ones until you reset its config",
+          "Moves all replicas to other brokers. This broker gets no new replicas until you reset its config",
           " ",
           /* @__PURE__ */ jsx("code", {
             children: "cordoned.log.dirs"
@@ -2383,7 +2384,7 @@ function Connections() {
       /* @__PURE__ */ jsx(PageHead, {
         title: "Connections",
         crumb: { label: "Brokers", href: "#/brokers" },
-        lead: "The clients that are connected to the brokers, with the bytes that a broker has received and sent."
+        lead: "The clients that are connected to the brokers. Received and sent bytes are counted at the broker."
       }),
       /* @__PURE__ */ jsxs("div", {
         class: "stack",
@@ -2471,12 +2472,12 @@ function ProgramList() {
         /* @__PURE__ */ jsx("code", {
           children: "stream.deploy.enable=true"
         }),
-        " run what ",
+        " run the programs that you deploy with",
+        " ",
         /* @__PURE__ */ jsx("code", {
           children: "sluice stream deploy"
         }),
-        " ",
-        "gives them."
+        "."
       ]
     })
   });
@@ -2552,7 +2553,7 @@ function ProgramPage({ name }) {
                 address: path("programs", name),
                 list: "programs",
                 onClose: close,
-                children: "It stops on all brokers. Its group and its topics stay."
+                children: "The program stops on all brokers. Its group and its topics are kept."
               })
             })
           ]
@@ -2988,7 +2989,7 @@ function CompatibilityDialog({ subject, level, onDone, onClose }) {
       label: "Level",
       value: chosen,
       options: LEVELS.map((one) => [one, one]),
-      hint: "BACKWARD: the new schema reads old data. FORWARD: the old one reads new data."
+      hint: "BACKWARD: the new schema reads old data. FORWARD: the old schema reads new data."
     })
   });
 }
@@ -3162,7 +3163,7 @@ function PartitionMap() {
                 class: "gate in-sync",
                 children: "0"
               }),
-              " follows, in sync"
+              " in-sync follower"
             ]
           }),
           /* @__PURE__ */ jsxs("span", {
@@ -3171,7 +3172,7 @@ function PartitionMap() {
                 class: "gate behind",
                 children: "0"
               }),
-              " behind or away"
+              " lagging or offline"
             ]
           }),
           /* @__PURE__ */ jsxs("span", {
@@ -3398,7 +3399,7 @@ function Brokers() {
     children: [
       /* @__PURE__ */ jsxs(PageHead, {
         title: "Brokers",
-        lead: "The brokers with their leaders and replicas. Controllers vote on the metadata; one of them is active.",
+        lead: "The brokers with their leaders and replicas. The controllers form the metadata quorum; one controller is active.",
         children: [
           /* @__PURE__ */ jsx("a", {
             class: "button",
@@ -3568,7 +3569,7 @@ function FirstRecord() {
       title: "Send the first record",
       children: [
         /* @__PURE__ */ jsx("p", {
-          children: "Nothing has been written yet. Topics come into being when something is produced to them; these two lines create one and read it:"
+          children: "Nothing has been written yet. A topic is created when a client first produces to it. These two commands create a topic and read it:"
         }),
         /* @__PURE__ */ jsx("pre", {
           children: \`echo '{"hello":"world"}' | sluice produce greetings\${option}
@@ -3577,7 +3578,7 @@ sluice consume greetings --from start\${option}\`
         /* @__PURE__ */ jsxs("p", {
           class: "quiet",
           children: [
-            "Any Kafka client works: its bootstrap server is ",
+            "You can use any Kafka client with the bootstrap server ",
             /* @__PURE__ */ jsx("code", {
               children: address
             }),
@@ -3793,7 +3794,7 @@ function Flow() {
     children: [
       /* @__PURE__ */ jsx(PageHead, {
         title: "Flow",
-        lead: "The width of a band shows records per second. Groups move on when they commit."
+        lead: "The width of a band shows records per second. The rate of a group is measured from its committed offsets."
       }),
       /* @__PURE__ */ jsxs("div", {
         class: "stack",
@@ -4000,7 +4001,7 @@ function Moves({ moves }) {
 }
 function meaningOf({ before, after }) {
   if (before === null)
-    return "a first position";
+    return "first committed offset";
   if (after === before)
     return "no change";
   return after < before ? \`\${count(before - after)} read again\` : \`\${count(after - before)} skipped\`;
@@ -4082,7 +4083,7 @@ function ResetGroup({ group: { groupId, topics }, onClose }) {
     onClose,
     children: [
       /* @__PURE__ */ jsx("p", {
-        children: "The next member begins where you say: records before that are skipped, records after it are read again."
+        children: "The next member starts at the position that you choose. It skips earlier records and reads all later records, even if the group has read them before."
       }),
       /* @__PURE__ */ jsxs("div", {
         class: "row end",
@@ -4121,7 +4122,7 @@ function DeleteGroup({ group: { groupId }, onClose }) {
     address: path("consumer-groups", groupId),
     list: "groups",
     onClose,
-    children: "Its committed offsets are deleted: consumers that return start as if they had never read anything."
+    children: "The committed offsets of the group are deleted. Consumers that join later start as a new group."
   });
 }
 function RedriveGroup({ group: { groupId }, onClose }) {
@@ -4141,7 +4142,7 @@ function RedriveGroup({ group: { groupId }, onClose }) {
     onClose,
     children: [
       /* @__PURE__ */ jsx("p", {
-        children: "Each is appended to its topic as a new record, which all readers of the topic see."
+        children: "Each dead letter is appended to its original topic as a new record. All consumers of that topic see it."
       }),
       result !== null && /* @__PURE__ */ jsxs(Note, {
         children: [
@@ -4274,7 +4275,7 @@ function Groups() {
               title: groups.value === null ? "Loading" : "No groups yet",
               children: [
                 /* @__PURE__ */ jsx("p", {
-                  children: "Consumers of one group share the partitions of a topic. This one would begin with the first record:"
+                  children: "Consumers of one group share the partitions of a topic. This command starts a group at the first record:"
                 }),
                 /* @__PURE__ */ jsx("pre", {
                   children: "sluice consume greetings --group my-group --from start"
@@ -4342,7 +4343,7 @@ function Positions({ group }) {
           if (lag === 0)
             return "";
           const ageMs = history.ageOf(topic, partition, offset);
-          return ageMs === null ? "longer than seen" : duration(ageMs);
+          return ageMs === null ? "longer than the recorded history" : duration(ageMs);
         }
       },
       {
@@ -4361,7 +4362,7 @@ function Members({ group: { members } }) {
       title: "No members",
       children: /* @__PURE__ */ jsx("p", {
         class: "quiet",
-        children: "Its positions are kept; the next member goes on from there. They can be moved now."
+        children: "The committed offsets are kept, and the next member continues from them. You can reset them now."
       })
     });
   }
@@ -4465,7 +4466,7 @@ function Group() {
                 children: groups.value !== null && /* @__PURE__ */ jsxs("p", {
                   class: "quiet",
                   children: [
-                    "It may have been deleted, or its positions have expired. ",
+                    "It may have been deleted, or its offsets may have expired. ",
                     /* @__PURE__ */ jsx("a", {
                       href: "#/groups",
                       children: "All groups"
@@ -4548,38 +4549,38 @@ function Group() {
 var deeds = {
   stop: {
     label: "Stop",
-    effect: "It is told to end (SIGTERM). It hands its leaderships over first, so clients hardly notice.",
+    effect: "The node shuts down cleanly (SIGTERM). It first moves its partition leaders to other brokers, so clients hardly notice.",
     isHarsh: false
   },
   start: {
     label: "Start",
-    effect: "It comes back with the data it had, catches up, and joins the ISRs again.",
+    effect: "The node starts with its existing data, catches up, and joins the ISRs again.",
     isHarsh: false
   },
   restart: {
     label: "Restart",
-    effect: "It is shut down cleanly and started again, as in a rolling upgrade.",
+    effect: "The node shuts down cleanly and starts again, as in a rolling upgrade.",
     isHarsh: false
   },
   kill: {
     label: "Kill",
-    effect: "It dies at once (SIGKILL), as in a power cut. Its partitions have no leader until the controller elects others.",
+    effect: "The node stops immediately (SIGKILL), as in a power failure. The partitions that it leads have no leader until the controller elects new leaders.",
     isHarsh: true
   },
   isolate: {
     label: "Isolate",
-    effect: "It is cut off from the other nodes, but clients can still reach it. It is fenced, its partitions get new leaders, and writes to it are rejected.",
+    effect: "The node loses its connections to the other nodes, but clients can still reach it. The controller fences it and elects new leaders. Writes to this node are rejected.",
     isHarsh: true
   },
   heal: { label: "Heal", effect: "Its connections to the other nodes work again.", isHarsh: false },
   fence: {
     label: "Freeze",
-    effect: "The process stands still (SIGSTOP), as in a very long pause. It sends no heartbeats, so the controller fences it.",
+    effect: "The process is suspended (SIGSTOP), as in a very long pause. It sends no heartbeats, so the controller fences it.",
     isHarsh: true
   },
   unfence: {
     label: "Thaw",
-    effect: "The process goes on. It finds out what it missed and takes part again.",
+    effect: "The process resumes, catches up, and rejoins the cluster.",
     isHarsh: false
   }
 };
@@ -4701,7 +4702,7 @@ function Laboratory() {
     children: [
       /* @__PURE__ */ jsx(PageHead, {
         title: "Failure laboratory",
-        lead: "This cluster is a demo on your machine: break it and watch. Producers and consumers go on all the while."
+        lead: "This cluster is a demo on your machine: cause a failure and watch the result. Producers and consumers keep running."
       }),
       chosen.value !== null && /* @__PURE__ */ jsx(Confirm, {
         ...chosen.value,
@@ -4927,7 +4928,7 @@ function NodePanel() {
   }
   const { nodeId, apis, process, uptimeMs } = local;
   const busiest = apis.toSorted((a, b) => b.requestsPerSecond - a.requestsPerSecond).slice(0, SHOWN2);
-  const cost = \`up \${duration(uptimeMs)}, \${Math.round(process.cpuPercent)} % of a core, \` + \`\${bytes(process.residentBytes)} of memory, event loop \${duration(process.maxLoopDelayMs)} late at most\`;
+  const cost = \`up \${duration(uptimeMs)}, \${Math.round(process.cpuPercent)} % of a core, \` + \`\${bytes(process.residentBytes)} of memory, maximum event loop delay \${duration(process.maxLoopDelayMs)}\`;
   return /* @__PURE__ */ jsx(Panel, {
     title: \`Requests to broker \${nodeId}\`,
     flush: true,
@@ -5049,7 +5050,7 @@ function Headline() {
   const list = troubles.value;
   const brokers = brokerViews.value;
   if (list.length === 0) {
-    const word = brokers.length === 1 ? "The broker serves" : \`All \${brokers.length} brokers serve\`;
+    const word = brokers.length === 1 ? "The broker is online" : \`All \${brokers.length} brokers are online\`;
     const partitions = topicShapes.value.flatMap(({ isInternal, partitions }) => partitions.map(() => ({ isInternal })));
     const inSync = \`; \${withInternal("partition", partitions)}, every replica in sync\`;
     return /* @__PURE__ */ jsxs(Fragment, {
@@ -5155,7 +5156,7 @@ var charts = [
   },
   {
     title: "Time to fetch",
-    aside: (node) => \`broker \${node}, waiting for records included\`,
+    aside: (node) => \`broker \${node}, including the wait for records\`,
     format: duration,
     filled: false,
     lines: [
@@ -5293,7 +5294,7 @@ function QuorumTable() {
       class: "body",
       children: /* @__PURE__ */ jsx(Note, {
         tone: "bad",
-        children: "No active controller answers. Partitions go on serving as they are; nothing can be created, elected or changed until a majority of the voters is there again."
+        children: "No active controller responds. The current leaders keep serving their partitions. Leader elections and metadata changes are not possible until a majority of the voters is online again."
       })
     });
   }
@@ -5390,7 +5391,7 @@ function Quorum() {
     children: [
       /* @__PURE__ */ jsx(PageHead, {
         title: "Quorum and replication",
-        lead: "The metadata log is agreed on by a majority of the voters (KRaft); partitions are copied from their leaders."
+        lead: "A majority of the voters commits the metadata log (KRaft). Followers replicate each partition from its leader."
       }),
       /* @__PURE__ */ jsxs("div", {
         class: "stack",
@@ -5559,7 +5560,7 @@ function TrimDialog({ topic, partitions, onClose }) {
     onClose,
     children: [
       /* @__PURE__ */ jsx("p", {
-        children: "The topic and its offsets stay. This cannot be undone."
+        children: "The records are deleted permanently. The topic is kept, and offsets do not change."
       }),
       /* @__PURE__ */ jsx(Choice, {
         label: "Delete",
@@ -5782,7 +5783,7 @@ function TargetFields2({ target: { cluster, topic } }) {
         label: "To cluster",
         value: cluster,
         options: clusters.map(({ name, href }) => [name === own ? "" : href, name]),
-        hint: cluster.value === "" ? undefined : "Schema ids are copied unchanged; the other registry must know them."
+        hint: cluster.value === "" ? undefined : "Schema ids are copied unchanged; they must exist in the registry of the target cluster."
       }),
       /* @__PURE__ */ jsx(Choice, {
         label: "To topic",
@@ -5955,7 +5956,7 @@ function ExportDialog({ search, columns, onClose }) {
         label: "Format",
         value: ending,
         options: [["jsonl", "JSON lines"], ["csv", "CSV"]],
-        hint: ending.value === "csv" ? "With your columns. Text that begins like a formula gets an apostrophe." : "The exact bytes; sluice produce --format json reads it."
+        hint: ending.value === "csv" ? "Includes your columns. An apostrophe is added before text that looks like a spreadsheet formula." : "Keeps the exact bytes. You can import the file with sluice produce --format json."
       }),
       status
     ]
@@ -6038,8 +6039,9 @@ function followTopic({ topic, terms, onRecords, onProblem }, stop) {
     onProblem(JSON.parse(event.data).detail);
   });
   source.onerror = () => {
-    if (source.readyState === EventSource.CLOSED)
-      onProblem("The server refused to follow this topic.");
+    if (source.readyState === EventSource.CLOSED) {
+      onProblem("The server refused to stream new records of this topic.");
+    }
   };
 }
 
@@ -6222,8 +6224,8 @@ class RecordSearch {
 
 var PREVIEW = 160;
 var transactionNotes = {
-  aborted: "Its transaction was aborted. Consumers of committed records skip it.",
-  pending: "Its transaction is open, or follows an open one. Consumers of committed records wait before it."
+  aborted: "The transaction of this record was aborted. Consumers with read_committed skip the record.",
+  pending: "This record is in or after an open transaction. Consumers with read_committed cannot read it yet."
 };
 function preview(text) {
   return visibleLines((text ?? "null").slice(0, PREVIEW).replaceAll(\`\\r
@@ -6717,7 +6719,7 @@ function CreateTopic({ onClose }) {
             min: 1,
             value: partitions,
             class: "grow",
-            hint: "The most consumers of a group that can share the topic"
+            hint: "Limits how many consumers of one group can read the topic in parallel"
           }),
           /* @__PURE__ */ jsx(TextField, {
             label: "Replicas",
@@ -6725,7 +6727,7 @@ function CreateTopic({ onClose }) {
             min: 1,
             value: replicas,
             class: "grow",
-            hint: live === 1 ? "One broker serves" : \`\${live} brokers serve\`
+            hint: live === 1 ? "One broker is online" : \`\${live} brokers are online\`
           })
         ]
       }),
@@ -6733,7 +6735,7 @@ function CreateTopic({ onClose }) {
         label: "Configs",
         value: configs,
         placeholder: "retention.ms=86400000",
-        hint: "One name=value per line; others keep their defaults"
+        hint: "One name=value per line; other configs keep their defaults"
       })
     ]
   });
@@ -6956,7 +6958,7 @@ function DeleteTopic({ topic: { name, records, sizeBytes }, onClose }) {
       " ",
       "records (",
       bytes(sizeBytes),
-      ") go away on every broker, and nothing brings them back. Producers that go on may create the topic anew, empty."
+      ") are permanently deleted from every broker. A running producer may create the topic again."
     ]
   });
 }

@@ -26,7 +26,7 @@ export const pageEndpoints: readonly Endpoint<Session>[] = [
   filtered("/", async ({ request }) => (await assets()).pageResponse(request)),
   get("/assets/{file}", [], async ({ request, params }) => {
     const response = (await assets()).assetResponse(request, params["file"]!);
-    if (response === null) throw new Problem(404, "unknown file of the dashboard; reload the page");
+    if (response === null) throw new Problem(404, "the dashboard has no such file; reload the page");
     return response;
   }),
   get("/dashboard/session", [], (_, session) => jsonAnswer(session)),

@@ -30,8 +30,8 @@ export function registryListeners(config: BrokerConfig, logger: Logger): Registr
     const isSecure = match[1]!.toLowerCase() === "https";
     if (isSecure && !config.get("http.tls")) {
       throw new UsageError(
-        `${NAME}: the HTTPS listener "${text}" requires http.tls=true; set it, and the listener will ` +
-          "use the same key and certificate as the HTTP server",
+        `${NAME}: the HTTPS listener "${text}" requires TLS; set http.tls=true. The listener then uses ` +
+          "the key and certificate of the HTTP server",
       );
     }
     if (!isLoopback(address.host) && !config.get("http.login")) {

@@ -113,7 +113,9 @@ export class RemoteServer {
     return {
       ...anybody,
       demandChange() {
-        if (isReadOnly) throw new Problem(403, "this dashboard runs with --read-only");
+        if (isReadOnly) {
+          throw new Problem(403, "changes are not allowed, because this dashboard runs with --read-only");
+        }
       },
       noteChange() {
         if (!isNoted) onChange(change);

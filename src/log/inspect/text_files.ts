@@ -35,8 +35,8 @@ function epochEntries(bytes: Uint8Array): TextEntry[] {
     const [epoch, startOffset] = [checkpointNumber(epochText), checkpointNumber(offsetText)];
     if (before !== null && (epoch <= before.epoch || startOffset <= before.startOffset)) {
       throw new DecodeError(
-        `cannot read checkpoint: out of order: epoch ${epoch} at offset ${startOffset} follows epoch ` +
-          `${before.epoch} at ${before.startOffset}`,
+        `cannot read checkpoint: the epochs are out of order (epoch ${epoch} at offset ${startOffset} ` +
+          `follows epoch ${before.epoch} at offset ${before.startOffset})`,
       );
     }
     return before = { epoch, startOffset };

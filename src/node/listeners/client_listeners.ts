@@ -275,8 +275,8 @@ function refuseFixed(config: BrokerConfig, trial: BrokerConfig, among: string): 
     const role = name === among ? "the inter-broker listener" : "a controller listener";
     const advice = old === undefined ? "leave it out" : `keep ${name}://${formatAddress(old.address)}`;
     throw new UsageError(
-      `listeners: cannot add, change or remove ${name} while the node is running, because it is ` +
-        `${role}; ${advice}, or restart the node with the new config`,
+      `listeners: cannot add, change or remove the listener ${name} while the node is running, because ` +
+        `it is ${role}. Either ${advice}, or restart the node with the new config`,
     );
   }
 }

@@ -40,8 +40,8 @@ export function refuseOpenPeers(config: BrokerConfig): void {
     (wanted.startsWith("SASL") && !protocol.startsWith("SASL"));
   if (!isLess) return;
   throw new UsageError(
-    `security.inter.broker.protocol: "${wanted}" does not match the inter-broker listener ${listener}, ` +
-      `which uses ${protocol}; use an inter-broker listener with ${wanted}`,
+    `security.inter.broker.protocol is "${wanted}", but the inter-broker listener ${listener} uses ` +
+      `${protocol}; choose an inter-broker listener that uses ${wanted}`,
   );
 }
 

@@ -59,9 +59,9 @@ function missing(name: string, instead: string): UsageError {
 function unsecuredCheck(jaas: JaasEntry | null, { clock }: Platform): CheckToken {
   if (jaas === null) {
     throw new UsageError(
-      "sasl.oauthbearer.jwks.endpoint.url is not set, but OAUTHBEARER needs it to get the keys of the " +
-        "identity provider; set it. For tests only, allow unsigned tokens with OAuthBearerLoginModule in " +
-        "the listener's JAAS config",
+      "OAUTHBEARER cannot get the keys of the identity provider; set " +
+        "sasl.oauthbearer.jwks.endpoint.url. For tests only, you can allow unsigned tokens instead: put " +
+        "OAuthBearerLoginModule in the listener's JAAS config",
     );
   }
   const subjectClaim = jaas.options.get("unsecuredValidatorPrincipalClaimName") ?? "sub";

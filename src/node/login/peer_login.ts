@@ -84,8 +84,8 @@ function peerLogin(
   const login = configuredLogin(mechanism, jaas, { tokens, platform });
   if (login !== null) return login;
   const error = new UsageError(
-    `${use.mechanism}: this node cannot authenticate to other nodes on listener ${listener} with ` +
-      `${mechanism}; use one of ${SASL_MECHANISMS.join(", ")}, and set username and password in ` +
+    `${use.mechanism}: this node cannot authenticate to other nodes with the mechanism ${mechanism} on ` +
+      `listener ${listener}. Use one of ${SASL_MECHANISMS.join(", ")}, and set username and password in ` +
       `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`,
   );
   if (!config.isSingleNode) throw error;

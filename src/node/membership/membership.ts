@@ -74,8 +74,8 @@ export async function findMembership(
   const wantedId = config.get("cluster.id");
   if (existing === null && found !== null && wantedId !== null && wantedId !== found.clusterId) {
     throw new UsageError(
-      `cluster.id: "${wantedId}" does not match the cluster at ${members.map(formatAddress).join()}, ` +
-        `which is ${found.clusterId}; set that id or leave it unset`,
+      `cluster.id is "${wantedId}", but the cluster at ${members.map(formatAddress).join()} has the id ` +
+        `${found.clusterId}; set cluster.id to that id, or remove the config`,
     );
   }
   const controllers = found?.controllers ?? notes.controllers;
@@ -142,7 +142,8 @@ export async function nodeIdOf(
     const id = config.get("node.id");
     if (id !== joining?.leaderId) return id;
     throw new UsageError(
-      `node.id: "${id}" is in use by the active controller of the cluster; set another id, or leave it unset`,
+      `node.id: "${id}" is in use by the active controller of the cluster; set another id, or leave ` +
+        "node.id unset",
     );
   }
   if (joining === null) return existing?.nodeId ?? config.get("node.id");

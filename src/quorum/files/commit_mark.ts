@@ -116,10 +116,10 @@ export function checkCommitted(
   const lost = `the metadata log in ${log.directory} has lost the committed offsets ${log.endOffset} to ${
     found.offset - 1
   }`;
-  const accept = `to accept the loss of the newest topics and configs, delete ${path}`;
+  const accept = `delete ${path} (this accepts the loss of the newest topics and configs)`;
   if (found.voters > 1) {
     return logger.warn(
-      `${lost}; waiting for a controller that has them. If no controller has them: ${accept} and ` +
+      `${lost}; waiting for a controller that has them. If no controller has them, ${accept} and ` +
         "restart this node",
     );
   }
@@ -128,7 +128,7 @@ export function checkCommitted(
   if (log.isNew) return mark.remove();
   log.abandon();
   throw new UsageError(
-    `${lost}, and no other controller has a copy. Restore a backup. Alternatively, ${accept}`,
+    `${lost}, and no other controller has a copy. Restore a backup, or ${accept}`,
   );
 }
 
@@ -139,9 +139,9 @@ export function checkCommitted(
 export function checkTruncation(endOffset: Offset, { found, path }: CommitMark): void {
   if (found === null || endOffset >= found.offset) return;
   throw new UsageError(
-    `the active controller is missing the committed metadata offsets ${endOffset} to ` +
-      `${found.offset - 1}, which this node has. Stop all nodes and run "sluice cluster recover" on this ` +
-      `node's directory, or delete ${path} to discard this node's metadata`,
+    `this node has the committed metadata offsets ${endOffset} to ${found.offset - 1}, but the active ` +
+      `controller does not. To keep them, stop all nodes and run "sluice cluster recover" on this node's ` +
+      `directory. To discard this node's metadata, delete ${path}`,
   );
 }
 

@@ -108,8 +108,8 @@ function checkMeta(path: string, found: MetaProperties, expected: ExpectedMeta):
   if (expected.clusterId !== undefined && found.clusterId !== expected.clusterId) {
     throw new UsageError(
       `${path} belongs to cluster ${found.clusterId}, but this node is configured for cluster ` +
-        `${expected.clusterId}: give it another data directory, or remove this one if its data is no ` +
-        "longer needed",
+        `${expected.clusterId}: give this node another data directory, or delete the current directory if ` +
+        "its data is no longer needed",
     );
   }
 }

@@ -28,7 +28,7 @@ export function checkerOf(definitions: Definitions): Check {
       const { valid, errors } = validate(value, lookup["#/$defs/0"]!, "2020-12", lookup);
       return valid ? null : describe(errors, lookup, value);
     } catch (error) {
-      throw new SchemaError(`the schema cannot check this data: ${messageOf(error)}`);
+      throw new SchemaError(`cannot validate the data against the schema: ${messageOf(error)}`);
     }
   };
 }

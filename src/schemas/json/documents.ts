@@ -77,7 +77,7 @@ export class Documents {
     const fragment = hash < 0 ? "" : unescape(reference.slice(hash + 1));
     const document = uri === "" ? this.#identified.get(from.base) : this.#document(uri, from.base);
     if (document === undefined) {
-      throw new SchemaError(`"${reference}" refers to a schema that is not among the references`);
+      throw new SchemaError(`"${reference}" refers to an unknown schema; add that schema to the references`);
     }
     const found = fragment === "" || fragment.startsWith("/")
       ? this.#follow(fragment, document)

@@ -24,7 +24,7 @@ export function finderOf(pattern: string): ((text: string) => boolean) | null {
   const orEnd = new RegExp(`${own.source}|$`, own.flags);
   return (text) => {
     const at = text.search(orEnd);
-    if (at < 0) throw new SchemaError(`pattern ${quoted(pattern)} backtracks too much on a string`);
+    if (at < 0) throw new SchemaError(`cannot match pattern ${quoted(pattern)}: too much backtracking`);
     return at < text.length || own.test(text);
   };
 }

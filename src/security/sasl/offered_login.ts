@@ -42,8 +42,8 @@ export class OfferedLogin implements ClientLogin {
     if (next === undefined || (next === "PLAIN" && this.who.isToken === true)) return false;
     if (next === "PLAIN" && !this.#isEncrypted && !isLoopback(address.host)) {
       throw new Error(
-        "the server supports only PLAIN, which sends the password unencrypted; use TLS, or set " +
-          "sasl.mechanism=PLAIN to send it anyway",
+        "the server supports only PLAIN, which sends the password unencrypted; use TLS, " +
+          "or set sasl.mechanism=PLAIN to allow this",
       );
     }
     this.#login = passwordLogin(next, this.who, this.#platform)!;

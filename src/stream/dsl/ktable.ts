@@ -128,8 +128,7 @@ export class KTable<K, V> {
     const made = this[parts];
     if (made.hasVersions) {
       throw new UsageError(
-        "suppress: cannot be used on a versioned table, because such a table also forwards out-of-order " +
-          "updates",
+        "suppress: a versioned table is not supported, because it also forwards out-of-order updates",
       );
     }
     const options = typeof suppressed === "function" ? suppressed(made.closesAfterMs) : suppressed;

@@ -118,8 +118,8 @@ export class StreamInstance {
   #explained(error: unknown): unknown {
     if (!(error instanceof BrokerError && error.code === ErrorCode.INCONSISTENT_GROUP_PROTOCOL)) return error;
     return new UsageError(
-      `the application id "${this.#options.topology.applicationId}" is already in use, by a different ` +
-        "stream program (other sources or stores) or by a consumer group; stop those clients first, or " +
+      `the application id "${this.#options.topology.applicationId}" is already in use by a consumer ` +
+        "group, or by a stream program that has different sources or stores. Stop those clients first, or " +
         "give this program another application id",
     );
   }
@@ -133,8 +133,9 @@ export class StreamInstance {
     if (this.#stalls.count < MAX_STALLS) return;
     throw new StuckError(
       `failed to commit the results of ${stall.records} in ${MAX_STALLS} attempts, because processing ` +
-        `took ${Math.round(stall.ms)} ms (${error.message}). Raise --session-timeout if the code blocks, ` +
-        "or transaction.timeout.ms if it is asynchronous; higher values delay failover after a crash",
+        `took ${Math.round(stall.ms)} ms (${error.message}). If your code blocks, raise ` +
+        "--session-timeout. If your code is asynchronous, raise transaction.timeout.ms. Higher values " +
+        "delay failover after a crash",
     );
   }
 

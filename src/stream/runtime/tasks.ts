@@ -272,7 +272,7 @@ export class Tasks {
     const letter = deadLetter(failure, partition, (record) => limits.fits(topic, record));
     if (letter.value === null && failure.record.value !== null) {
       clusters.writes.options.logger.warn(
-        `a record is too large for "${topic}", and was written without its value`,
+        `a failed record is too large for the topic "${topic}", so it was written there without its value`,
         {
           reason: new RecordFailure(failure, partition).message,
         },

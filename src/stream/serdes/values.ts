@@ -149,7 +149,9 @@ function nearestJson(value: unknown, depth: number): string | undefined {
   if (typeof (value as Fields)["toJSON"] === "function") return JSON.stringify(value);
   if (type === "Uint8Array") return `"${base64Of(value)}"`;
   if (OPAQUE_BYTES.has(type)) {
-    throw new UsageError(`an object of type ${type} cannot be represented in JSON; expected a Uint8Array`);
+    throw new UsageError(
+      `an object of type ${type} cannot be represented in JSON; convert it to a Uint8Array`,
+    );
   }
   if (type === "Array" || type === "Set") {
     return `[${Array.from(value as Iterable<unknown>, (one) => inner(one) ?? "null").join()}]`;

@@ -67,7 +67,8 @@ export async function readHistory(store: ObjectStore, clusterId: string): Promis
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     throw new StoreError(
-      `${error.message}; a running cluster repairs this object; if the cluster is stopped, delete the object`,
+      `${error.message}. If the cluster is running, it repairs this object. If the cluster is stopped, ` +
+        "delete the object",
     );
   }
 }

@@ -34,15 +34,16 @@ export async function discardDiverging(parts: Reconciliation): Promise<void> {
       ? "this broker may no longer be the leader"
       : `the log is damaged: ${log.damage}`;
     throw new StoreError(
-      `the local log ${log.name} differs from its segments in remote storage, which cannot be corrected ` +
-        `now: ${why}`,
+      `the local log ${log.name} differs from its segments in remote storage, and this cannot be ` +
+        `corrected now: ${why}`,
     );
   }
   await stored.discard(
     new Map(diverging.map(({ segment, offset }) => [stemOf(stored.keyOf(segment)), offset])),
   );
   logger.warn(
-    "discarded records in remote storage, because the leader's log does not have them after a restore or an unclean election",
+    "discarded records in remote storage that the leader's log does not have; the cause is a restore or " +
+      "an unclean election",
     {
       partition: log.name,
       from: diverging.reduce((lowest, { offset }) => Math.min(lowest, offset), Infinity),
@@ -86,8 +87,8 @@ export async function continueBehindStore(parts: Reconciliation): Promise<void> 
   await log.truncateFullyAndStartAt(endOffset);
   log.beginEpoch(latestEpoch);
   logger.warn(
-    "the local log was lost; it now starts after the last record in remote storage, and records that " +
-      "were not uploaded are lost",
+    "the local log was lost, including all records that were not uploaded; the new log starts after the " +
+      "last record in remote storage",
     {
       partition: log.name,
       offset: endOffset,

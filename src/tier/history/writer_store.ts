@@ -127,7 +127,9 @@ export class WriterStore extends StoreLayer implements StoreRights {
   async #confirmRemoval(key: string): Promise<void> {
     await this.confirm();
     if (!this.mayRemove(key)) {
-      throw new StoreError(`cannot remove ${key}: the former writer may still need it`);
+      throw new StoreError(
+        `cannot remove ${key}: the cluster that wrote to this remote storage before may still need it`,
+      );
     }
   }
 
@@ -250,8 +252,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
 
   #takeOver({ current: term }: History): Decision {
     this.#parts.logger.warn(
-      "taking over remote storage from another cluster with the same id (one was restored or rebuilt from " +
-        "the other); older objects are kept for remote.storage.takeover.hold.ms",
+      "taking over remote storage from another cluster that has the same id, after a restore or a " +
+        "rebuild; existing objects are kept for the time set in remote.storage.takeover.hold.ms",
     );
     return { state: "firm", takeover: { wallMs: Math.floor(this.#parts.platform.clock.wallMs()), term } };
   }

@@ -75,7 +75,9 @@ async function readManifest(
   const listed = objects[MANIFEST];
   if (listed !== undefined) return (await readManifests(store, [listed])).segments.get(key);
   if (!await hasObject(store, key + MANIFEST)) return undefined;
-  throw new StoreError(`cannot repair ${key}: its manifest is not listed yet`);
+  throw new StoreError(
+    `cannot repair ${key}: its manifest exists, but does not appear in the listing of remote storage yet`,
+  );
 }
 
 /**

@@ -127,7 +127,8 @@ export class MarkedStore extends StoreLayer {
       const objection = whyNotMark();
       if (objection !== null) {
         throw new StoreError(
-          `${url} has no object ${this.#mark}, which marks the storage of this cluster: ${objection}`,
+          `the remote storage ${url} has no object ${this.#mark} (the marker of this cluster), and ` +
+            `this node cannot create it: ${objection}`,
         );
       }
       await this.#leaveMark();

@@ -197,7 +197,10 @@ Deno.test("a controller keeps its log when the two others have begun again with 
   cluster.onFailure = (error) => failures.push(String(error));
   await cluster.startNode(3);
   await cluster.until(() => failures.length > 0);
-  assert.match(failures[0]!, /is missing the committed metadata offsets \d+ to \d+.*cluster recover/);
+  assert.match(
+    failures[0]!,
+    /has the committed metadata offsets \d+ to \d+, but the active controller does not.*cluster recover/,
+  );
   assert.deepEqual(cluster.disk(3).readFile(FIRST_SEGMENT), before);
   await cluster.stop();
 });

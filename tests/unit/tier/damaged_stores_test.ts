@@ -182,7 +182,7 @@ Deno.test("tier: a partition whose whole folder is gone begins later, and says s
   const { objects, leader } = await storedPartition();
   objects.clear();
   const tier = leader();
-  await assert.rejects(work(tier), /no segment for offsets 0 to 40 yet/);
+  await assert.rejects(work(tier), /no segment for offsets 0 to 40 of \S+ yet/);
   time.advance(TIER_TIMES.listingMs);
   await work(tier);
   assert.equal(tier.startOffset, 40);

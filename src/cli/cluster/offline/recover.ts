@@ -131,7 +131,7 @@ async function checkLost(
   const strangers = lost.filter((id) => !others.some((voter) => voter.id === id));
   if (strangers.length > 0) {
     throw new UsageError(
-      `--lost: node ${strangers.join()} is not one of the other voters; choose from ` +
+      `--lost: node ${strangers.join()} is not one of the other voters; the other voters are ` +
         `${others.map(({ id }) => id).join()}`,
     );
   }

@@ -28,8 +28,8 @@ function toDump(path: string, { process }: CliContext): KnownFile {
   const file = knownFile(path);
   if (file === null) {
     throw new UsageError(
-      `unknown file type "${path}"; expected a file such as orders-0/00000000000000000000.log, .index, ` +
-        ".timeindex, .snapshot, or a checkpoint",
+      `cannot dump "${path}": unknown file type; pass a checkpoint file, or a file that ends in .log, ` +
+        ".index, .timeindex or .snapshot, such as orders-0/00000000000000000000.log",
     );
   }
   if (file.partition !== null || path.includes("/")) return file;

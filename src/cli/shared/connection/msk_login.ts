@@ -48,7 +48,10 @@ export function mskLogin(config: ClientConfig, { platform, process }: CliContext
     const region = BROKER_NAME.exec(server?.host ?? "")?.[1] ?? settings.get("remote.storage.region") ??
       (await finder.profile())?.region;
     if (region === undefined) {
-      throw new Error("the host name of the broker contains no AWS region; set AWS_REGION");
+      throw new Error(
+        "the AWS region for Amazon MSK is unknown, because the broker's host name does not " +
+          "contain it; set AWS_REGION",
+      );
     }
     return mskToken({ credentials: await finder.find(), region, nowMs: platform.clock.wallMs() });
   }, platform);

@@ -75,7 +75,7 @@ export async function drain(cluster: Cluster, options: DrainOptions, context: Cl
     if (code !== ExitCode.DONE) return code;
   }
   throw new CommandError(
-    `cannot drain broker ${options.node}: it gets new replicas as fast as they are moved away`,
+    `cannot drain broker ${options.node}: new replicas keep being assigned to it during the drain`,
   );
 }
 

@@ -98,8 +98,8 @@ export class ProgramAccess {
     const found = [usual, ...listeners].find(({ protocol }) => protocol.startsWith("SASL_"));
     if (found !== undefined) return found;
     throw new UsageError(
-      "cannot run the stream program: this node has no SASL listener; add one. With " +
-        "authorizer.class.name set, each program must log in as the user who deployed it",
+      "cannot run the stream program: this node has no SASL listener. When authorizer.class.name is " +
+        "set, each program must log in as the user who deployed it. Add a SASL listener",
     );
   }
 

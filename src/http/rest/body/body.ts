@@ -118,7 +118,8 @@ export class BodyReader {
     const [oldest] = this.#waiting;
     const problem = new Problem(
       503,
-      `too many requests: ${places} bodies are being received, the limit of http.max.requests`,
+      `too many requests: the server is receiving ${places} request bodies, which is the limit ` +
+        "(http.max.requests)",
     );
     if (this.#parts.clock.monotonicMs() - oldest!.sinceMs < SLOW_MS) throw problem;
     this.#leave(oldest!);

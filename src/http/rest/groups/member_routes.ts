@@ -168,7 +168,7 @@ function unknownMember(group: string, consumerId: string | undefined): Problem {
       "the request does not identify a group member; send a registered consumerId, or the memberId and " +
         "generationId from the register response",
     )
-    : new Problem(404, `"${consumerId}" has not registered in group "${group}" at this node`);
+    : new Problem(404, `consumer "${consumerId}" is not registered in group "${group}" on this node`);
 }
 
 export const heartbeatRoute = route({

@@ -39,8 +39,7 @@ const refusals: readonly number[] = [
 export function withRecords(error: unknown, records: readonly string[]): unknown {
   if (!(error instanceof BrokerError && refusals.includes(error.code)) || records.length === 0) return error;
   return new StuckError(
-    `the broker rejected an output record that the program produced from ${records.join(" or ")}: ` +
-      `${error.message}`,
+    `the broker rejected an output record (its input was ${records.join(" or ")}): ${error.message}`,
   );
 }
 

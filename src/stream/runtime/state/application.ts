@@ -133,7 +133,8 @@ export class Application {
       if (!isDenied(error)) throw error;
       keyForm.isSorted = false;
       logger.warn(
-        "the application cannot save its list of stores, so incompatible changes of the program cannot be detected",
+        "the application is not authorized to save its list of stores, so Sluice cannot detect " +
+          "incompatible changes to the program",
         {
           reason: (error as Error).message,
         },
@@ -182,8 +183,8 @@ export class Application {
         .catch((error) => isDenied(error) ? null : Promise.reject(error));
       if (!remembered?.topics.includes(topic)) continue;
       throw new UsageError(
-        `topic "${topic}" belongs to application "${other}"; ` +
-          "give the store or the repartition another name, or this program another application id",
+        `topic "${topic}" belongs to application "${other}"; rename the store or the repartition step, ` +
+          "or give this program another application id",
       );
     }
   }

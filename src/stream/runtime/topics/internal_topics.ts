@@ -60,8 +60,8 @@ export async function prepareTopics(
     else if (found !== partitions) {
       throw new UsageError(
         `internal topic "${name}" has ${found} partitions, but the program needs ${partitions}. To ` +
-          `recreate it, run "sluice stream reset ${topology.applicationId}"; this deletes all state, and ` +
-          "all results are written again",
+          `recreate the topic, run "sluice stream reset ${topology.applicationId}". The reset deletes all ` +
+          "state, and the program then writes all results again",
       );
     }
   };

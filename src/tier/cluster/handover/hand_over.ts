@@ -136,7 +136,8 @@ function openLogs(directories: readonly string[], platform: Platform): Promise<L
   const clean = directories.filter((path) => platform.disk.exists(`${path}/${CLEAN_SHUTDOWN_MARKER}`));
   if (clean.length === 0) {
     throw new UsageError(
-      "the node was not shut down cleanly; start it, stop it normally, and repeat this command",
+      "cannot hand over: the node was not shut down cleanly; start it, stop it normally, and repeat " +
+        "this command",
     );
   }
   return openStoppedLogs(platform, clean);

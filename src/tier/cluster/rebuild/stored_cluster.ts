@@ -157,7 +157,9 @@ function chooseCluster(
     );
   }
   if (wanted !== undefined && !clusters.includes(wanted)) {
-    throw new UsageError(`the remote storage has no cluster ${wanted}, only ${clusters.join(", ")}`);
+    throw new UsageError(
+      `cluster ${wanted} is not in the remote storage; the stored clusters are ${clusters.join(", ")}`,
+    );
   }
   return wanted ?? first;
 }

@@ -191,7 +191,7 @@ Deno.test("dump: a file that is missing or not of a data directory is named", as
   assert.match(missing.stderr, /\/nowhere\/00000000000000000000\.log/);
   const odd = await runCommand(["log", "dump", "letter.txt"]);
   assert.equal(odd.code, 2);
-  assert.match(odd.stderr, /unknown file type "letter\.txt"; expected a file/);
+  assert.match(odd.stderr, /cannot dump "letter\.txt": unknown file type; pass a checkpoint file/);
 });
 
 Deno.test("dump: a reader that goes away ends it quietly", async () => {

@@ -45,7 +45,7 @@ Deno.test("each SASL listener takes its own section or KafkaServer, unless it ha
 Deno.test("a file that cannot be used is named with the reason, and without its passwords", async () => {
   for (
     const [text, reason] of [
-      [`KafkaServer { ${PLAIN} user_a="secret" };`, /logins\.conf: unexpected "}" in section 1$/],
+      [`KafkaServer { ${PLAIN} user_a="secret" };`, /logins\.conf: unexpected "}" in section number 1$/],
       [`KafkaServer { ${PLAIN} user_a="secret";`, /logins\.conf: the last section is not closed$/],
       [`KafkaClient { ${PLAIN}; };`, /has no section KafkaServer for listener in$/],
       [

@@ -35,7 +35,7 @@ for (const [settings, problem] of refused) {
 Deno.test("brokers do not talk in the open when a protection is asked for", () => {
   const asked = (listeners: string, protocol: string, more: Settings = {}) => () =>
     refuseOpenPeers(BrokerConfig.of({ listeners, "security.inter.broker.protocol": protocol, ...more }));
-  assert.throws(asked("PLAINTEXT://:1", "SSL"), /"SSL" does not match .* PLAINTEXT, which uses PLAINTEXT/);
+  assert.throws(asked("PLAINTEXT://:1", "SSL"), /is "SSL", but .* PLAINTEXT uses PLAINTEXT/);
   assert.throws(asked("SSL://:1", "SASL_SSL"), UsageError);
   assert.throws(asked("SASL_PLAINTEXT://:1,SSL://:2", "SASL_SSL"), UsageError);
   const named = { "inter.broker.listener.name": "PLAINTEXT" };

@@ -214,7 +214,7 @@ Deno.test("data that must be a schema is checked as one", () => {
 });
 
 Deno.test("a schema that only refers to itself refuses data with a reason", () => {
-  assert.match(problemOf({ allOf: [{ $ref: "#" }] }, "1"), /^the schema cannot check this data/);
+  assert.match(problemOf({ allOf: [{ $ref: "#" }] }, "1"), /^cannot validate the data against the schema/);
 });
 
 Deno.test("integers that are the same double are told apart by limits, constants and uniqueItems", () => {
@@ -266,5 +266,5 @@ Deno.test("a regular expression that JavaScriptCore gives up on never counts as 
   const cwd = new URL("../../../..", import.meta.url);
   const { stdout, stderr } = await new Deno.Command(bun.command[0], { args: ["-e", script], cwd }).output();
   const [output, errors] = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes));
-  assert.match(output!, /^(.*pattern .* backtracks too much on a string\n){2}$/, output! + errors);
+  assert.match(output!, /^(.*cannot match pattern .*: too much backtracking\n){2}$/, output! + errors);
 });

@@ -148,7 +148,7 @@ Deno.test("a schema that cannot be used says where it is wrong, and what was wan
     [{ anyOf: [{}, "a"] }, /^#\/anyOf\/1 is "a", but must be a schema/],
     [
       { items: { $ref: "other.json" } },
-      /^#\/items\/\$ref: "other.json" refers to a schema that is not among/,
+      /^#\/items\/\$ref: "other.json" refers to an unknown schema; add that schema/,
     ],
     [
       { $ref: "#/definitions/a" },

@@ -33,8 +33,9 @@ export function needsSeveral(config: BrokerConfig, context: CliContext): boolean
   if (others.length > 0 && !config.statics.has("broker.cores")) {
     const count = others.length + 1;
     throw new UsageError(
-      `broker.cores is not set, but ${directoriesOf(config).join()} has the data of ${count} brokers; ` +
-        `pass --cores ${count} to keep all brokers, or --cores 1 to move all data to the first broker`,
+      `cannot start: ${directoriesOf(config).join()} has the data of ${count} brokers, but broker.cores ` +
+        `is not set. Pass --cores ${count} to keep all brokers, or --cores 1 to move all data to the ` +
+        "first broker",
     );
   }
   return others.length > 0 || wantedCores(config, context) > 1;

@@ -36,9 +36,12 @@ export async function stayAfterAll(
     mustSucceed("allow new replicas", await cordonBroker(cluster, node.id, false));
     disk.remove(note);
   } catch (error) {
-    run.logger.error("this broker gets no new replicas, because it is still marked as leaving the cluster", {
-      reason: messageOf(error),
-    });
+    run.logger.error(
+      `failed to clear this broker's "leaving the cluster" mark, so the broker gets no new replicas`,
+      {
+        reason: messageOf(error),
+      },
+    );
   } finally {
     cluster.close();
   }

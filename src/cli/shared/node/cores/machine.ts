@@ -124,10 +124,14 @@ export class Machine {
         const kept = await removeData(this.#config, core, this.#context.platform.disk);
         logger.info("a broker has left the cluster permanently", { core });
         for (const path of kept) {
-          logger.warn("did not delete logs of a removed broker, because they are unknown to the cluster", {
-            core,
-            path,
-          });
+          logger.warn(
+            "kept the directory of a removed broker, because it contains logs that are unknown to the " +
+              "cluster",
+            {
+              core,
+              path,
+            },
+          );
         }
       } catch (error) {
         // The deletion is retried at the next start.

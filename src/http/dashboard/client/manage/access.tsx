@@ -163,8 +163,8 @@ function AclDialog({ onDone, onClose }: DialogProps) {
         hint="read, write, describe, create, delete, alter, describe-configs, alter-configs or all"
       />
       <TextField label="Resource" value={resource} hint={RESOURCE_HINT} />
-      <TextField label="Host" value={host} hint="An address or a range; by default all" />
-      <Check label="Deny it, whatever other ACLs allow" value={deny} />
+      <TextField label="Host" value={host} hint="An address or a range; the default is all hosts" />
+      <Check label="Deny, even if other ACLs allow it" value={deny} />
     </FormDialog>
   );
 }
@@ -238,11 +238,11 @@ function QuotaDialog({ onDone, onClose }: DialogProps) {
       onSubmit={save}
       onClose={onClose}
     >
-      <TextField label="User" value={user} hint="* is the default for all others" />
+      <TextField label="User" value={user} hint="* sets the default for users without their own quota" />
       <TextField label="Client id" value={clientId} />
       <TextField label="Address" value={ip} />
       <Choice label="Quota" value={name} options={QUOTAS.map((one) => [one, one])} />
-      <TextField label="Limit" value={limit} hint="For each broker; rates are per second" />
+      <TextField label="Limit" value={limit} hint="Limits apply per broker; rates are per second" />
     </FormDialog>
   );
 }
@@ -333,7 +333,8 @@ function Decisions() {
       )}
       <p class="quiet">
         Operations that are not listed are denied. The brokers' <code>super.users</code>{" "}
-        may do everything, and <code>allow.everyone.if.no.acl.found</code> opens resources without any ACL.
+        may do everything, and <code>allow.everyone.if.no.acl.found</code>{" "}
+        allows access to resources that have no ACL.
       </p>
     </>
   );
@@ -350,7 +351,7 @@ export function Access({ tab = "" }: { tab?: string | undefined }) {
   const [current, , Body] = tabs.find(([id]) => id === tab) ?? tabs[0];
   return (
     <>
-      <PageHead title="Access" lead="Users with a password, their permissions and their limits." />
+      <PageHead title="Access" lead="SCRAM users, ACLs and quotas." />
       <Tabs
         label="Parts of access"
         items={tabs.map(([id, label]) => ({ label, href: `#/access/${id}`, on: id === current }))}

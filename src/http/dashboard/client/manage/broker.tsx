@@ -105,7 +105,7 @@ export function BalanceButton() {
           start={start}
           onClose={close}
         >
-          <p>Moves replicas and preferred leaders so that each broker has its share.</p>
+          <p>Moves replicas and preferred leaders to spread them evenly across the brokers.</p>
         </MovesDialog>
       )}
     </DialogButton>
@@ -125,7 +125,7 @@ function DrainDialog({ id, onClose }: { id: string; onClose: () => void }) {
       onClose={onClose}
     >
       <p>
-        Moves all replicas to other brokers. It gets no new ones until you reset its config{" "}
+        Moves all replicas to other brokers. This broker gets no new replicas until you reset its config{" "}
         <code>cordoned.log.dirs</code>.
       </p>
       <Check label="Drop a replica when no other broker can take it" value={fewerReplicas} />

@@ -98,8 +98,8 @@ function MorePartitions({ topic, onClose }: { topic: TopicView; onClose: () => v
       onClose={onClose}
     >
       <p>
-        Records that have the same key go to another partition from then on, so their order across the change
-        is not kept. Partitions cannot be taken away again.
+        After the change, a key may map to a different partition, so records with the same key may be read out
+        of order. Partitions cannot be removed later.
       </p>
       <TextField
         label="New number of partitions"
@@ -167,7 +167,7 @@ export function ConfigTable({ owner, children }: { owner: Owner; children?: Comp
           return (
             <Panel flush>
               {rows.length === 0
-                ? <Empty title="No config has this in its name" />
+                ? <Empty title="No config name matches" />
                 : <ColumnTable label="Configs" rows={rows} keyOf={({ name }) => name} columns={columns} />}
             </Panel>
           );

@@ -54,7 +54,7 @@ export function Connections() {
       <PageHead
         title="Connections"
         crumb={{ label: "Brokers", href: "#/brokers" }}
-        lead="The clients that are connected to the brokers, with the bytes that a broker has received and sent."
+        lead="The clients that are connected to the brokers. Received and sent bytes are counted at the broker."
       />
       <div class="stack">
         <TextField label="Find" type="search" value={match} placeholder="user, client id, host or software" />

@@ -60,8 +60,8 @@ export function ProgramList() {
   const none = (
     <Empty title="No programs">
       <p class="quiet">
-        Brokers with <code>stream.deploy.enable=true</code> run what <code>sluice stream deploy</code>{" "}
-        gives them.
+        Brokers with <code>stream.deploy.enable=true</code> run the programs that you deploy with{" "}
+        <code>sluice stream deploy</code>.
       </p>
     </Empty>
   );
@@ -124,7 +124,7 @@ export function ProgramPage({ name }: { name: string }) {
                   list="programs"
                   onClose={close}
                 >
-                  It stops on all brokers. Its group and its topics stay.
+                  The program stops on all brokers. Its group and its topics are kept.
                 </DeleteDialog>
               )}
             </DialogButton>

@@ -179,7 +179,7 @@ function CompatibilityDialog(
         label="Level"
         value={chosen}
         options={LEVELS.map((one) => [one, one])}
-        hint="BACKWARD: the new schema reads old data. FORWARD: the old one reads new data."
+        hint="BACKWARD: the new schema reads old data. FORWARD: the old schema reads new data."
       />
     </FormDialog>
   );

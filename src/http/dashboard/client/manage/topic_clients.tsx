@@ -132,7 +132,7 @@ export function TrimDialog(
       onSubmit={trim}
       onClose={onClose}
     >
-      <p>The topic and its offsets stay. This cannot be undone.</p>
+      <p>The records are deleted permanently. The topic is kept, and offsets do not change.</p>
       <Choice label="Delete" value={kind} options={limits} />
       {kind.value === "time" && <TextField label="Time" type="datetime-local" value={limit} />}
       {(kind.value === "offset" || kind.value === "tail") && (

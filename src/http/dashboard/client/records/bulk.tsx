@@ -85,8 +85,8 @@ export function ExportDialog(
         value={ending}
         options={[["jsonl", "JSON lines"], ["csv", "CSV"]]}
         hint={ending.value === "csv"
-          ? "With your columns. Text that begins like a formula gets an apostrophe."
-          : "The exact bytes; sluice produce --format json reads it."}
+          ? "Includes your columns. An apostrophe is added before text that looks like a spreadsheet formula."
+          : "Keeps the exact bytes. You can import the file with sluice produce --format json."}
       />
       {status}
     </FormDialog>

@@ -15,8 +15,9 @@ import { RecordPart } from "./record_part.tsx";
 const PREVIEW = 160;
 
 const transactionNotes = {
-  aborted: "Its transaction was aborted. Consumers of committed records skip it.",
-  pending: "Its transaction is open, or follows an open one. Consumers of committed records wait before it.",
+  aborted: "The transaction of this record was aborted. Consumers with read_committed skip the record.",
+  pending:
+    "This record is in or after an open transaction. Consumers with read_committed cannot read it yet.",
 };
 
 function preview(text: string | null): string {

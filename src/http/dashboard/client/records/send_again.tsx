@@ -37,7 +37,7 @@ export function TargetFields({ target: { cluster, topic } }: { target: Target })
           options={clusters.map(({ name, href }) => [name === own ? "" : href, name] as const)}
           hint={cluster.value === ""
             ? undefined
-            : "Schema ids are copied unchanged; the other registry must know them."}
+            : "Schema ids are copied unchanged; they must exist in the registry of the target cluster."}
         />
       )}
       <Choice

@@ -46,6 +46,8 @@ export function followTopic({ topic, terms, onRecords, onProblem }: TailOptions,
     onProblem((JSON.parse((event as MessageEvent<string>).data) as { detail: string }).detail);
   });
   source.onerror = () => {
-    if (source.readyState === EventSource.CLOSED) onProblem("The server refused to follow this topic.");
+    if (source.readyState === EventSource.CLOSED) {
+      onProblem("The server refused to stream new records of this topic.");
+    }
   };
 }

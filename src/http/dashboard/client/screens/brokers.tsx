@@ -93,7 +93,7 @@ export function Brokers() {
     <>
       <PageHead
         title="Brokers"
-        lead="The brokers with their leaders and replicas. Controllers vote on the metadata; one of them is active."
+        lead="The brokers with their leaders and replicas. The controllers form the metadata quorum; one controller is active."
       >
         <a class="button" href={hrefOf(["brokers", "connections"])}>Connections</a>
         {brokers.length > 1 && <BalanceButton />}

@@ -12,14 +12,14 @@ export function FirstRecord() {
     <Panel>
       <Empty title="Send the first record">
         <p>
-          Nothing has been written yet. Topics come into being when something is produced to them; these two
-          lines create one and read it:
+          Nothing has been written yet. A topic is created when a client first produces to it. These two
+          commands create a topic and read it:
         </p>
         <pre>
           {`echo '{"hello":"world"}' | sluice produce greetings${option}\nsluice consume greetings --from start${option}`}
         </pre>
         <p class="quiet">
-          Any Kafka client works: its bootstrap server is <code>{address}</code>.{" "}
+          You can use any Kafka client with the bootstrap server <code>{address}</code>.{" "}
           <a href="#/topics">Create a topic here</a> to choose partitions and replicas yourself.
         </p>
       </Empty>

@@ -22,41 +22,42 @@ interface Deed {
 const deeds: Readonly<Record<DemoAction, Deed>> = {
   stop: {
     label: "Stop",
-    effect: "It is told to end (SIGTERM). It hands its leaderships over first, so clients hardly notice.",
+    effect:
+      "The node shuts down cleanly (SIGTERM). It first moves its partition leaders to other brokers, so clients hardly notice.",
     isHarsh: false,
   },
   start: {
     label: "Start",
-    effect: "It comes back with the data it had, catches up, and joins the ISRs again.",
+    effect: "The node starts with its existing data, catches up, and joins the ISRs again.",
     isHarsh: false,
   },
   restart: {
     label: "Restart",
-    effect: "It is shut down cleanly and started again, as in a rolling upgrade.",
+    effect: "The node shuts down cleanly and starts again, as in a rolling upgrade.",
     isHarsh: false,
   },
   kill: {
     label: "Kill",
     effect:
-      "It dies at once (SIGKILL), as in a power cut. Its partitions have no leader until the controller elects others.",
+      "The node stops immediately (SIGKILL), as in a power failure. The partitions that it leads have no leader until the controller elects new leaders.",
     isHarsh: true,
   },
   isolate: {
     label: "Isolate",
     effect:
-      "It is cut off from the other nodes, but clients can still reach it. It is fenced, its partitions get new leaders, and writes to it are rejected.",
+      "The node loses its connections to the other nodes, but clients can still reach it. The controller fences it and elects new leaders. Writes to this node are rejected.",
     isHarsh: true,
   },
   heal: { label: "Heal", effect: "Its connections to the other nodes work again.", isHarsh: false },
   fence: {
     label: "Freeze",
     effect:
-      "The process stands still (SIGSTOP), as in a very long pause. It sends no heartbeats, so the controller fences it.",
+      "The process is suspended (SIGSTOP), as in a very long pause. It sends no heartbeats, so the controller fences it.",
     isHarsh: true,
   },
   unfence: {
     label: "Thaw",
-    effect: "The process goes on. It finds out what it missed and takes part again.",
+    effect: "The process resumes, catches up, and rejoins the cluster.",
     isHarsh: false,
   },
 };
@@ -138,7 +139,7 @@ export function Laboratory() {
     <>
       <PageHead
         title="Failure laboratory"
-        lead="This cluster is a demo on your machine: break it and watch. Producers and consumers go on all the while."
+        lead="This cluster is a demo on your machine: cause a failure and watch the result. Producers and consumers keep running."
       />
       {chosen.value !== null && (
         <Confirm

@@ -21,7 +21,7 @@ export function NodePanel() {
   const { nodeId, apis, process, uptimeMs } = local;
   const busiest = apis.toSorted((a, b) => b.requestsPerSecond - a.requestsPerSecond).slice(0, SHOWN);
   const cost = `up ${duration(uptimeMs)}, ${Math.round(process.cpuPercent)} % of a core, ` +
-    `${bytes(process.residentBytes)} of memory, event loop ${duration(process.maxLoopDelayMs)} late at most`;
+    `${bytes(process.residentBytes)} of memory, maximum event loop delay ${duration(process.maxLoopDelayMs)}`;
   return (
     <Panel title={`Requests to broker ${nodeId}`} flush aside={cost}>
       <ColumnTable

@@ -16,7 +16,7 @@ function Headline() {
   const list = troubles.value;
   const brokers = brokerViews.value;
   if (list.length === 0) {
-    const word = brokers.length === 1 ? "The broker serves" : `All ${brokers.length} brokers serve`;
+    const word = brokers.length === 1 ? "The broker is online" : `All ${brokers.length} brokers are online`;
     const partitions = topicShapes.value.flatMap(({ isInternal, partitions }) =>
       partitions.map(() => ({ isInternal }))
     );
@@ -125,7 +125,7 @@ const charts: readonly Shown[] = [
   },
   {
     title: "Time to fetch",
-    aside: (node) => `broker ${node}, waiting for records included`,
+    aside: (node) => `broker ${node}, including the wait for records`,
     format: duration,
     filled: false,
     lines: [

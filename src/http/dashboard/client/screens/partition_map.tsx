@@ -48,10 +48,10 @@ export function PartitionMap() {
           <span class="gate leader">0</span> leads
         </span>
         <span>
-          <span class="gate in-sync">0</span> follows, in sync
+          <span class="gate in-sync">0</span> in-sync follower
         </span>
         <span>
-          <span class="gate behind">0</span> behind or away
+          <span class="gate behind">0</span> lagging or offline
         </span>
         <span>
           <span class="gate offline">0</span> no leader

@@ -21,8 +21,8 @@ function QuorumTable() {
     return (
       <div class="body">
         <Note tone="bad">
-          No active controller answers. Partitions go on serving as they are; nothing can be created, elected
-          or changed until a majority of the voters is there again.
+          No active controller responds. The current leaders keep serving their partitions. Leader elections
+          and metadata changes are not possible until a majority of the voters is online again.
         </Note>
       </div>
     );
@@ -120,7 +120,7 @@ export function Quorum() {
     <>
       <PageHead
         title="Quorum and replication"
-        lead="The metadata log is agreed on by a majority of the voters (KRaft); partitions are copied from their leaders."
+        lead="A majority of the voters commits the metadata log (KRaft). Followers replicate each partition from its leader."
       />
       <div class="stack">
         <Figures

@@ -217,7 +217,7 @@ async function remoteSchema(
   const { subject = `${column.topic}-${column.part}`, schema, type: schemaType = "AVRO" } = choice;
   if (choice.version !== undefined) {
     throw new SchemaError(
-      "sluice dashboard cannot select a schema by its version; use its id",
+      'selecting a schema by version is not supported in "sluice dashboard"; pass the schema id',
     );
   }
   const id = choice.id ??
@@ -257,7 +257,9 @@ async function registered(
   { sender, topic, part }: Destination & { readonly part: RecordPart },
 ): Promise<StoredSchema> {
   if (id !== undefined || version !== undefined) {
-    throw new SchemaError("the text of a schema cannot be used together with its id or version");
+    throw new SchemaError(
+      "cannot use a schema text together with a schema id or version; pass only one of them",
+    );
   }
   const name = subject ?? `${topic}-${part}`;
   if (!isValidSubject(name)) throw refusals.invalidSubject(name);

@@ -50,7 +50,7 @@ function Positions({ group }: { group: GroupView }) {
           cell: ({ topic, partition, offset, lag }) => {
             if (lag === 0) return "";
             const ageMs = history.ageOf(topic, partition, offset);
-            return ageMs === null ? "longer than seen" : duration(ageMs);
+            return ageMs === null ? "longer than the recorded history" : duration(ageMs);
           },
         },
         {
@@ -70,7 +70,7 @@ function Members({ group: { members } }: { group: GroupView }) {
     return (
       <Empty title="No members">
         <p class="quiet">
-          Its positions are kept; the next member goes on from there. They can be moved now.
+          The committed offsets are kept, and the next member continues from them. You can reset them now.
         </p>
       </Empty>
     );
@@ -151,7 +151,7 @@ export function Group() {
             <Empty title={known.value === null ? "Loading" : "There is no such group"}>
               {known.value !== null && (
                 <p class="quiet">
-                  It may have been deleted, or its positions have expired. <a href="#/groups">All groups</a>
+                  It may have been deleted, or its offsets may have expired. <a href="#/groups">All groups</a>
                 </p>
               )}
             </Empty>

@@ -42,7 +42,7 @@ function Moves({ moves }: { moves: readonly Move[] }) {
 }
 
 function meaningOf({ before, after }: Move): string {
-  if (before === null) return "a first position";
+  if (before === null) return "first committed offset";
   if (after === before) return "no change";
   return after < before ? `${count(before - after)} read again` : `${count(after - before)} skipped`;
 }
@@ -133,8 +133,8 @@ export function ResetGroup(
       onClose={onClose}
     >
       <p>
-        The next member begins where you say: records before that are skipped, records after it are read
-        again.
+        The next member starts at the position that you choose. It skips earlier records and reads all later
+        records, even if the group has read them before.
       </p>
       <div class="row end">
         <TargetFields target={target} topics={topics} />
@@ -158,7 +158,7 @@ export function DeleteGroup({ group: { groupId }, onClose }: { group: GroupView;
       list="groups"
       onClose={onClose}
     >
-      Its committed offsets are deleted: consumers that return start as if they had never read anything.
+      The committed offsets of the group are deleted. Consumers that join later start as a new group.
     </DeleteDialog>
   );
 }
@@ -185,7 +185,10 @@ export function RedriveGroup({ group: { groupId }, onClose }: { group: GroupView
       onSubmit={submit}
       onClose={onClose}
     >
-      <p>Each is appended to its topic as a new record, which all readers of the topic see.</p>
+      <p>
+        Each dead letter is appended to its original topic as a new record. All consumers of that topic see
+        it.
+      </p>
       {result !== null && (
         <Note>
           {plural(result.sent, "letter")} of {result.topic} {result.dryRun ? "to send" : "sent"}.

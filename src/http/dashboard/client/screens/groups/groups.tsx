@@ -59,8 +59,8 @@ export function Groups() {
             ? (
               <Empty title={known.value === null ? "Loading" : "No groups yet"}>
                 <p>
-                  Consumers of one group share the partitions of a topic. This one would begin with the first
-                  record:
+                  Consumers of one group share the partitions of a topic. This command starts a group at the
+                  first record:
                 </p>
                 <pre>sluice consume greetings --group my-group --from start</pre>
               </Empty>

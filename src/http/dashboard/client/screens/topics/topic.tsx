@@ -62,8 +62,8 @@ function DeleteTopic(
       onClose={onClose}
     >
       All {count(records)}{" "}
-      records ({bytes(sizeBytes)}) go away on every broker, and nothing brings them back. Producers that go on
-      may create the topic anew, empty.
+      records ({bytes(sizeBytes)}) are permanently deleted from every broker. A running producer may create
+      the topic again.
     </DeleteDialog>
   );
 }

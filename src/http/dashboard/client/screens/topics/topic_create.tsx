@@ -55,7 +55,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
           min={1}
           value={partitions}
           class="grow"
-          hint="The most consumers of a group that can share the topic"
+          hint="Limits how many consumers of one group can read the topic in parallel"
         />
         <TextField
           label="Replicas"
@@ -63,14 +63,14 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
           min={1}
           value={replicas}
           class="grow"
-          hint={live === 1 ? "One broker serves" : `${live} brokers serve`}
+          hint={live === 1 ? "One broker is online" : `${live} brokers are online`}
         />
       </div>
       <TextArea
         label="Configs"
         value={configs}
         placeholder="retention.ms=86400000"
-        hint="One name=value per line; others keep their defaults"
+        hint="One name=value per line; other configs keep their defaults"
       />
     </FormDialog>
   );
