@@ -57,13 +57,13 @@ const CREATE_TIMEOUT_MS = 5_000;
 /** How long to wait for a new topic's leaders to appear in this broker's metadata. */
 const VISIBLE_TIMEOUT_MS = 5_000;
 /**
- * How long a response waits for new topics. It is short because later responses on the same connection wait too, and a
- * client retries when it gets LEADER_NOT_AVAILABLE.
+ * How long a response waits for a topic to be created. The wait is short, because it also delays later responses on the
+ * connection. After the timeout the client gets LEADER_NOT_AVAILABLE and retries.
  */
 const ANSWER_TIMEOUT_MS = 500;
 /**
- * How long the broker remembers that a topic was deleted. A client that requests the topic during this time may just
- * want to confirm the deletion.
+ * How long the broker remembers a deleted topic. During this time, the first request for the topic gets
+ * UNKNOWN_TOPIC_OR_PARTITION, because the client may only be checking that the topic is gone.
  */
 const DELETION_REMEMBERED_MS = 5_000;
 
@@ -98,11 +98,11 @@ export class AutoTopics {
   }
 
   /**
-   * Creates the topics that a client requested, and resolves with an error code for each topic, as {@link create} does.
-   * `ask` sends the requests on behalf of the client, so that the client's permissions and quotas apply.
+   * Like {@link create}, for topics that a client requested. Resolves with an error code for each topic. `ask` sends
+   * the CreateTopics requests on behalf of the client, so that its permissions and quotas apply.
    *
-   * If a topic was just deleted, the first response for it is UNKNOWN_TOPIC_OR_PARTITION. The client may only be
-   * checking that the topic is gone. Kafka returns this error first for every topic that it auto-creates.
+   * A topic that was just deleted first gets UNKNOWN_TOPIC_OR_PARTITION, because the client may only be checking that
+   * the topic is gone. (Kafka first returns this error for every auto-created topic.)
    */
   async createForClient(names: readonly string[], ask: AskController): Promise<ReadonlyMap<string, number>> {
     const partitions = this.#parts.config.get("num.partitions");
@@ -123,8 +123,10 @@ export class AutoTopics {
 
   /**
    * Creates `topic`, unless its creation is already in progress. Resolves with NONE once this broker knows the topic's
-   * leaders. Resolves with an error code after a short timeout, or at once if there is no active controller. After such
-   * an error, the creation continues in the background.
+   * leaders.
+   *
+   * Resolves with an error code after a short timeout, or at once if there is no active controller. The creation then
+   * continues in the background.
    */
   async create(topic: TopicToCreate): Promise<number> {
     this.#begin([topic], (request) => {

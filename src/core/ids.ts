@@ -1,7 +1,9 @@
 /**
  * Branded numbers and strings, so that an offset cannot be passed where an epoch is expected. They cost nothing at run
- * time. Only the raft, quorum and metadata modules use them. These modules brand each value when they receive it.
- * Protocol messages and partition logs use plain numbers.
+ * time.
+ *
+ * Only the raft, quorum and metadata modules use them, and convert incoming values. Protocol messages and partition
+ * logs use plain numbers.
  */
 
 declare const brand: unique symbol;

@@ -20,8 +20,8 @@ export function isDirectoryOnline(broker: BrokerImage, directory: Uuid): boolean
 }
 
 /**
- * Returns false only if `directory` is known not to be in `logDirs`. So it returns true if the directory is unassigned
- * or migrating, and if `logDirs` is empty because an old broker does not report its directories.
+ * Whether `directory` may be one of `logDirs`. The result is true when in doubt: if the directory is unassigned or
+ * migrating, or if `logDirs` is empty because an old broker does not report its directories.
  */
 export function isDirectoryIn(logDirs: readonly Uuid[], directory: Uuid): boolean {
   if (directory === LOST_DIRECTORY) return false;

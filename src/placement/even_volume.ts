@@ -1,10 +1,11 @@
 /**
- * Balances stored bytes and traffic, because brokers with equal replica counts can still have unequal load. There are
- * two kinds of swap. Two brokers can exchange one replica each, which keeps their replica counts the same. Two brokers
- * can also exchange the leadership of two partitions, which copies no data.
+ * Balances stored bytes and traffic between brokers. Equal replica counts do not guarantee equal load.
  *
- * Load is moved only from brokers that are clearly above their fair share, because fixing a small imbalance is not
- * worth the copying.
+ * Load is moved by swaps between two brokers:
+ * - A replica swap exchanges two replicas, so the replica counts stay the same.
+ * - A leader swap exchanges the leadership of two partitions, so no data is copied.
+ *
+ * Only clearly overloaded brokers give up load, because a small imbalance is not worth the copying.
  */
 
 import { partitionPoint, sum } from "../core/collections/lists.ts";
@@ -165,8 +166,8 @@ class Loads {
     const ideal = (from.load - to.load) / (1 / from.weight + 1 / to.weight);
     let best: { readonly given: Weighed; readonly taken: Weighed } | null = null;
     /**
-     * The best result so far: the load that the busier of the two brokers would have after the swap. Another swap is
-     * better only if it gives a lower value.
+     * The load of the busier broker after the best swap found so far. Lower is better. The initial value makes the
+     * first swap gain at least `MIN_GAIN`.
      */
     let most = from.load - this.#share * MIN_GAIN;
     for (const given of from.weighed.slice(0, MAX_COMPARED)) {

@@ -102,8 +102,10 @@ export interface Process {
   onUncaught(handler: (error: unknown) => void): void;
   /**
    * Starts this program as a child process, with other arguments and additional environment variables. The child's
-   * standard input ends when this process ends. With `isGroup`, all processes that the child started are killed when
-   * the child ends. That requires a system with process groups.
+   * standard input closes when this process ends.
+   *
+   * With `isGroup`, the child's own children are killed when the child ends. This works only on systems with process
+   * groups.
    */
   startAgain(
     args: readonly string[],

@@ -41,8 +41,8 @@ function textOf(fields: Fields, depth: number): string {
 }
 
 /**
- * Whether the items of a field count toward the response length. Nested lists of primitive values do not count, because
- * they are short, such as replica lists.
+ * Whether the items of a field count toward the response length. A nested list of primitive values, such as a replica
+ * list, is short and is not counted.
  */
 function isCounted({ type, element }: Field, depth: number): boolean {
   return type === "array" && (depth === 0 || element!.fields !== undefined);

@@ -43,8 +43,8 @@ export type Effect =
     readonly leaderEpoch: LeaderEpoch;
   }
   /**
-   * Append the records of the fetch response for `requestId`, unmodified. If a fetch response gets no such effect, the
-   * driver must drop its records.
+   * Append the records of the fetch response for `requestId`, unmodified. The driver appends fetched records only when
+   * it gets this effect, and drops them otherwise.
    */
   | {
     readonly type: "appendFetched";

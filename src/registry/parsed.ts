@@ -32,8 +32,8 @@ export class ParsedSchemas {
   }
 
   /**
-   * Returns the cached `FencedSchema` for a stored schema, and creates it if necessary. A schema that was imported from
-   * another registry may still fail to parse later.
+   * Returns the `FencedSchema` (a handle for parsing in a helper process) of a stored schema, from a cache if possible.
+   * Parsing can still fail, because a schema imported from another registry may be invalid here.
    */
   stored(schema: StoredSchema, state: RegistryState): FencedSchema {
     const parsed = this.#parsed.get(schema) ?? this.of(schema, state, "with");

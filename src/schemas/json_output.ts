@@ -26,8 +26,8 @@ export interface Remark {
 export class JsonOutput extends ByteWriter {
   readonly path = new Path();
   /**
-   * How the output is used. "text": it is shown as JSON. "check": it is discarded after validation. "value": it is
-   * parsed by {@link decodeValue}, so 64-bit integers are written as numbers or marked as bigints.
+   * What the JSON is for. "text" is for display. "check" is for validation only, and is discarded. "value" is for
+   * {@link decodeValue}, which needs 64-bit integers written as numbers or as marked bigints.
    */
   purpose: "text" | "value" | "check" = "text";
   /** The size limit for the JSON of one key or value, in bytes. */

@@ -41,8 +41,10 @@ export interface ConnectionInfo {
   survives(error: unknown, api: Api): boolean;
   /**
    * Keeps the current request's bytes in the receive buffer until the returned function is called. The connection
-   * starts no other request meanwhile. Closing the connection still frees the bytes, so check {@link closed} before
-   * reading them. Only connections that read from a socket have this method.
+   * starts no other request meanwhile.
+   *
+   * The bytes are freed if the connection closes, so check {@link closed} before reading them. Only socket connections
+   * have this method.
    */
   keepRequest?(): () => void;
   /** Stops reading requests for `durationMs`, to throttle the client. Responses are still sent. */
@@ -72,14 +74,14 @@ export const NO_RESPONSE = Symbol("no response");
 type Answer<A extends Api> = Encodable<A["response"]> | typeof NO_RESPONSE;
 
 /**
- * Handles one request. The handler returns the response, a promise of the response, or a generator. Other requests run
- * whenever the generator yields. The generator may also return a promise.
+ * Handles one request. Returns the response, a promise of the response, or a generator that ends with either of these.
+ * Other requests run whenever the generator yields.
  *
- * The record batches of a Produce request point into the receive buffer, which is reused. A handler may read them until
- * it returns or first awaits. A generator with {@link Overlap} "same" may read them until it ends, as long as the
- * connection is open.
+ * The record batches of a Produce request point into a reused receive buffer, so they are valid for a limited time:
+ * - Normally, until the handler returns or first awaits.
+ * - In a generator with {@link Overlap} "same", until the generator ends or the connection closes.
  *
- * All other fields of the request stay valid forever.
+ * All other fields of the request stay valid.
  */
 export type Handle<A extends Api> = (
   request: Decoded<A["request"]>,
@@ -87,13 +89,13 @@ export type Handle<A extends Api> = (
 ) => Answer<A> | Promise<Answer<A>> | Steps<Answer<A> | Promise<Answer<A>>>;
 
 /**
- * Says which later requests of a connection may start while a request of this API is in progress. Kafka handles one
- * request at a time, so that each request sees the effects of the earlier requests. Overlapping requests, where that is
- * safe, makes clients that pipeline requests faster.
- * - "none": no request may start, as in Kafka.
- * - "same": requests of the same API may start. Use it if the handler makes all its changes before it returns or its
- *   generator ends, and afterwards only waits, for example for replicas.
- * - "all": any request may start. Use it if the handler changes nothing.
+ * Which later requests of a connection may start while a request of this API is in progress.
+ * - "none": no request. This is Kafka's behavior: each request sees the effects of all earlier requests.
+ * - "same": requests of the same API. The handler must make all its changes before it returns or its generator ends.
+ *   After that it may only wait, for example for replicas.
+ * - "all": any request. The handler must change nothing.
+ *
+ * "same" and "all" speed up clients that pipeline their requests.
  */
 export type Overlap = "none" | "same" | "all";
 

@@ -52,7 +52,8 @@ export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Pr
     ...{ log, segment, brokerId, partition, isEncoded: parts.isEncoding },
     newId: (lastCrc) => stored.newId(lastCrc),
     isWanted: () => parts.isLeader() && clock.monotonicMs() < untilMs,
-    // Removes an abandoned upload only if this node may remove objects now. Otherwise a later cleanup removes it.
+    // Removes the objects of an abandoned upload. If this node currently has no right to remove objects, a later
+    // cleanup removes them.
     remove: async (key, reason) => {
       if (rights.mayRemove(key)) await removeSegment(parts, key, reason);
     },

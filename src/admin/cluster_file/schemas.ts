@@ -145,7 +145,7 @@ class SchemaPlan {
       }
       const count = state.versions(subject).length;
       const level = state.config(subject)?.compatibilityLevel ?? null;
-      // Skips the compatibility check for the versions of a new subject. These versions are the subject's history, and
+      // If the file lists several versions for a new subject, they are registered without the compatibility check. They
       // may have been created under another compatibility level.
       const isHistory = count > 0 && !this.#existing.has(subject);
       const run = async (store: SchemaStore) => {

@@ -1,7 +1,9 @@
 /**
  * Sends a broker's requests to the active controller over one connection. The connection is in memory if this node is
- * both broker and controller. A request that does not reach the active controller is retried until its timeout. When
- * the controller changes, the request is retried immediately.
+ * both broker and controller.
+ *
+ * A request that does not reach the active controller is retried until its timeout. A change of controller triggers an
+ * immediate retry.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -87,8 +89,8 @@ export class ControllerChannel {
   }
 
   /**
-   * Like {@link send}, but for callers that can build the request only after connecting to a controller. The callback
-   * `send` may be called several times.
+   * Like the method {@link send}, for a request that can be built only once the connection exists. The callback builds
+   * and sends the request, and is called again for each retry.
    */
   async ask<Response>(
     name: string,

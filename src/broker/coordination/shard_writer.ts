@@ -90,10 +90,12 @@ export class ShardWriter<Record> {
   }
 
   /**
-   * Writes appends in order. Several appends can share a batch, and a large append may need several batches. The
-   * records of a transaction go into separate batches that carry the transaction's producer id. Each record is encoded
-   * just before it is written. Encoding them all in advance would allocate hundreds of thousands of small buffers,
-   * which would cost more than the records themselves.
+   * Writes the records of `appends` to the log, in order.
+   * - Small appends share a batch, and a large append may need several batches.
+   * - A transaction's records get their own batches, which carry its producer id.
+   *
+   * Each record is encoded just before it is written. Encoding all records first would be slow, because it would
+   * allocate hundreds of thousands of small buffers.
    */
   *#append(appends: readonly ShardAppend<Record>[]): PlainSteps<void> {
     const timestamp = this.#parts.clock.wallMs();
@@ -125,8 +127,8 @@ export class ShardWriter<Record> {
           const refusal = this.#flush(whole, transaction);
           whole = [];
           before = this.#builder.mark();
-          // The batch that was just written may contain earlier records of this append. If writing that batch failed,
-          // the whole append fails, and its remaining records are skipped.
+          // If `index` > 0, the batch that was just flushed held earlier records of this append. A failure of that
+          // batch then fails the whole append.
           if (index > 0) errorCode = refusal;
           if (errorCode !== ErrorCode.NONE) break;
         }
@@ -188,8 +190,8 @@ export class ShardWriter<Record> {
   }
 
   /**
-   * Writes to the partition by calling the callback `append`. `appends` lists the shard's pending writes that this call
-   * covers; the shard is notified of the result of each. Returns NONE, or the error code if the write was rejected.
+   * Calls `append` to write to the partition, and reports the result to the shard for each entry of `appends`. Returns
+   * NONE, or the error code if the write was rejected.
    */
   #write(appends: readonly ShardAppend<Record>[], append: (partition: Partition) => AppendResult): number {
     const { partition, logger } = this.#parts;
@@ -221,7 +223,8 @@ export class ShardWriter<Record> {
     if (replicated === true) this.#shard.notice({ type: "appended", appendId });
     else {
       void replicated.then((reached) => {
-        // Notifies the shard only on success. If the result is unknown, the shard waits until its own timeout.
+        // `reached` is false if it is unknown whether the records were committed. The shard is then not notified, and
+        // its own timeout ends the wait.
         if (reached) this.#shard.notice({ type: "appended", appendId });
       });
     }

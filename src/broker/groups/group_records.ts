@@ -1,6 +1,6 @@
 /**
- * Encodes the records of `__consumer_offsets`: an int16 for the record type, then the key; an int16 version, then the
- * value (Kafka's CoordinatorRecordType).
+ * Encodes and decodes the records of `__consumer_offsets`. A key starts with the record type as an int16 (Kafka's
+ * CoordinatorRecordType). A value starts with its version as an int16.
  */
 
 import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";

@@ -1,11 +1,10 @@
 /**
- * AlterReplicaLogDirs (34), versions 1 and 2: moves replicas of this broker to other log directories (KIP-113). The
- * response only means that the move has started. DescribeLogDirs shows the copy as a future replica until the move is
- * done. A replica that is not on this broker yet gets REPLICA_NOT_AVAILABLE, and is later created in the requested
- * directory.
- *
- * Sluice adds the request field `acceptedLosses`. An operator uses it to accept that the missing records of a damaged
- * replica are permanently lost.
+ * AlterReplicaLogDirs (34), versions 1 and 2: moves replicas of this broker to other log directories (KIP-113).
+ * - The response is sent when the move starts. Until the move ends, DescribeLogDirs shows a future replica.
+ * - A replica that is not on this broker yet gets REPLICA_NOT_AVAILABLE. It is later created in the requested
+ *   directory.
+ * - The request field `acceptedLosses` is a Sluice extension. With it, an operator gives up the missing records of a
+ *   damaged replica.
  */
 
 import { DiskError } from "../../platform/disk.ts";

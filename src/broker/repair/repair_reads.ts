@@ -1,7 +1,8 @@
 /**
- * Handles a Fetch request (`isRepair`) with which a damaged replica asks for its missing records. Leaders and followers
- * both serve this request, up to their log end offset. The response includes the leader epochs of the local log. The
- * sender uses them to verify that the two logs have not diverged.
+ * Serves repair fetches: Fetch requests with `isRepair` set, in which a damaged replica asks for its missing records.
+ *
+ * Both leaders and followers respond, with records up to their log end offset. The response includes their leader
+ * epochs, so that the damaged replica can check that the two logs have not diverged.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";

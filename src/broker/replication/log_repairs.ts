@@ -1,7 +1,10 @@
 /**
- * Repairs a follower's log that does not match the leader's log. A repair does one of three things: it truncates the
- * log where the two logs diverge, it restarts the log at the leader's log start offset, or it backs off. A partition is
- * not fetched during its repair; the other partitions continue.
+ * Repairs a follower's log that does not match the leader's log. A repair does one of these:
+ * - It truncates the log where the two logs diverge.
+ * - It empties the log and restarts it at the leader's log start offset.
+ * - It waits and lets the follower try again.
+ *
+ * Fetching pauses only for the partition that is being repaired.
  */
 
 import type { ClientConnection } from "../../client/connection/connection.ts";
@@ -51,8 +54,8 @@ export class LogRepairs {
   }
 
   /**
-   * Prepares a log for the comparison with the leader's log. A log without leader epochs cannot be compared, so it is
-   * truncated to the records that are certainly replicated. Returns false if the comparison must wait.
+   * Returns true if the follower's log is ready to be compared with the leader's log. The comparison needs leader
+   * epochs. A log that has none is first truncated to its high watermark. The result is false while a truncation runs.
    */
   prepare(followed: FollowedPartition): boolean {
     const { partition } = followed;
@@ -127,8 +130,8 @@ export class LogRepairs {
       if (followed.failures++ === 0) {
         logger.error("cannot append the records fetched from the leader", fields);
       }
-      // Truncates the log if the fetched batches repeatedly fail to start at the local log end, although the leader
-      // reports no divergence.
+      // The leader reports no divergence, but its batches repeatedly fail to start at the local log end offset.
+      // Truncating the local log repairs that.
       if (followed.isMisplaced && followed.failures >= MAX_MISPLACED_FETCHES) {
         return this.#realign(followed, data);
       }
@@ -164,8 +167,8 @@ export class LogRepairs {
   }
 
   /**
-   * Pauses fetching of a partition until its log is flushed. With `flush.messages=1`, a follower may confirm only
-   * flushed records.
+   * Pauses fetching of a partition until its log is flushed. The next fetch confirms the records to the leader, and
+   * with `flush.messages=1` only flushed records may be confirmed.
    */
   flush(followed: FollowedPartition): void {
     this.#parts.hold(followed);
@@ -202,9 +205,9 @@ export class LogRepairs {
   /**
    * Truncates the log at `offset`. Returns false if a request to the leader failed; the caller must then retry.
    *
-   * If `offset` is at or below the leader's log start offset, the whole local log is emptied instead. The leader has
-   * deleted the records below `offset`, so the local copies can no longer be verified. If the copies were kept, they
-   * could also become visible again after a crash, because log start offsets are saved with a delay.
+   * If the leader has already deleted all records below `offset`, the whole local log is emptied, for two reasons:
+   * - The remaining local records can no longer be verified against the leader.
+   * - They could become visible again after a crash, because the log start offset is saved with a delay.
    */
   async #cutAt(followed: FollowedPartition, offset: number, leaderLogStartOffset: number): Promise<boolean> {
     const { partition } = followed;

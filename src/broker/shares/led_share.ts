@@ -58,8 +58,8 @@ export class LedShare implements FetchWaiter {
   readonly #leaderEpoch: number;
   readonly #deadLetters: DeadLetterWriter;
   /**
-   * The phase is "idle" while the group has no session on this broker. The next fetch then reloads the state, because
-   * someone may have altered the offsets while the group was empty.
+   * "idle" means that the group has no share session on this broker. An admin may alter the offsets of an empty group,
+   * so the first fetch after an idle phase reloads the state.
    */
   #phase: "idle" | "loading" | "serving" = "idle";
   #state: SharePartition | null = null;
@@ -67,8 +67,8 @@ export class LedShare implements FetchWaiter {
   #stateEpoch = 0;
   #storedStartOffset = -1;
   /**
-   * The group's configs for delayed delivery and key ordering, at the time when the state was loaded. The in-memory
-   * state depends on them, so it is rebuilt on the next load if they have changed.
+   * The group's configs for delayed delivery and key ordering that `#state` was built with. If they have changed, the
+   * next load rebuilds `#state`.
    */
   #loadedWith: Pick<ShareConfig, "delays" | "ordersKeys"> | null = null;
   /** Resolves when the write in flight has ended; null without one. */
@@ -232,10 +232,11 @@ export class LedShare implements FetchWaiter {
       : await this.#reset(stored);
     this.#isReading = false;
     if (typeof startOffset !== "number") return this.close(startOffset);
-    // Keeps the in-memory state if the stored state is unchanged. A rebuild would have to search for the delayed
-    // records again, which takes time. It would also lose two things that are not stored: the retry back-offs, and the
-    // grouping of records that are delivered together. Without that grouping, scattered records that have failed often
-    // would be delivered only one per fetch.
+    // Keeps the in-memory state if the stored state is unchanged, because a rebuild has three costs:
+    // - It must search the log for the delayed records again.
+    // - It loses the retry back-offs, which are not stored.
+    // - It forgets which records are delivered together. Non-adjacent records that have failed often would then be
+    //   delivered only one per fetch.
     const { config } = this;
     const isSame = stored.stateEpoch === this.#stateEpoch && stored.startOffset === this.#storedStartOffset &&
       stored.stateBatches.length > 0 && this.#loadedWith?.delays === config.delays &&
@@ -250,9 +251,10 @@ export class LedShare implements FetchWaiter {
   }
 
   /**
-   * Determines the start offset of a new group from `share.auto.offset.reset`, and stores it at once. Kafka stores the
-   * offset only with the first acknowledgement. If Kafka's leader changes before then, the new leader may choose a
-   * later offset and skip records.
+   * Determines the start offset of a new group from `share.auto.offset.reset`, and stores it at once.
+   *
+   * Kafka stores the offset only with the first acknowledgement. There, a leader change before that acknowledgement can
+   * move the start offset forward and skip records.
    */
   async #reset({ stateEpoch }: StateResponse): Promise<number | RequestError> {
     const { metadata, shares: { leaders, states } } = this.#parts.broker;
@@ -264,8 +266,8 @@ export class LedShare implements FetchWaiter {
       : reset === "earliest"
       ? EARLIEST
       : Math.max(0, this.now().wallMs - isoDurationMs(reset));
-    // Requests the end offset before the timestamp lookup, because the end offset is the fallback if the lookup finds
-    // nothing. In the opposite order, a record that arrives between the two requests would be skipped.
+    // The end offset is the fallback if the lookup by timestamp finds nothing. It must be requested first. Otherwise a
+    // record that arrives between the two requests would be skipped.
     const latest = await leaders.offsetAt(topic, this.key.partition, LATEST);
     const found = timestamp === LATEST
       ? latest

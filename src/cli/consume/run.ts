@@ -117,7 +117,7 @@ class Reader {
       isolation: isolationOf(options),
       mayVanish: (topic) => {
         if (hasEnds(options) || options.topics.includes(topic)) return false;
-        // Forgets the topic's partitions, so that a later partition with the same name counts as new.
+        // Forgets the partitions of the deleted topic. If the topic is created again, its partitions then count as new.
         for (const [key, place] of this.#found) {
           if (place.topic === topic && this.#found.delete(key)) this.#fetcher.remove(place);
         }
@@ -126,8 +126,8 @@ class Reader {
       onReset: (place, from, to) => {
         tellReset(context, place, { from, to });
         this.#endAt(place, to);
-        // The offset reset may have skipped to the end of the last partition that was still being read. In that case
-        // the fetcher is closed here, because it could wait forever for another record.
+        // The offset reset may have jumped to the end of the last unfinished partition. Nothing is then left to read,
+        // and the fetcher must be closed, or it could wait forever.
         if (this.#isDone) this.#fetcher.close();
       },
     });

@@ -41,7 +41,8 @@ export async function clustersOf(
     first === undefined ? options : { ...options, clientConfig: contextFile(first, context) },
   );
   if (first === undefined) {
-    // A dummy login is enough here, because the addresses are the same for every login.
+    // Only the bootstrap address is needed here. It is the same for every user, so a dummy user name and password are
+    // enough.
     const { options: { bootstrap } } = typeof access === "function" ? await access("nobody", "none") : access;
     return [{ name: formatAddress(bootstrap[0]!).replaceAll(/[^\w.:-]/g, ""), access }];
   }

@@ -41,7 +41,7 @@ export async function importSchemas(
 class Import {
   readonly #registry: RegistryClient;
   readonly #say: Say;
-  /** The own mode that each subject had before the import; undefined if it inherited its mode. */
+  /** The mode that was set on each subject before the import; undefined if the subject used the registry's mode. */
   readonly #modes = new Map<string, string | undefined>();
 
   constructor(registry: RegistryClient, say: Say) {
@@ -82,9 +82,10 @@ class Import {
   }
 
   /**
-   * Sets a subject to IMPORT mode. After an interrupted import, the subject may have some of the `wanted` versions and
-   * no other live version. In that case the mode change is forced, and the result is the `existing` versions. Otherwise
-   * the result is empty.
+   * Sets a subject to IMPORT mode. Returns the versions that an earlier, interrupted import has left in the subject.
+   *
+   * An interrupted import is assumed if the subject has some of the `wanted` versions and no other live version. The
+   * mode change is then forced, because the subject is not empty.
    */
   async #allowImport(
     subject: string,
@@ -110,8 +111,8 @@ class Import {
   }
 
   /**
-   * Restores a subject's config. In the exported registry, the subject may have inherited its compatibility level. If
-   * the target registry has a different default, the exported level is set on the subject explicitly.
+   * Restores a subject's config. A subject without its own compatibility level used the default of the source registry.
+   * If the target registry has a different default, the source's default is set on the subject.
    */
   async #configure({ subject, config, defaultLevel }: ExportedSchema): Promise<void> {
     const { compatibilityLevel: compatibility = defaultLevel, ...others } = config ?? {};
@@ -121,9 +122,10 @@ class Import {
   }
 
   /**
-   * Ensures that new schemas get ids above `maxId`, because records may still contain the ids of permanently deleted
-   * schemas. Registries have no API to reserve ids, so this method imports a dummy schema with the id `maxId` and then
-   * deletes that schema.
+   * Makes the registry assign only ids above `maxId` from now on. Lower ids may belong to permanently deleted schemas,
+   * and may still occur in records.
+   *
+   * Registries have no API for this, so the method imports a dummy schema with the id `maxId` and deletes it again.
    */
   async #reserveIds(entry: ExportedSchema): Promise<void> {
     const { maxId: id } = entry;

@@ -19,8 +19,8 @@ export class IdentitySource {
   #current: ProducerIdentity | null = null;
 
   /**
-   * `isWanted` is false for a producer that is not idempotent and needs no id. `given` is the identity that a
-   * transaction provides.
+   * `isWanted` is true if the producer is idempotent and so needs an id. A transactional producer already has an id and
+   * epoch, and passes them as `given`.
    */
   constructor(cluster: Cluster, isWanted: boolean, given: ProducerIdentity | null = null) {
     this.#cluster = cluster;

@@ -308,8 +308,8 @@ export class Sender {
   }
 
   /**
-   * Whether splitting the batch may help. Each half may be small enough for the broker. Or the invalid record ends up
-   * in one half, and the other half can be stored.
+   * Whether splitting a rejected batch in two may help. If the batch was too large, the halves may fit. If it has an
+   * invalid record, the half without that record can be stored.
    */
   #mayHelpToSplit(errorCode: number): boolean {
     return errorCode === ErrorCode.MESSAGE_TOO_LARGE ||
@@ -337,9 +337,8 @@ export class Sender {
     // the epoch cannot change during a transaction.
     const isFinal = !why.retriable || (isLost && this.#options.transaction !== undefined);
     if (isFinal || this.#closed) return this.#fail(queue, batch, error, why.answer);
-    // `isLost` means that the broker rejected the sequence number although no earlier batch is pending. If an earlier
-    // batch is pending, a plain retry is enough: after one batch fails, the broker rejects all later batches as out of
-    // order.
+    // `isLost` means that the broker rejected the sequence number of the oldest pending batch, so the numbering must
+    // restart. For a later batch, a plain retry is enough: it is only out of order because an earlier batch failed.
     if (isLost) queue.restartSequences();
     const { retryBackoffMs } = this.#options;
     queue.notBeforeMs = this.#nowMs() +

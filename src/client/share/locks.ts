@@ -80,8 +80,8 @@ export function acquiredIn(
 }
 
 /**
- * Builds the topics of a request from `places` and `acknowledgements`. Adjacent equal acknowledgements are merged into
- * one range.
+ * Builds the `topics` field of a share request from partitions (`places`) and acknowledgements. Consecutive offsets
+ * with the same acknowledgement are merged into one range.
  */
 export function shareTopics(
   places: readonly SharePlace[],

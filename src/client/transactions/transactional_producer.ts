@@ -1,8 +1,9 @@
 /**
  * A producer that commits records and group offsets atomically (KIP-98, KIP-447). It runs one transaction at a time. A
- * new producer with the same transactional id fences the previous producer and aborts its open transaction. The
- * producer needs its own {@link Cluster}, because on a shared connection its requests would wait behind the fetches of
- * a consumer.
+ * new producer with the same transactional id fences the previous producer and aborts its open transaction.
+ *
+ * Give the producer its own {@link Cluster}. On a shared connection, its requests would wait behind a consumer's
+ * fetches.
  */
 
 import { assert } from "../../core/assert.ts";

@@ -62,8 +62,8 @@ export function ownListenerSetting<Name extends BrokerConfigName>(
 }
 
 /**
- * Looks up a static setting, ignoring case. `name` has the listener's name in lower case, but a config file may write
- * it differently.
+ * Looks up a static setting, ignoring case. The listener prefix in `name` is in lower case, but the config file may
+ * have the prefix in upper case.
  */
 function staticText({ statics }: BrokerConfig, name: string): string | undefined {
   let texts = inLowerCase.get(statics);
@@ -75,7 +75,7 @@ function staticText({ statics }: BrokerConfig, name: string): string | undefined
 }
 
 /**
- * Caches a copy of the static settings whose names are in lower case. The cache is needed because settings are looked
+ * Caches the static settings with their names converted to lower case. The cache is needed because settings are looked
  * up for every new connection.
  */
 const inLowerCase = new WeakMap<StaticSettings, ReadonlyMap<string, string>>();

@@ -1,8 +1,9 @@
 /**
- * Moves leadership back to preferred replicas (`auto.leader.rebalance.enable`). Kafka checks only every five minutes,
- * so a restarted broker can stay idle that long while the others carry its load. Sluice also runs the election when
- * preferred replicas rejoin the ISR. It first waits until no further replica has rejoined for
- * `leader.rebalance.delay.ms`, so that all partitions of a starting broker move at once.
+ * Moves leadership back to preferred replicas (`auto.leader.rebalance.enable`).
+ *
+ * Kafka checks only every five minutes, so a restarted broker can stay idle that long. Sluice also checks when
+ * preferred replicas rejoin the ISR. The check runs `leader.rebalance.delay.ms` after the last rejoin, so that all
+ * partitions of a starting broker move at once.
  */
 
 import { directoryOf } from "../../metadata/directories.ts";

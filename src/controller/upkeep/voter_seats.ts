@@ -1,9 +1,9 @@
 /**
- * If a quorum voter has been silent for `controller.seat.timeout.ms`, replaces it with another controller. Otherwise
- * one more failure could stop the cluster, even though spare nodes could vote.
+ * Replaces a quorum voter with another controller if the voter has not fetched for `controller.seat.timeout.ms`.
+ * Otherwise one more failure could stop the cluster, although spare controllers exist.
  *
- * This applies only when controllers become voters automatically; a configured voter list never changes. A replaced
- * voter that comes back becomes an ordinary observer.
+ * This applies only if controllers become voters automatically. A configured voter list never changes. If a replaced
+ * voter comes back, it is an observer.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -15,7 +15,7 @@ import type { UpkeepTask } from "./task.ts";
 
 /** The number of voter checks per `controller.seat.timeout.ms`. */
 const CHECKS_PER_TIMEOUT = 10;
-/** An observer may replace a silent voter only if it has fetched within this time. */
+/** An observer can be promoted to replace an unresponsive voter only if the observer has fetched within this time. */
 const MAX_SUCCESSOR_SILENCE_MS = 2_000;
 const REQUEST_TIMEOUT_MS = 10_000;
 
@@ -49,8 +49,8 @@ export class VoterSeats implements UpkeepTask {
     const { voters, observers } = quorum.describe();
     const silent = voters.find((one) => this.#isSilent(one, nowMs));
     if (silent === undefined) return null;
-    // With an even number of voters, the silent voter is removed without waiting for a replacement. This costs no fault
-    // tolerance: for example, both four and three voters tolerate one failure.
+    // If the number of voters is even, the unresponsive voter is removed without a replacement. Fault tolerance stays
+    // the same: for example, four voters and three voters both tolerate one failure.
     const isSpare = voters.length % 2 === 0;
     const heir = isSpare ? undefined : observers.find((one) => this.#mayVote(one, nowMs));
     if (!isSpare && (heir === undefined || !await this.#seat(heir))) return null;

@@ -1,7 +1,6 @@
 /**
- * The interface that groups of all types share. Retention uses only this interface. So do the requests that apply to
- * every type: ListGroups, DeleteGroups and the offset requests. Requests for one type of group find their group with
- * `GroupShardState.groupOf`.
+ * The interface that all group types share. It is used by offset retention, ListGroups, DeleteGroups and the offset
+ * requests. A request for one specific group type uses `GroupShardState.groupOf` instead.
  */
 
 import type { OffsetCommitValue } from "../../protocol/records/groups/offsets.ts";

@@ -17,11 +17,10 @@ import type { GroupShardState } from "./shard_state.ts";
 import type { GroupRecord } from "./types.ts";
 
 /**
- * Applies a committed record. `producerId` is -1 outside transactions.
+ * Applies a committed record to the in-memory state. `producerId` is -1 outside transactions.
  *
- * Offset commits and group deletions always take effect through this function. The record with a classic group's
- * members and generation is applied only while the shard loads. After loading, the shard changes the group in memory
- * first and writes that record afterwards.
+ * Offset commits and group deletions are always applied here. The metadata record of a classic group is applied only
+ * while the shard loads. At other times the in-memory group was already changed before the record was written.
  */
 export function applyRecord(shard: GroupShardState, record: GroupRecord, producerId: Long): void {
   if (record.type === "offsetCommit") return applyOffset(shard, record, producerId);
@@ -110,8 +109,8 @@ export function applyMarker(
 }
 
 /**
- * Called after the whole log has been replayed. Creates the missing group for any offsets without a group, and starts
- * the members' sessions.
+ * Called after the whole log has been replayed. Creates a group for each group id that has only offsets, and starts the
+ * session timers of all members.
  */
 export function finishLoading(shard: GroupShardState): void {
   shard.loadedAtMs = shard.now.monotonicMs;

@@ -48,8 +48,8 @@ export interface AcquiredRange {
 }
 
 /**
- * The maximum number of offset ranges of unacknowledged records per share partition. The saved state of a share
- * partition must fit into one log record. This limit and `MAX_BLOCKED` together keep that record below 800 KB.
+ * The maximum number of unacknowledged offset ranges per share partition. The state of a share partition is saved as
+ * one log record. This limit and `MAX_BLOCKED` keep that record below 800 KB.
  */
 export const MAX_RUNS = 10_000;
 const MAX_BLOCKED = 40_000;
@@ -57,9 +57,9 @@ const MAX_BLOCKED = 40_000;
 const MAX_DELAYED = 20_000_000;
 
 /**
- * Returns how many more records may be locked under the group's lock limit. By default, as in Kafka, every offset
- * between the start offset and the last read offset counts toward the limit, even if it is acknowledged. If the group
- * uses delays, back-off or ordering by key, only locked and deliverable records count.
+ * Returns how many more records may be locked under the group's lock limit. The limit counts:
+ * - By default, as in Kafka: all offsets from the start offset to the last read offset, even acknowledged ones.
+ * - With delays, back-off or ordering by key: only records that are locked or ready for delivery.
  */
 export function roomOf(window: Window, settings: ShareSettings): number {
   if (!hasWaiting(settings)) return settings.maxLocks - (window.endOffset - window.startOffset);
@@ -95,8 +95,8 @@ export class Acquisition {
   /** The number of acquired offsets. */
   count = 0;
   /**
-   * Whether this fetch has skipped offsets at which the log has no records for the group. Such offsets are marked as
-   * finished without delivery.
+   * Whether this fetch has skipped offsets that have nothing to deliver, such as compacted or aborted records. Skipped
+   * offsets are marked as finished.
    */
   hasSkipped = false;
   readonly #window: Window;
@@ -104,22 +104,21 @@ export class Acquisition {
   readonly #demand: Demand;
   readonly #budget: number;
   /**
-   * Whether the lock limit allows this fetch to acquire records that were never read before. Once false, it stays false
-   * for this fetch. Otherwise the fetch could skip some records and acquire later ones, which would break the ordering
-   * by key.
+   * Whether this fetch may still acquire new records under the group's limit on locked records. The value never returns
+   * to true: a fetch that skipped some records and then acquired later ones would break the ordering by key.
    */
   #hasRoom = true;
   /** The offset after the last offered batch. */
   #position = 0;
   /**
-   * The `Unit` (a group of records that are delivered together) of the last acquired range. `#ofUnit` counts the
-   * records acquired from it.
+   * The `Unit` to which the last acquired records belong. A `Unit` is a set of records that are delivered together.
+   * `#ofUnit` is the number of records that this fetch has acquired from it.
    */
   #unit: Unit | null = null;
   #ofUnit = 0;
   /**
-   * The maximum number of records to acquire from `#unit`, the current group of records that are delivered together. It
-   * is Infinity unless the delivery of these records has failed repeatedly.
+   * The maximum number of records that this fetch may acquire from `#unit`. Normally Infinity. Records whose delivery
+   * has failed repeatedly get a lower limit.
    */
   #throttle = Infinity;
   /**
@@ -171,8 +170,8 @@ export class Acquisition {
   offer(batch: OfferedBatch, now: Moment): boolean {
     const { firstOffset, lastOffset } = batch;
     const before = this.count;
-    // Compaction may have removed the offsets just before this batch, so they are marked as finished. An aborted batch
-    // is skipped too.
+    // Marks offsets as finished if they have nothing to deliver: any gap that compaction left before this batch, and
+    // the batch itself if it was aborted.
     this.#skip(this.#position, batch.isAborted ? lastOffset : firstOffset - 1);
     this.#position = lastOffset + 1;
     if (batch.isAborted) return false;
@@ -226,8 +225,8 @@ export class Acquisition {
   }
 
   /**
-   * Returns the `Unit` (a group of records that are delivered together) for newly read records. Extends the previous
-   * batch's unit until it has `batchSize` records.
+   * Returns the `Unit` for newly read records. A `Unit` is a set of records that are delivered together. Consecutive
+   * batches share one `Unit` until it has `batchSize` records.
    */
   #unitFor(run: Run): Unit {
     const { isStrict, batchSize } = this.#demand;
@@ -240,7 +239,10 @@ export class Acquisition {
     return next.unit;
   }
 
-  /** Sorts the records of a run into delayed, blocked and available ones; returns the runs of the available ones. */
+  /**
+   * Classifies each record in the offset range `run`: delayed, blocked by an earlier record with the same key, or
+   * available. Returns the offset ranges of the available records.
+   */
   #sort(run: Run, records: readonly OfferedRecord[], { wallMs }: Moment): Run[] {
     const { delayed, keys } = this.#window;
     const { delays, ordersKeys } = this.#settings;
@@ -251,9 +253,8 @@ export class Acquisition {
       if (offset < run.first || offset > run.last) continue;
       if (checkpoint !== null && isDueBefore(dueMs, offset, checkpoint.dueMs, checkpoint.dueOffset)) continue;
       kept++;
-      // Delayed records must become deliverable in the order of their due times, because a checkpoint stores only the
-      // first due time that is still pending. So a record that is already due must still wait if an earlier one is
-      // waiting.
+      // A record that is already due still waits behind any delayed record with an earlier due time. This order is
+      // required because the saved state holds only the earliest pending due time.
       const waits = dueMs > wallMs || checkpoint !== null ||
         isDueBefore(delayed.nextDueMs, delayed.nextOffset, dueMs, offset);
       if (delays && count === 0 && waits) {
@@ -303,9 +304,10 @@ export class Acquisition {
   }
 
   /**
-   * Returns how many records of a range may be acquired. If one record crashes its consumer, all other records of that
-   * fetch fail too. So records that fail repeatedly are delivered in smaller and smaller groups. On the last attempt
-   * they are delivered one by one.
+   * Returns how many records of a range may be acquired.
+   *
+   * Records that fail repeatedly are delivered in smaller and smaller groups, and alone on their last attempt. This
+   * isolates a record that crashes its consumer, which would otherwise make all records of the same fetch fail.
    */
   #allowance({ unit, count }: Run): number {
     const { deliveryLimit } = this.#settings;

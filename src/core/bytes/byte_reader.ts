@@ -141,7 +141,8 @@ export class ByteReader {
 
   /** An unsigned varint of at most 5 bytes (32 bits). */
   readUvarint(): number {
-    // Uses integer arithmetic where possible. If a length were a float, all later position calculations would be slow.
+    // Uses bit operations, so that the JavaScript engine keeps the result as an integer. The result is often a length,
+    // and a floating-point length would slow down all later position arithmetic.
     let value = 0;
     for (let shift = 0; shift < 28; shift += 7) {
       const byte = this.readUint8();
@@ -200,8 +201,8 @@ export class ByteReader {
   }
 
   /**
-   * Reads a string, and checks that it is short enough to be written again. It must fit into a record key and into
-   * responses of every version.
+   * Reads a string, and throws if its re-encoded form would exceed {@link MAX_STRING_BYTES}. The broker may later have
+   * to write the string into a record key or a response.
    */
   #readLongUtf8(at: number, length: number): string {
     if (length <= MAX_STRING_BYTES) {

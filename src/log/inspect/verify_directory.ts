@@ -42,8 +42,8 @@ export interface VerifyPlan {
 }
 
 /**
- * The directory of the metadata log. Verification skips the recovery point check for this log, because the metadata log
- * tracks its durable offset itself, and the Raft quorum tracks which records are committed.
+ * The directory of the metadata log. The recovery point check does not apply to this log: the log tracks its durable
+ * offset itself, and Raft tracks its committed offset.
  */
 const METADATA_DIRECTORY = "__cluster_metadata-0";
 

@@ -26,7 +26,7 @@ export interface FoundLog {
   readonly directory: LogDirectory;
   readonly name: string;
   readonly saved: SavedOffsets;
-  /** Whether the checkpoint files may have entries of an earlier log with that name. */
+  /** Whether the checkpoint files may still hold the offsets of an older log that had the same name. */
   readonly isNamesake: boolean;
   readonly lastEnd: LastEnd;
 }
@@ -69,8 +69,8 @@ export class LogSearch {
   }
 
   /**
-   * Scans a data directory and records its logs. Returns the epoch of the previous broker process if all its data is
-   * still present; otherwise -1. Throws DiskError, with code "locked" if another process uses the directory.
+   * Scans a data directory and collects its logs. Returns the broker epoch of the previous process, or -1 if that
+   * process may have lost data. Throws DiskError, with code "locked" if another process uses the directory.
    */
   *look(directory: LogDirectory): Steps<number> {
     const { disk } = this.#context;
@@ -98,8 +98,8 @@ export class LogSearch {
     for (const name of names) {
       if (directory.unopened.has(name)) continue;
       const saved = savedOf(name);
-      // After a possible power cut, expects only the flushed records to exist. So a log that was never flushed is not
-      // reported as lost, because a power cut can lose its whole directory.
+      // A power cut can lose unflushed records, and even the whole directory of a log that was never flushed. So if a
+      // power cut is possible, a missing log counts as lost only if it had flushed records.
       const highWatermark = lastEnd === "unknown"
         ? Math.min(saved.highWatermark, saved.recoveryPoint)
         : saved.highWatermark;
@@ -120,7 +120,7 @@ export class LogSearch {
     const highWatermarks = directory.readCheckpoint("highWatermarks", report);
     const cleanerOffsets = directory.readCheckpoint("cleanerOffsets", report);
     return {
-      // Takes the names from the high watermark file, because it is written most often.
+      // The list of known logs comes from the high watermark checkpoint, because that file is written most often.
       names: new Set(highWatermarks.keys()),
       isKnown: (name: string) => recoveryPoints.has(name),
       savedOf: (name: string): SavedOffsets => ({

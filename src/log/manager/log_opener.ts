@@ -1,7 +1,8 @@
 /**
- * Opens the log of a partition from the files that the previous process left. A partition usually has one directory. It
- * has two if the process was killed just as a move between data directories was finishing. Such a move may also have
- * left an unfinished copy.
+ * Opens the log of a partition from the files that the previous broker process left on disk.
+ *
+ * A partition usually has one directory. An interrupted move between data directories can leave more: an unfinished
+ * copy, or a second complete log.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -44,9 +45,10 @@ export class LogOpener {
   }
 
   /**
-   * Opens the log of a partition, and returns a function that registers the log as open. Retention does not see the log
-   * until it is registered. The caller can therefore register the log and set its topic configuration in one
-   * synchronous step. Throws DiskError.
+   * Opens the log of a partition. Throws DiskError.
+   *
+   * Returns a function that registers the log, which makes it visible to retention. Registering is a separate step so
+   * that the caller can set the topic's config at the same moment.
    */
   *open(found: FoundPartition): Steps<() => void> {
     const opened: Opened[] = [];
@@ -71,25 +73,26 @@ export class LogOpener {
     const { directory, name } = one;
     const disk = new LogDisk(this.#context.disk);
     const path = join(directory.path, name);
-    // Ignores the saved offsets if this directory is left over from a finished move to another data directory. The
-    // offsets may belong to a newer copy of the log that was being moved back here. The `.moved` marker file identifies
-    // a leftover directory. A power cut can lose that marker, so a copy in the same data directory is accepted as
-    // evidence too.
+    // `isLeft` is true if this log is the old source of a finished move to another data directory. Its saved offsets
+    // are then ignored, because they may belong to a newer copy that was being moved back here.
+    //
+    // Either of two signs identifies an old source: the `.moved` marker file, or a copy in the same data directory. The
+    // second sign is needed because a power cut can lose the marker.
     const hasCopy = found.copies.some((copy) => copy.directory === directory);
     const isLeft = found.logs.length > 1 && (hasCopy || disk.exists(join(path, MOVED_MARKER)));
     const saved = isLeft ? { ...one.saved, highWatermark: 0, recoveryPoint: 0 } : one.saved;
     const log = yield* this.#openFiles({ ...one, saved }, disk, {
       directory: path,
       config: this.#parts.configOf(found.topic),
-      // After a data loss, removes the marker file that tells the next start that no data was lost. A replica that has
-      // lost records must not count as in sync.
+      // Removes the "running" marker file, which would tell the next start that all data is intact. Otherwise a replica
+      // that has lost records could count as in sync after a restart.
       onLoss: () => {
         this.#parts.onLoss();
         directory.removeRunningMarker();
       },
     });
-    // If the saved high watermark is beyond the log end, marks its checkpoint for rewriting. Otherwise the next start
-    // would conclude that records are missing.
+    // The saved high watermark is too high if the log now ends before it. The checkpoint file must then be rewritten,
+    // or the next start would conclude that records are missing.
     if (one.saved.highWatermark > log.logEndOffset) directory.isHighWatermarkAhead = true;
     if (log.isShort) {
       directory.unopened.set(name, log);
@@ -122,8 +125,8 @@ export class LogOpener {
   }
 
   /**
-   * Takes a duplicate log of a partition out of use, and keeps the log `better`. A duplicate that is left from a
-   * finished move is deleted. Any other duplicate is renamed as stray.
+   * Discards one of two logs of the same partition; `better` is the log that stays. The discarded log is deleted if a
+   * finished move has left it behind. Otherwise its directory is renamed as stray.
    */
   #giveUp({ found, log, disk }: Opened, better: PartitionLog): void {
     const { logs } = this.#parts;
@@ -135,8 +138,8 @@ export class LogOpener {
   }
 
   /**
-   * Resumes a move between data directories that the previous process began. Ignores the copy if it has no source log
-   * in another directory.
+   * Resumes a move between data directories that the previous process began. `copy` is the unfinished target of the
+   * move. It is ignored if no other data directory has the source log.
    */
   *#resumeMove(found: FoundPartition, copy: FoundLog, current: Opened | undefined): Steps<void> {
     const { logs, futures } = this.#parts;
@@ -151,8 +154,8 @@ export class LogOpener {
     const known = join(directory.path, found.name);
     const disk = new LogDisk(this.#context.disk);
     disk.keepAt(known, path);
-    // Disables retention and compaction for the copy, until the real topic configuration is taken over from the source
-    // log.
+    // Opens the copy with retention and compaction disabled. The copy gets the real topic config from the source log
+    // later.
     const config = { ...current.log.config, cleanupDelete: false, cleanupCompact: false };
     const log = yield* this.#openFiles(copy, disk, { directory: known, config });
     logs.attach(log, directory, disk);

@@ -91,7 +91,7 @@ export class LogMover {
 
   async #run(log: PartitionLog, copy: PartitionLog): Promise<void> {
     const { timers } = log.context;
-    // The log's truncation count when the copy was last compared with the log. The initial -1 forces a first
+    // The value of `log.truncations` at the last comparison of the log with its copy. It starts at -1 to force one
     // comparison, because the log may have been truncated since the copy was opened.
     let truncations = -1;
     try {

@@ -20,9 +20,7 @@ export interface SegmentReadOptions extends ReadOptions {
   readonly index: OffsetIndex;
 }
 
-/**
- * The log's information about a segment. The batches that are read from the file are checked against this information.
- */
+/** The expected properties of a segment. Batches that are read from its file are checked against them. */
 export interface SegmentTruth {
   /** The exclusive end offset of the segment. */
   readonly endOffset: number;
@@ -32,7 +30,7 @@ export interface SegmentTruth {
   readonly readsPastGaps: boolean;
 }
 
-/** The file differs from the records that were written to it, or from the index. */
+/** Describes damage found in a segment file: the file does not match the written records or the index. */
 export class SegmentDamage {
   readonly fault: string;
   /** The base offset of the damaged segment, if known. */
@@ -153,8 +151,8 @@ class OffsetSearch {
   }
 
   /**
-   * Returns true if the requested offset may be inside a batch that was skipped because of wrong offsets. `to` is the
-   * first offset of the next batch with correct offsets.
+   * Called after the search has skipped batches with corrupt offsets. Returns true if one of them may hold the
+   * requested offset. `to` is the base offset of the next valid batch.
    */
   isMissing(to: number): boolean {
     const mayBe = this.#misplaced.mayFill({ from: this.nextOffset, to });

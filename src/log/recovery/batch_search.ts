@@ -19,8 +19,8 @@ export interface BatchSearch {
   /** Where the damaged batch begins. */
   readonly damagedAt: number;
   /**
-   * The file position where the search starts. It may be before `damagedAt`: if the previous batch's checksum was not
-   * verified, that batch's length may be the corrupt field.
+   * The file position where the search starts. It may be before `damagedAt`, because the real damage may be a wrong
+   * length field in the previous batch. That is possible if the previous batch's checksum was not verified.
    */
   readonly from: number;
   /** The size of the file. */
@@ -28,8 +28,10 @@ export interface BatchSearch {
   /** Returns true if the offsets of `batch` are plausible at this point of the segment. */
   readonly fits: (batch: BatchView) => boolean;
   /**
-   * If true, a batch is accepted only if its base offset directly follows the last offset of the damaged batch. This is
-   * used if the damage may be a partly written batch, whose records may contain bytes that look like a valid batch.
+   * If true, the found batch must continue the offsets of the damaged batch without a gap.
+   *
+   * Set this if the damaged batch may be only partly written. Its records may contain bytes that look like a valid
+   * batch, and the search must not accept those bytes.
    */
   readonly mustContinue: boolean;
   /** Whether the batch at a position has a valid checksum. */
@@ -42,9 +44,8 @@ export function* findNextBatch(file: Pick<DiskFile, "read">, search: BatchSearch
   const damaged = yield* headerAt(file, damagedAt);
   if (damaged === null && search.mustContinue) return null;
   const continues = (batch: BatchView) => batch.baseOffset === damaged?.nextOffset;
-  // First tries the position given by the length field of the damaged batch, because that field is usually intact. A
-  // byte-by-byte search is less reliable: a record may contain a whole batch, which the search could mistake for a
-  // batch of the log.
+  // First checks the position where the damaged batch ends according to its length field, which is usually intact. A
+  // byte-by-byte search is only the fallback, because it could find a batch that is embedded in a record's value.
   if (damaged !== null && checkFrame(damaged.bytes, 0, to - damagedAt) === null) {
     const position = damagedAt + damaged.sizeBytes;
     const next = yield* headerAt(file, position);

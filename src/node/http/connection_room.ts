@@ -8,8 +8,8 @@ import type { HttpHandler, HttpRequestInfo } from "../../platform/http.ts";
 import { isCrowded } from "../open_files.ts";
 
 /**
- * Open files are counted again after a number of HTTP requests, because each request may have opened a connection. That
- * number is the open-file limit multiplied by this fraction.
+ * How often the open files are counted: once every N HTTP requests, where N is this fraction of the open-file limit.
+ * Requests are the measure because each one may have opened a connection.
  */
 const SHARE_PER_LOOK = 1 / 16;
 

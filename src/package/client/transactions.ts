@@ -83,8 +83,10 @@ export class Transactions {
   }
 
   /**
-   * Begins a transaction, and returns it with a function `end`. After `end` is called, all further calls on the
-   * transaction fail. `end` resolves with the results of all earlier calls, including calls that nobody awaited.
+   * Begins a transaction. Returns the transaction and a function `end`.
+   *
+   * `end` makes all further calls on the transaction fail. It then waits for all earlier calls, even those that the
+   * user did not await, and resolves with their results.
    */
   #begin(id: string, producer: TransactionalProducer) {
     producer.begin();

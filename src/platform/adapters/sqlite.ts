@@ -1,7 +1,10 @@
 /**
- * Databases in SQLite. SQLite has checksums only for its write-ahead log, so a separate `.seal` file holds the checksum
- * of the main file. The main file changes only in a WAL checkpoint. It is verified before each checkpoint, and when the
- * database is opened. A crash during a checkpoint invalidates the checksum, and the caller then rebuilds the database.
+ * Databases in SQLite, with detection of corrupt files.
+ *
+ * SQLite has checksums only for its write-ahead log. So a separate `.seal` file holds the checksum of the main file,
+ * which changes only in a WAL checkpoint. The checksum is verified on opening and before each checkpoint.
+ *
+ * After a crash during a checkpoint, the checksum is wrong, and the caller rebuilds the database.
  */
 
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -78,8 +81,8 @@ class SqliteDatabase implements Database {
           `pragma wal_autocheckpoint = 0; pragma cache_size = -${PAGE_CACHE_KIB}`,
       );
       if (isNew) await this.#seal(0);
-      // Checks that the write-ahead log belongs to this main file. Each commit stores the main file's checksum in
-      // `user_version`.
+      // Checks that the write-ahead log was written for this database file. Each commit stores the checksum of the
+      // database file in SQLite's `user_version` field, so the two values can be compared.
       if (![sealedVersion, this.#checksum].includes(this.#version())) {
         throw this.#damage("its write-ahead log belongs to another file");
       }
@@ -131,8 +134,8 @@ class SqliteDatabase implements Database {
     await this.#folding;
     this.#run(() => this.#sqlite!.exec(`pragma user_version = ${this.#checksum}; commit`));
     if (sizeOf(`${this.#path}-wal`) > Math.max(FOLD_BYTES, sizeOf(this.#path) / 4)) {
-      // Begins the next transaction before the asynchronous checkpoint starts. Callers may write during the checkpoint,
-      // and SQLite may spill those writes to disk. The open transaction keeps those writes uncommitted.
+      // Opens a transaction first, because callers may write while the asynchronous WAL checkpoint runs. SQLite may
+      // spill those writes to disk, and the transaction keeps them uncommitted.
       this.#run(() => this.#sqlite!.exec("begin"));
       this.#folding = this.#fold().catch((error) => void this.#fail(error));
       await this.#folding;
@@ -161,15 +164,15 @@ class SqliteDatabase implements Database {
       throw this.#errorOf(error);
     } finally {
       sqlite?.close();
-      // Deletes the database after a failure, because it could not be opened again. On closing, SQLite has copied the
-      // write-ahead log into the main file, so the checksum in the `.seal` file no longer matches.
+      // Deletes a failed database, because the next open would reject it anyway. SQLite changes the database file when
+      // it closes, so the checksum saved in the `.seal` file is now wrong.
       if (!isKept) rmSync(this.#directory, { recursive: true, force: true });
     }
   }
 
   /**
-   * Checkpoints the write-ahead log into the main file, and saves the new checksum. Does nothing if there were writes
-   * since the commit.
+   * Copies the write-ahead log into the database file (a WAL checkpoint), and saves the file's new checksum. The file
+   * is verified first. If a caller writes during that verification, the checkpoint is skipped.
    */
   async #fold(): Promise<void> {
     const sqlite = this.#sqlite!;

@@ -10,8 +10,8 @@ const findSchemaRequest = message("FindSchemaRequest", {
   flexible: "0+",
   fields: {
     /**
-     * The subject whose latest schema is requested. If `id` or `guid` is set, that field selects the schema instead,
-     * and this field only names the subject that the records normally use.
+     * The subject whose latest schema is requested. In a lookup by `id` or `guid`, the subject does not select the
+     * schema; it only says which subject the records normally use.
      */
     subject: string("0+"),
     id: int32("0+", { default: -1 }),

@@ -1,7 +1,10 @@
 /**
- * Changes the voter set, one voter at a time (KIP-853, Raft thesis section 4.1). A new set takes effect as soon as it
- * is in the log. The next change waits until that set is committed. The first change of an epoch waits until the leader
- * has committed a record of that epoch. Without these rules, two majorities without a common voter could form.
+ * Changes the voter set (KIP-853, Raft thesis section 4.1). A new set takes effect as soon as it is in the log.
+ *
+ * Three rules prevent two majorities without a common voter:
+ * - Each change adds or removes only one voter.
+ * - A change waits until the previous change is committed.
+ * - A new leader first commits a record of its own epoch.
  */
 
 import { present } from "../../core/assert.ts";
@@ -63,8 +66,8 @@ function voterOf(replica: Replica, request: ChangeRequest): Voter | null {
   if (request.type === "addVoter") return request.voter;
   const key = request.type === "removeVoter" ? request.voterKey : request.voter;
   const entry = present(replica.voters.voter(key.id), "the voter to change");
-  // An update keeps the directory id of the existing voter entry. The request may have no directory id, because the
-  // voter may have sent it before the upgrade to kraft.version 1 added these ids.
+  // An update keeps the voter's existing directory id, because the request may have none. This happens if the request
+  // was sent before the upgrade to kraft.version 1.
   return request.type === "removeVoter" ? entry : { ...request.voter, directoryId: entry.directoryId };
 }
 
@@ -101,9 +104,8 @@ function addRefusal(replica: Replica, voter: Voter): Refusal | null {
 /**
  * Returns the reason to reject a voter's removal, or null.
  *
- * A node that lost its disk has a new directory id, and requests the removal of the voter with its old directory id
- * (KIP-1186). The request is rejected if that voter is still fetching. In that case two live nodes have the same node
- * id, and they would keep removing each other.
+ * The removal is rejected if two live nodes have the voter's node id but different directory ids. Each node would take
+ * the other for its own lost disk and request its removal (KIP-1186), in an endless loop.
  */
 function removeRefusal(replica: Replica, leader: LeaderState, key: ReplicaKey): Refusal | null {
   if (replica.voters.voters.length === 1) return [INVALID_REQUEST, "The last voter cannot be removed."];
@@ -143,18 +145,18 @@ function upgradeRefusal(replica: Replica, leader: LeaderState, to: number): Refu
 }
 
 /**
- * In a new cluster with a static voter list, writes the voters' directory ids into the log before any metadata record.
- * These ids reveal when a voter has lost its disk and must not vote.
+ * Writes the voters' directory ids into the log of a new cluster with a static voter list, before any metadata record.
+ * Returns true once the ids are committed, or if they are not needed.
  *
- * The leader learns a voter's directory id from its first fetch. If a voter has not fetched yet, its id is written
- * later, and until then the voter does not count toward commits.
+ * The ids let the quorum detect a voter that has lost its disk and must not vote.
  *
- * Returns true if the ids are committed or not needed.
+ * The leader learns each id from the voter's first fetch. The id of a voter that has not fetched yet is written later.
+ * Until then, that voter does not count toward commits.
  */
 export function pollNames(replica: Replica, leader: LeaderState): boolean {
   const { log, voters, config } = replica;
   if (config.namesVoters !== true) return true;
-  // A cluster is new if each leader so far has written only one record, its LeaderChange.
+  // The cluster is new if the log holds nothing but one LeaderChange record per epoch.
   const isNew = log.logStartOffset === 0 && log.logEndOffset === log.epochStarts.length;
   if (voters.kraftVersion.version > 0 || voters.voters.length === 1 || !isNew) {
     return voters.latest.offset < replica.highWatermark;

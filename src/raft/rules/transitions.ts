@@ -45,8 +45,8 @@ function moveToEpoch(replica: Replica, epoch: LeaderEpoch): void {
 }
 
 /**
- * Returns the current election deadline, or a new deadline if no election timer is running. A higher epoch alone must
- * not reset the timer (Raft section 5.2).
+ * Returns the deadline of the running election timer, or a new deadline if no timer is running. A running timer is
+ * kept, because seeing a higher epoch must not postpone an election (Raft section 5.2).
  */
 function runningElectionDeadlineMs(replica: Replica): number {
   if (!replica.canStand) return Infinity;
@@ -77,9 +77,9 @@ export function becomeVoted(replica: Replica, candidate: ReplicaKey): void {
 }
 
 /**
- * An observer normally keeps measuring the silence of an unreachable leader when other nodes point it to that leader
- * again. After this many failed attempts in a row, the observer restarts the measurement, so that the leader gets time
- * to respond.
+ * After this many failed attempts in a row to reach the leader, an observer resets the time at which it last heard from
+ * the leader. This gives the leader a new full timeout to respond. Before that, being redirected to the same leader
+ * again does not reset the time.
  */
 const MAX_LOST_LEADERS = 4;
 
@@ -172,8 +172,8 @@ function appendEpochStart(replica: Replica, grantingVoters: readonly ReplicaKey[
     grantingVoters,
   }];
   const { version } = replica.voters.kraftVersion;
-  // Checks whether followers can already get the voter set from the log or a snapshot. A snapshot that ends at offset 0
-  // does not count: Kafka's format step writes it, and followers never fetch it.
+  // Whether followers can already get the voter set from the log or a snapshot. The bootstrap snapshot at offset 0,
+  // written by `kafka-storage format`, does not count, because followers never fetch it.
   const isKnownToAll = replica.voters.latest.offset >= 0 || (replica.log.latestSnapshot?.offset ?? 0) > 0;
   if (version > 0 && !isKnownToAll) {
     records.push({ type: "kraftVersion", kraftVersion: version }, { type: "voters", voters });

@@ -54,8 +54,8 @@ export class Peers {
   }
 
   /**
-   * While this replica is looking for the leader, returns the time at which it stops waiting for node `id` and asks
-   * another node. The wait is short, because the process of `id` may hang.
+   * Used in the search for the leader. Returns the time at which this replica stops waiting for node `id` and asks
+   * another node. The wait is short, because node `id` may hang.
    */
   heldUntilMs(id: NodeId): number {
     const outstanding = this.#peers.get(id)?.outstanding ?? null;

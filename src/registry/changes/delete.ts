@@ -55,8 +55,8 @@ export function deleteVersion(
 }
 
 /**
- * Returns the registry records that permanently delete `versions`. Throws if a soft-deleted schema refers to one of the
- * versions. Data that was written with the soft-deleted schema still needs the referenced types.
+ * Returns the registry records that permanently delete `versions`. Throws if a soft-deleted schema still refers to one
+ * of the versions, because data written with that schema must stay readable.
  */
 function forGood(versions: readonly StoredSchema[], { state }: Basis): RegistryRecord[] {
   const leaving = new Set(versions);

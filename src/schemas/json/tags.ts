@@ -15,8 +15,8 @@ export function editTags(canonical: string, edit: EditTags): string {
 }
 
 /**
- * Calls `edit` for each record and field within `schema`. `path` is the path of `schema`, with a trailing dot. If
- * `schema` describes a property of an object, `names` holds the field name of that property.
+ * Calls `edit` for each object and property within `schema`. `path` is the path of `schema`, with a trailing dot.
+ * `names` is empty unless `schema` describes a property; it then holds that property's name.
  */
 function visit(schema: unknown, path: string, names: readonly EntityName[], edit: EditTags): void {
   if (!isFields(schema)) return;
@@ -47,7 +47,7 @@ function visit(schema: unknown, path: string, names: readonly EntityName[], edit
 
 const COMBINATIONS = ["anyOf", "allOf", "oneOf"];
 
-/** Returns the main kind of a schema. The result is the name by which clients sort subschemas. */
+/** Returns the kind of a schema, such as "object" or "enum". Registry clients sort subschemas by this name. */
 function kindOf(schema: unknown): string {
   if (!isFields(schema)) return "empty";
   if (schema["$ref"] !== undefined) return "reference";

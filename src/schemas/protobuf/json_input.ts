@@ -18,9 +18,9 @@ const NUMBER = /^(?!0[xob])\S+$/i;
 const DURATION = /^-?\d+(?:\.\d{1,9})?s$/;
 
 /**
- * Prepares a result of `parseExact` for `fromJson`, by modifying it in place. `type` is undefined for scalars and
- * unknown fields. Throws {@link SchemaError} for a value that `fromJson` would silently change. `fromJson` itself
- * reports all other errors.
+ * Converts a value from `parseExact`, in place, into input for the Protobuf library's `fromJson`. `type` is undefined
+ * for scalars and unknown fields. Throws {@link SchemaError} only for a value that `fromJson` would silently change;
+ * `fromJson` reports the other errors.
  */
 export function preparedJson(value: unknown, type: DescMessage | undefined, types: Registry): JsonValue {
   const typeName = type?.typeName ?? "";
@@ -36,7 +36,7 @@ function preparedField(value: unknown, field: Field | undefined, types: Registry
   const scalar = isWrapper ? field.message!.fields[0]!.scalar : field?.scalar;
   const prepare = (one: unknown) => {
     if (typeof one === "string" && scalar !== undefined) checkScalar(one, scalar, field!);
-    // A large number in a bytes field stays a number. As a string, its digits would be accepted as base64.
+    // Large numbers normally become strings. Not in a bytes field, where the digits would be accepted as base64.
     if (scalar === ScalarType.BYTES) return plainNumber(one) as JsonValue;
     return preparedJson(one, field?.message, types);
   };

@@ -23,8 +23,8 @@ interface TypeIndex {
   readonly literal: Map<string, IndexedAcl[]>;
   readonly prefixed: Map<string, IndexedAcl[]>;
   /**
-   * The distinct lengths of the names in `prefixed`. A look-up tries only those prefixes of a resource name that have
-   * one of these lengths.
+   * The distinct lengths of the prefixes in `prefixed`. A lookup cuts the resource name to each of these lengths,
+   * instead of trying every possible prefix.
    */
   readonly prefixLengths: Set<number>;
 }

@@ -14,8 +14,8 @@ import type { Principal } from "../../security/principal.ts";
 const TIMEOUT_MS = 60_000;
 
 /**
- * Returns the principal for a client's certificate, or null for an unknown client. `certificate` is null if the client
- * presented no certificate.
+ * Maps a client's TLS certificate to a principal. The argument is null if the client sent no certificate. The result is
+ * null if the client is unknown.
  */
 export type NameCertificate = (certificate: Uint8Array | null) => Principal | null;
 

@@ -94,16 +94,16 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   readonly #reader: RequestReader;
   readonly #responses: ResponseQueue;
   /**
-   * The number of requests in progress that may block later requests on this connection, to preserve their order. All
-   * of these requests have the API key {@link #awaitedKey}.
+   * The number of requests in progress that later requests may have to wait for. All of them have the same API key,
+   * {@link #awaitedKey}.
    */
   #awaited = 0;
   #awaitedKey = -1;
   /** The reason why the reader is waiting; null if it is not waiting. */
   #obstacle: Obstacle | null = null;
   /**
-   * The queue that has just allowed the next request to start: "login" for the login queue, or "turn" for the queue
-   * that shares the event loop between connections. Null otherwise.
+   * Set when the connection has waited in a queue and may now start its next request; null otherwise. "login" is the
+   * queue of clients that are logging in. "turn" is the queue of connections that wait for event loop time.
    */
   #granted: "login" | "turn" | null = null;
   /** Whether the client has yet to log in. */
@@ -113,8 +113,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   /** Whether to close as soon as the client has logged in. */
   #closesAfterLogin = false;
   /**
-   * The number of handlers that are still reading the current request from the receive buffer. If `#isDropLate` is
-   * true, the request must be removed from the buffer once they have finished.
+   * The number of handlers that still read the current request from the receive buffer. `#isDropLate` is true if the
+   * request was left in the buffer for these handlers, and must be removed when they finish.
    */
   #requestReaders = 0;
   #isDropLate = false;
@@ -166,9 +166,12 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   /**
-   * Starts the requests that are complete in the receive buffer. Returns false if the next request cannot start yet,
-   * for example because of a quota. The caller then waits for {@link room} and calls this method again. Pass false for
-   * `isLast` if more data follows immediately; finished responses are then not flushed yet.
+   * Starts all complete requests in the receive buffer.
+   *
+   * Returns false if the next request must wait, for example for a quota. The caller must then await {@link room} and
+   * call this method again.
+   *
+   * Pass `isLast` = false if more data follows immediately. This delays the flush of finished responses.
    */
   handleFrames(isLast = true): boolean {
     if (this.#isDropLate && !this.closed) {
@@ -176,8 +179,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
       this.#isDropLate = false;
       this.#reader.dropFrame();
     }
-    // Checks the time budget of the event loop only once per call. If the check passes, all received requests of this
-    // connection may start.
+    // Connections share a time budget in each event loop iteration. The budget is checked only for the first request of
+    // this call; the following requests start without another check.
     let hasTurn = this.#shared.fairTurns === undefined || this.#shared.fairTurns === null;
     while (!this.closed && !this.isDraining) {
       if (this.#responses.size >= this.#maxInFlight) return this.#waitFor("answers");
@@ -290,11 +293,12 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   /**
-   * Decides whether the connection stays open after a request handler has thrown `error`. If so, logs the error and
-   * returns true.
+   * Called when a request handler has thrown `error`. Returns true, and logs the error, if the connection stays open.
    *
-   * An invalid request or an error during a login closes the connection, as in Kafka. During shutdown, every error
-   * closes the connection. This makes the client retry on another broker; an error code would make it give up.
+   * The connection must close in these cases:
+   * - The request is invalid, or a login is in progress. Kafka does the same.
+   * - The broker is shutting down. After a disconnect the client tries another broker; after an error code it would
+   *   give up.
    */
   survives(error: unknown, api: Api): boolean {
     if (error instanceof DecodeError || this.isDraining || this.gate?.isUnderWay === true) return false;

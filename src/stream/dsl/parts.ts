@@ -25,12 +25,15 @@ export interface Parts {
 export interface StreamParts extends Parts {
   /** Whether keys were changed, so that equal keys may be in different partitions. */
   readonly isRekeyed: boolean;
-  /** Whether keys and values are unchanged from the source, so that the source's bytes can be reused for writing. */
+  /**
+   * Whether the key (or the value) is still as it was read from the source topic. If so, it can be written from its
+   * original bytes.
+   */
   readonly hasSourceKey: boolean;
   readonly hasSourceValue: boolean;
   /**
-   * For a cogroup, the graph nodes of the merged streams. Windowed aggregates track a separate stream time for each of
-   * these streams, to decide whether its records are late.
+   * For a cogroup, the graph nodes of its input streams. A windowed aggregate keeps a separate stream time for each
+   * input, and uses it to decide whether a record from that input is late.
    */
   readonly members?: readonly Node[];
 }
@@ -51,8 +54,8 @@ export interface TableParts extends Parts {
   /** Whether the table is versioned (KIP-889). A versioned table also emits changes that arrive out of order. */
   readonly hasVersions?: boolean;
   /**
-   * Makes the table include the previous value in each change, and returns whether it can. It cannot if that needs a
-   * new store and `mayKeep` is false. Call it while the program is being declared.
+   * Makes the table include the previous value in each change. This may need a new store, which is added only if
+   * `mayKeep` is true. Returns whether it succeeded. Call it while the topology is being built.
    */
   sendPrevious(mayKeep: boolean): boolean;
   view(): View;
@@ -66,11 +69,10 @@ export interface SerdeOptions<K, V> {
 
 export interface StoreOptions<K, V> extends SerdeOptions<K, V> {
   /**
-   * The NAME part of the store's changelog topic, `APPLICATION-NAME-changelog`. By default, NAME consists of the
-   * stream's first topic and the operator's name, plus a number if that operator is used more than once.
+   * The store's name. Its changelog topic is `APPLICATION-NAME-changelog`.
    *
-   * Inserting an operator into a program can therefore change the default names of later stores. A renamed store loses
-   * its state.
+   * The default name consists of the stream's first topic and the operator's name. A number is added if the operator is
+   * used more than once. So inserting an operator can rename later stores, and a renamed store loses its state.
    */
   readonly store?: string;
 }
@@ -78,9 +80,10 @@ export interface StoreOptions<K, V> extends SerdeOptions<K, V> {
 /** Options of a store that may have a history. */
 export interface HistoryOptions<K, V> extends StoreOptions<K, V> {
   /**
-   * How long the earlier values of a row are kept (KIP-889), measured back from the latest timestamp. In a join with a
-   * stream, each record sees the row as it was at that record's timestamp. A late change does not replace a newer
-   * change.
+   * Makes the table versioned (KIP-889). Old values of a row are kept for this long, counted back from the latest
+   * timestamp.
+   * - A stream record that is joined with the table sees the row as it was at the record's timestamp.
+   * - An update that arrives late does not replace a newer update.
    */
   readonly history?: Duration;
 }

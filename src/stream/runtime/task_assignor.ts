@@ -1,7 +1,8 @@
 /**
- * Assigns the tasks of an application to its instances. All partitions of a task go to the same instance. As long as
- * the load is balanced, a task stays on the instance that has its state (KIP-429). The algorithm is the cooperative
- * sticky assignor. It treats each subtopology as a topic, and each task as a partition of that topic.
+ * Assigns the tasks of an application to its instances. All partitions of a task go to the same instance.
+ *
+ * This reuses the cooperative sticky assignor (KIP-429), with subtopologies in place of topics and tasks in place of
+ * partitions. So a task stays on the instance that has its state, as long as the load is balanced.
  */
 
 import type { Assignments, Assignor, AssignorMember } from "../../client/group/assignors/assignor.ts";
@@ -20,8 +21,8 @@ import { checkJoined, type PartitionCounts, taskCount } from "./topics/partition
  * application id.
  */
 export function shapeOf({ subtopologies }: Topology): string {
-  // For a table that is read from a topic, the hash uses the source topic instead of the changelog. Earlier releases of
-  // Sluice did so, and a rolling upgrade needs the same hash in all releases.
+  // If a table is read directly from a topic, the hash includes that topic's name instead of the changelog's name. This
+  // keeps the hash the same as in earlier releases of Sluice, which a rolling upgrade requires.
   const shape = subtopologies.map(({ sources, patterns, stores }) => [
     patterns.length === 0 ? sources : patterns.map(String),
     stores.map(({ spec: { source }, changelog: { topic, ...rest } }) => ({

@@ -74,8 +74,8 @@ function schemaSerde({ schemas, part, topic }: Place, choice: SchemaChoice): Any
   async function loadWriter(registry: SchemaRegistry, subject: string): Promise<void> {
     const newest = await registry.newest(subject).catch(blameRegistry);
     if (newest === null) {
-      // If all records use the same subject, a missing schema ends the task. If the subject depends on a topic that is
-      // chosen per record, only this record fails, because the chosen topic may be wrong.
+      // A missing schema for a fixed subject is a `TaskError`, which ends the task. If the program chooses the topic
+      // for each record, only this record fails: its topic may simply be wrong.
       throw new ((choice.subject ?? topic) === null ? UsageError : TaskError)(
         `"${subject}" has no schema to write with; register one with "sluice schema register ${subject} ` +
           'FILE"',

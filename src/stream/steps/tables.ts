@@ -16,8 +16,8 @@ type Versions = VersionedStore<unknown, unknown>;
 export type TableStore = StoreSpec<KeyValueStore<unknown, unknown> | Versions>;
 
 /**
- * The settings of a table's step. They are mutable, because an operator that is declared later may require this table
- * to have a store or to send previous values.
+ * The settings of the step that maintains a table. They are mutable, because operators that are added later may need
+ * the table to have a store, or to include the previous value in each change.
  */
 export interface TableState {
   store: TableStore | null;
@@ -45,8 +45,8 @@ export const keeping = (state: TableState): MakeStep => (task, next) => {
 };
 
 /**
- * Turns the records of a stream into changes of a versioned table. A record that is older than the table's history is
- * reported as late and dropped.
+ * Converts stream records into changes of a versioned table. The table keeps old versions for a limited time. A record
+ * that is older than this limit is reported as late and dropped.
  */
 export const keepingVersions = (state: TableState): MakeStep => (task, next) => {
   const rows = task.store(state.store!) as Versions;
@@ -76,8 +76,8 @@ export interface Derivation {
 }
 
 /**
- * Calls `pass` with the row that `make` computes. If `make` throws, calls `pass` with null, so that later steps remove
- * the old row. The error is then rethrown, so that the record fails.
+ * Computes a row with `make` and gives it to `pass`. If `make` throws, `pass` gets null, which removes the old row
+ * downstream. The error is then rethrown.
  */
 export function passMade<T>(make: () => T | null, pass: (made: T | null) => void): void {
   let made: T | null = null;
@@ -89,8 +89,8 @@ export function passMade<T>(make: () => T | null, pass: (made: T | null) => void
 }
 
 /**
- * Recomputes the previous value of a derived row with `make`. Returns null if `make` throws. Null is correct, because
- * `make` also threw when it first processed that value, which removed the derived row.
+ * Recomputes the previous value of a derived row by calling `make`. Returns null if `make` throws: the same call also
+ * threw when that value first arrived, so the derived row did not exist.
  */
 export function madeBefore<T>(make: () => T | null): T | null {
   try {
@@ -122,8 +122,8 @@ export const deriving = (state: TableState, { open, isFilter }: Derivation): Mak
         : rows.get(key)?.value ?? null;
       if (state.sendsPrevious && isFilter && value === null && previous === null) return;
       rows?.put(key, value, timestamp);
-      // Keeps the `isLate` flag only if this step has no store. The store of a derived table is not versioned, so even
-      // a late change becomes its current value.
+      // A step with a store clears the `isLate` flag. Its store is not versioned, so an out-of-order change becomes the
+      // current value like any other change.
       const isLate = rows === null && change.isLate === true;
       next(key, changeOf(value, previous, isLate), timestamp, headers);
     });

@@ -13,7 +13,7 @@ import type { Store, StoreParts, StoreSpec } from "./store.ts";
 export interface Subscriber {
   /** The partition of the task that has the row. */
   readonly partition: number;
-  /** The hash of the row's value when it subscribed; empty when the row was removed. */
+  /** The hash of the subscribing row's value at the time of the subscription. Empty if the row was removed. */
   readonly hash: string;
 }
 
@@ -34,7 +34,7 @@ export class SubscriptionStore implements Store {
   constructor({ name, foreignKeySerde, keySerde }: SubscriptionOptions, parts: StoreParts) {
     this.#foreignKeys = new KeyCodec(foreignKeySerde, name, parts.keyForm);
     this.#keys = new KeyCodec(keySerde, name, parts.keyForm);
-    // A row id starts with the length of the foreign key. In the changelog key, that length is at the end instead.
+    // Converts a row id to its changelog key, by moving the foreign key's length from the start to the end.
     this.#rows = parts.rows((id) => bytesOfId(id.slice(PREFIX_LENGTH) + id.slice(0, PREFIX_LENGTH)));
   }
 

@@ -24,8 +24,8 @@ export function schemasFolder(clusterId: string): BackupFolder {
 }
 
 /**
- * Returns the backup folder for partition end offsets. The folder has one object per broker, which covers the
- * partitions that this broker led.
+ * Returns the backup folder for partition end offsets. Each broker writes one object there, with the end offsets of the
+ * partitions that it leads.
  */
 export function endsFolder(clusterId: string): BackupFolder {
   return `${BACKUP}${clusterId}/ends/`;

@@ -1,10 +1,12 @@
 /**
- * Stores successive versions of a backup file. Each version is an object named `TERM_EPOCH-OFFSET.checkpoint` in the
- * file's folder. TERM is the controller term in which the version was written.
+ * Stores successive versions of a backup file, as objects named `TERM_EPOCH-OFFSET.checkpoint`. TERM is the controller
+ * term in which the version was written.
  *
- * The current version is the last one in the order of term, epoch and offset. So a late write by a former leader never
- * becomes current. Versions are ignored if this cluster's metadata does not list their term. For example, a restored
- * cluster ignores the terms that the original cluster began later.
+ * The current version is the highest by term, then epoch, then offset. So a late write by a former leader never becomes
+ * current.
+ *
+ * A version is ignored if its term is not in this cluster's metadata. For example, a restored cluster ignores the
+ * versions from later terms of the original cluster.
  */
 
 import { compareTexts } from "../../core/collections/lists.ts";
@@ -54,8 +56,8 @@ export class StoredVersions {
     }
     const whole = versionsIn([...keys.add(key)], rights.history);
     const oldest = whole[Math.min(whole.length - 2, whole.indexOf(key))] ?? key;
-    // Removes only older versions. A version may come from a newer controller term that this node has not heard of yet.
-    // Such a version sorts as newer and is kept.
+    // Removes only versions older than `oldest`. So a version from a newer controller term is kept, even if this node
+    // does not know that term yet.
     for (const old of keys) {
       if (compareVersions(old, oldest) >= 0 || !rights.mayRemove(old)) continue;
       await store.remove(old);
@@ -73,8 +75,8 @@ function compareVersions(a: string, b: string): number {
 }
 
 /**
- * Returns the keys of the complete versions that were written in one of the controller terms of `history`, oldest
- * first. The term is optional in a key, because earlier releases wrote none.
+ * Returns the keys of this cluster's complete backup versions, oldest first. A version belongs to this cluster if
+ * `history` lists the controller term in its key. Keys from earlier releases of Sluice have no term.
  */
 function versionsIn(keys: readonly string[], history: History): string[] {
   return keys.filter((key) => /\/(\w{12}_)?\d{10}-\d{20}\.checkpoint$/.test(key) && history.owns(key))

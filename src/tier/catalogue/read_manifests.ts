@@ -27,8 +27,8 @@ export async function readManifests(
       if (sizeBytes > MAX_MANIFEST_BYTES) {
         throw new DecodeError(`the manifest is too large: ${sizeBytes} bytes`);
       }
-      // Reads the manifest with a range request, because a range request fails if the response is too short. Otherwise
-      // a truncated response would look like a corrupt manifest, and the segment's records would be treated as deleted.
+      // The manifest is read below with a range request, which fails if the response is truncated. With a plain read, a
+      // truncated response would look like a corrupt manifest, and the segment would be treated as deleted.
       if (sizeBytes === 0) throw new DecodeError("it is empty");
       const bytes = await store.get(key, { position: 0, byteLength: sizeBytes });
       segments.set(key.slice(0, -MANIFEST.length), decodeManifest(bytes, key));

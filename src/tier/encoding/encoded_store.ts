@@ -67,8 +67,8 @@ interface Written extends ChunkFormat {
 export class EncodedStore extends StoreLayer {
   readonly #parts: EncodedStoreParts;
   /**
-   * The compressed and encrypted segments, by key without suffix. A segment is added when its manifest is read. Readers
-   * always read the manifest before the other objects.
+   * The encoding of each known compressed or encrypted segment, by object key without its suffix. An entry is added
+   * when the segment's manifest is read, which always happens before its other objects are read.
    */
   readonly #encoded = new Map<string, KnownSegment>();
   /** The segments that are being stored. */
@@ -95,16 +95,16 @@ export class EncodedStore extends StoreLayer {
   }
 
   /**
-   * Reads a manifest and remembers how its segment is compressed and encrypted. Returns the manifest converted to that
-   * of a plain segment. `range` selects bytes of the stored manifest, before the conversion.
+   * Reads a segment's manifest, and remembers how the segment is compressed and encrypted. The returned manifest
+   * describes the segment as if it were neither. `range` refers to the manifest as it is stored.
    */
   async #manifest(key: string, range?: ObjectRange): Promise<Uint8Array> {
     const { plain, encoding } = plainManifest(await this.below.get(key, range));
     if (encoding === null) return plain;
     const { encryption } = encoding;
     try {
-      // Fails now if the key pair is not configured, so that the broker reports an error instead of treating the
-      // segment as missing.
+      // Checks now that the key pair for decryption is configured. The broker then reports a missing key pair as an
+      // error, instead of treating the segment as missing.
       if (encryption !== null) this.#parts.keys.check(encryption.dataKey);
     } catch (error) {
       throw unreadable(key, error);

@@ -1,7 +1,11 @@
 /**
- * A store wrapper that lets only one cluster write, even if a restored copy with the same cluster id is running too.
- * The writing cluster holds a lease object, called the claim. Each node reads the claim regularly, and renews it unless
- * another node has already done so. README.md in the parent folder explains how one cluster takes over from another.
+ * A store wrapper that lets only one cluster write. This matters when a cluster and its restored copy run at the same
+ * time, with the same cluster id.
+ *
+ * The writing cluster holds a lease: an object in the store, called the claim. Each node reads the claim regularly, and
+ * renews it unless another node has already done so.
+ *
+ * See ../README.md for how one cluster takes over from another.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -21,8 +25,8 @@ export interface WriterStoreParts {
   readonly platform: Pick<Platform, "clock" | "random">;
   readonly logger: Logger;
   /**
-   * Whether the node starts from a different data directory than before. If so, the directory may be a copy, and the
-   * node with the original directory may start again.
+   * True if the node's data directory differs from the one it used before. The directory may then be a restored copy,
+   * and the original node may still come back.
    */
   readonly isCopy: boolean;
   readonly history: () => History;
@@ -30,20 +34,20 @@ export interface WriterStoreParts {
   readonly isInTouch: () => boolean;
   readonly renewalMs: () => number;
   /**
-   * Whether the former writer's objects must still be kept, after this cluster took the store over from another
-   * cluster. `takeoverMs` is the time of the takeover.
+   * Returns true while this cluster must not yet remove the objects of the cluster that wrote to the store before it.
+   * `takeoverMs` is the time at which this cluster became the writer.
    */
   readonly isHeld: (takeoverMs: number) => boolean;
 }
 
 /**
- * The length of a lease: a claim expires after this many renewal intervals without a renewal. A live cluster skips at
- * most one renewal.
+ * The write lease expires after this many renewal intervals without a renewal. A running cluster misses at most one
+ * renewal.
  */
 const LEASE_RENEWALS = 4;
 /**
- * If another cluster was seen renewing its lease, this cluster takes the store over only after this many lease periods
- * without a renewal. The wait is long, because the other cluster may only be restarting.
+ * How many lease periods without a renewal this cluster waits before it takes over from a cluster that it has seen
+ * alive. The wait is long, because the other cluster may only be restarting.
  */
 const RIVAL_LEASES = 15;
 
@@ -52,8 +56,8 @@ type Decision = Pick<Claim, "state" | "takeover">;
 export class WriterStore extends StoreLayer implements StoreRights {
   readonly #parts: WriterStoreParts;
   /**
-   * This cluster's claim (its write lease) as of the last check; null if another cluster with the same id holds the
-   * claim.
+   * The write lease that this cluster held at the last check. Null if another cluster with the same cluster id holds
+   * the lease.
    */
   #own: Claim | null = null;
   /** The time at which the last complete check of the write lease began. All times in this class are monotonic. */
@@ -66,8 +70,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
    */
   #seen: { readonly renewal: string; readonly sinceMs: number } | null = null;
   /**
-   * The longest renewal interval of all claims seen so far. The former writer may be configured with a different
-   * interval.
+   * The longest renewal interval in any lease seen so far. The cluster that held the lease before may use a longer
+   * interval than this cluster.
    */
   #slowestRenewalMs = 0;
   #damagedSinceMs = Infinity;
@@ -165,8 +169,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
     const isOwn = claim !== null && lastTermOf(claim) === history.current && claim.state !== "released";
     const decision = isOwn ? this.#continued(claim) : this.#decide(claim, history, isRenewed);
     if (isRenewed) this.#seen = { renewal: claim.renewal, sinceMs: this.#nowMs };
-    // Saves the result of the check before renewing the lease. A full store rejects the renewal, and this node must
-    // then still be allowed to remove objects to free space.
+    // Records who holds the lease before trying to renew it. The renewal fails if the store is full, and this node then
+    // still needs the right to remove objects, to free space.
     if (isOwn || decision === null) this.#onChecked(isOwn ? claim : null, { beganMs, history });
     if (decision === null || isOwn && isRenewed && decision.state === claim.state) return;
     this.#onChecked(await this.#write(decision, history), { beganMs, history });
@@ -185,8 +189,10 @@ export class WriterStore extends StoreLayer implements StoreRights {
   }
 
   /**
-   * Reads the lease object (the claim), and throws if it is corrupt. If it stays corrupt for a whole lease period,
-   * returns a released claim of an unknown cluster instead, so that this cluster can take over.
+   * Reads the lease object. Throws if the object is corrupt.
+   *
+   * If the object stays corrupt for a whole lease period, it is treated as the released lease of an unknown cluster.
+   * This lets this cluster take over.
    */
   async #read(): Promise<Claim | null> {
     const { store, clusterId, renewalMs } = this.#parts;
@@ -205,8 +211,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
   }
 
   /**
-   * Returns the state to write when this cluster renews its write lease. The state changes from "tentative" to "firm"
-   * after one lease period in which no other cluster has taken the lease.
+   * Returns the lease state to write in a renewal. A "tentative" lease, which does not allow removing objects, becomes
+   * "firm" after this cluster has held it for one lease period.
    */
   #continued({ state, takeover }: Decision): Decision {
     const isOver = this.#nowMs - this.#tentativeSinceMs >= LEASE_RENEWALS * this.#slowestRenewalMs;
@@ -214,8 +220,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
   }
 
   /**
-   * Decides whether to acquire the write lease if it is missing, released, or from another controller term. Returns the
-   * new state of the lease, or null if the current holder keeps it.
+   * Decides whether this cluster acquires the write lease. Called when the lease is missing, released, or from another
+   * controller term. Returns the lease state to write, or null to leave the lease with its current holder.
    */
   #decide(claim: Claim | null, history: History, isRenewed: boolean): Decision | null {
     const own = this.#own;
@@ -230,10 +236,10 @@ export class WriterStore extends StoreLayer implements StoreRights {
     const { takeover } = claim;
     if (isAncestor && claim.state === "released") return { state: "firm", takeover };
     if (isAncestor && numberOfTerm(term) >= numberOfTerm(this.#claimedTerm)) {
-      // The lease is from an earlier controller term of this cluster. If this node held the lease, only the controller
-      // has changed, so the lease continues. Otherwise the cluster has crashed, or this node is a restored copy of a
-      // cluster that is still running. The new lease is then only tentative, so that the running cluster can take it
-      // back.
+      // The lease is from an earlier controller term of this cluster. There are two cases:
+      // - This node held the lease. Only the controller has changed, so the lease continues.
+      // - This node did not hold it. Either the cluster has crashed, or this node is a restored copy and the original
+      //   is still running. The new lease is "tentative", so that the original can take it back.
       return own === null ? { state: "tentative", takeover } : this.#continued(claim);
     }
     const isLeased = this.#nowMs - this.#checkedMs < LEASE_RENEWALS * this.#parts.renewalMs();
@@ -245,8 +251,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
       ? silentMs >= RIVAL_LEASES * leaseMs
       : claim.state === "released" || silentMs >= leaseMs;
     if (!isOver) return null;
-    // If the expired lease is from an earlier controller term of this cluster, a delayed request of this cluster wrote
-    // it. No other cluster is involved, so replacing that lease is not recorded as a takeover.
+    // An expired lease from this cluster's own earlier term was written by a delayed request. Replacing it does not
+    // count as a takeover, because no other cluster is involved.
     return isAncestor && !this.#hasRival ? { state: "tentative", takeover } : this.#takeOver(history);
   }
 

@@ -93,8 +93,9 @@ class Dump {
 }
 
 /**
- * Returns the partition that determines how a file is decoded. A metadata snapshot is always decoded as
- * `__cluster_metadata`, whatever its path, because `bootstrap.checkpoint` is not inside a partition directory.
+ * Returns the partition whose record format is used to decode a file. A metadata snapshot always uses
+ * `__cluster_metadata`. Its path cannot be relied on, because the snapshot `bootstrap.checkpoint` is outside any
+ * partition directory.
  */
 function decodedAs({ kind, partition }: KnownFile): KnownFile["partition"] {
   return kind === "metadata-snapshot" ? { topic: "__cluster_metadata", partition: 0 } : partition;

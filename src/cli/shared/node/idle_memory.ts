@@ -30,7 +30,8 @@ export function releaseCodeWhileIdle(
     beforeMs = nowMs;
     usedBeforeMs = nowUsedMs;
     if (isIdle) {
-      // Prepares the code release only when the process is first idle, because the preparation takes some milliseconds.
+      // Creates the function that frees the memory of unused code. This takes some milliseconds, so it is delayed until
+      // the process is idle for the first time.
       release ??= process.codeRelease?.() ?? null;
       release?.();
     }

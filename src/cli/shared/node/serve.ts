@@ -27,8 +27,8 @@ export async function serveNode(config: BrokerConfig, run: Run, context: CliCont
     const { applyAtStart } = await import("../../../node/apply_file.ts");
     await applyAtStart(run.clusterFile, node, { config, logger });
   };
-  // With several brokers on one machine, the cluster file is applied only after all of them are serving. This spreads
-  // the file's topics over all brokers.
+  // A single broker applies the cluster file now. If a parent process runs several brokers, it requests this step once
+  // all of them are serving. The file's topics are then spread over all brokers.
   if (kept === null) {
     await Promise.race([apply(), failed.promise, stoppedAtStart(run.stopped, context)]).catch(
       async (error) => {
@@ -95,7 +95,7 @@ async function startNode(
   }
 }
 
-/** Rejects if the node is told to stop during startup, and the startup does not finish within a timeout. */
+/** Gives up a slow startup after a stop signal. Waits for the signal, then for a grace period, and then rejects. */
 async function stoppedAtStart(stopped: Promise<string>, { platform }: CliContext): Promise<never> {
   const signal = await stopped;
   await platform.timers.sleep(START_GRACE_MS);

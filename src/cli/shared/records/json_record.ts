@@ -36,8 +36,8 @@ export type WithSchemas = Readonly<Record<RecordPart, boolean>>;
 export const NO_SCHEMAS: WithSchemas = { key: false, value: false };
 
 /**
- * Extra fields that `sluice consume --format json` prints. They are allowed in the input, but are not copied to the
- * record. `decodedKey` and `decodedValue` are read only when the record is written with a schema.
+ * Fields that `sluice consume --format json` prints, and that the input may therefore contain. They are not copied to
+ * the record. The exceptions are `decodedKey` and `decodedValue`, which are used when writing with a schema.
  */
 const ignored: ReadonlySet<string> = new Set(
   [
@@ -100,8 +100,8 @@ function wanted(): string {
 }
 
 /**
- * Whether a header holds the old schema id of the record's key or value. That id becomes obsolete when the key or value
- * is encoded again.
+ * Whether `header` holds the schema id of a key or value that is about to be encoded again. The old id is then
+ * obsolete.
  */
 function isOutdated(header: string, schemas: WithSchemas): boolean {
   return (schemas.key && header === SCHEMA_HEADERS.key) || (schemas.value && header === SCHEMA_HEADERS.value);
@@ -117,8 +117,8 @@ function jsonPartOf(fields: Readonly<Record<string, unknown>>, name: RecordPart)
   }
   const value = fields[name] ?? null;
   if (value === null) return null;
-  // A string may itself contain a JSON object or array, because `sluice consume` prints JSON without a schema as a
-  // string. So the string's content is kept as a fallback, in case the string does not match the schema.
+  // `sluice consume` prints JSON that has no schema as a string. So a string that looks like a JSON object or array
+  // gets a second chance: if the string does not match the schema, its content is tried as JSON.
   return new JsonPart(printExact(value), typeof value === "string" && /^\s*[[{]/.test(value) ? value : null);
 }
 

@@ -30,8 +30,8 @@ import type { CoordinatorClient } from "../coordinator_client.ts";
 import type { MembershipOptions } from "./options.ts";
 
 /**
- * The callbacks that a join uses. They provide the member's subscription. In the group leader, they also provide the
- * assignments.
+ * The callbacks that a member needs to join its group. They return the member's subscription and, if the member is the
+ * group leader, compute the assignments.
  */
 export interface MemberVoice {
   /** Returns the encoded subscription that the member offers for `assignor`. Called for each join attempt. */
@@ -134,7 +134,7 @@ export class Membership {
   }
 
   /**
-   * How many times the member was removed from the group. Each time, other members may have received its partitions.
+   * How many times the member was removed from the group. After a removal, its partitions may belong to other members.
    */
   get losses(): number {
     return this.#losses;
@@ -206,9 +206,10 @@ export class Membership {
   }
 
   /**
-   * Cancels a running join. Call this only before leaving the group. A pending JoinGroup request is aborted at once. A
-   * pending SyncGroup request gets a short time to finish, because the coordinator rejects the member's final commit
-   * while the group is syncing.
+   * Cancels a running join. Call this only before leaving the group.
+   * - A pending JoinGroup is aborted at once.
+   * - A pending SyncGroup gets a short time to finish. While the group is syncing, the coordinator would reject the
+   *   member's final offset commit.
    */
   stopJoining(): void {
     const { coordinator, cluster } = this.#parts;
@@ -255,9 +256,10 @@ export class Membership {
 
   /**
    * Sends JoinGroup. The response arrives only when all members have joined, which may take the whole rebalance
-   * timeout. While waiting, the member resends the request after each request timeout, in case the coordinator has
-   * crashed. Resending is safe, because the coordinator identifies the member by its id and responds to the latest
-   * request.
+   * timeout.
+   *
+   * The request is sent again after each request timeout, in case the coordinator has crashed. This is safe: the
+   * coordinator recognizes the member id, and responds to the latest request.
    */
   #sendJoin(voice: MemberVoice, reason: string | null): Promise<JoinResponse> {
     const { coordinator, options } = this.#parts;

@@ -66,8 +66,8 @@ export function findJoining(
   const member = instanceId === null ? known : sameInstance;
   if (member === undefined) return { group, member: blankMember(memberId), isNew: true, replaces: null };
   if (instanceId === null) return { group, member, isNew: false, replaces: null };
-  // Rejects the join if the member that has this instance id has not left the group. The check is skipped if the old or
-  // the new member uses the classic protocol, in which a static member restarts without sending a leave request.
+  // Rejects the join if another member still holds this instance id. The check applies only if neither member uses the
+  // classic protocol: a classic static member restarts without leaving the group first.
   if (member.epoch !== AWAY_EPOCH && member.classic === null && !isClassic) {
     return refuse(
       ErrorCode.UNRELEASED_INSTANCE_ID,
@@ -125,8 +125,8 @@ function checkStaying(
   if (member.memberId !== request.memberId) return fencedInstance(member, request);
   const { memberEpoch, topicPartitions } = request;
   if (memberEpoch === member.epoch) return null;
-  // Accepts the previous epoch, because the last heartbeat response may have been lost. In that case the member must
-  // report only partitions that are assigned to it.
+  // A member that missed the last heartbeat response still sends its previous epoch. That epoch is accepted if the
+  // member owns no partitions outside its current assignment.
   if (
     memberEpoch === member.previousEpoch && memberEpoch < member.epoch &&
     holdsOnly(topicPartitions, member.assigned)

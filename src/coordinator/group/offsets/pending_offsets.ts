@@ -1,7 +1,7 @@
 /**
- * Holds the offsets that were committed in open transactions (KIP-98). They take effect at the commit marker, and are
- * dropped at an abort marker. If two commits are for the same partition, the commit whose record is later in the log
- * wins. The position of the transaction markers does not matter.
+ * Holds the offset commits of open transactions (KIP-98). A commit marker applies them, and an abort marker drops them.
+ *
+ * If a partition has two offset commits, the later record in the log wins, whichever transaction ends first.
  */
 
 import type { Long } from "../../../core/bytes/long.ts";
@@ -65,8 +65,8 @@ export class PendingOffsets {
   }
 
   /**
-   * Invalidates the pending transactional offsets of a partition, because a commit that is later in the log has taken
-   * effect. Only offsets whose `order` is below `before` are affected.
+   * Called when an offset commit takes effect. Invalidates older commits for the same partition in transactions that
+   * are still open. A commit is older if its `order` is below `before`.
    */
   supersede(key: OffsetCommitKey, before = Infinity): void {
     for (const pending of this.#byGroup.get(key.group)?.get(nameOf(key.topic, key.partition)) ?? NONE) {
@@ -82,8 +82,8 @@ export class PendingOffsets {
   }
 
   /**
-   * Ends a transaction and returns all its offsets. If the transaction was committed, each offset whose value is not
-   * null takes effect.
+   * Ends a transaction and returns its pending offsets. After a commit, the caller applies each offset whose `value` is
+   * not null.
    */
   end(producerId: Long, committed: boolean): readonly PendingOffset[] {
     const ended = [...this.#byProducer.get(producerId)?.values() ?? []];

@@ -1,9 +1,10 @@
 /**
  * Expires committed offsets (`offsets.retention.minutes`, KIP-211).
  *
- * In an empty group, the retention period starts when the last member leaves. In a group that only stores offsets, the
- * period starts at each commit. In a stable consumer group, it also starts at each commit, but offsets of subscribed
- * topics do not expire. An empty group is deleted together with its last offset.
+ * The start of the retention period depends on the group:
+ * - Empty group: when the last member left. The group is deleted together with its last offset.
+ * - Group that only stores offsets: when the offset was committed.
+ * - Stable consumer group: when the offset was committed. Offsets of subscribed topics never expire.
  */
 
 import type { OffsetCommitValue } from "../../../protocol/records/groups/offsets.ts";
@@ -17,7 +18,10 @@ import type { GroupRecord } from "../types.ts";
 const SLICE = 10_000;
 const NEXT_SLICE_MS = 1;
 
-/** Checks the next groups of a retention sweep. Then schedules the next slice of this sweep, or the next sweep. */
+/**
+ * Checks the next few groups for expired offsets, and sets the timer to continue. A sweep is one pass over all groups.
+ * When a sweep is complete, the next one starts after the retention check interval.
+ */
 export function onRetentionDeadline(shard: GroupShardState): void {
   shard.sweep ??= shard.groups.values();
   let budget = SLICE;

@@ -76,8 +76,8 @@ export function stepShareState(
 }
 
 /**
- * Writes `records`, if there are any, and then marks the `busy` topics as being changed. Further changes to these
- * topics must wait for the share coordinator's result.
+ * Writes `records`, and then marks the topics in `busy` as having a change in progress. Further changes to these topics
+ * must wait until the share coordinator has responded. Does nothing but call `onSettled` if `records` is empty.
  */
 export function writeChange(
   shard: GroupShardState,
@@ -127,8 +127,8 @@ function plan(
 }
 
 /**
- * Returns the partitions of these topics that have no share state yet. Partitions added to an already initialized topic
- * start at offset 0.
+ * Returns the partitions of the topics in `names` that have no share state yet. If other partitions of the same topic
+ * already have state, the partition was added later, and it starts at offset 0.
  */
 export function missingPartitions(
   { partitions }: ShareGroup,
@@ -165,9 +165,10 @@ function startDeleting(group: ShareGroup, partitions: readonly StatePartition[],
 }
 
 /**
- * Updates the group's lists of initializing, initialized and deleting partitions after the share coordinator has
- * responded. If one partition has failed, all partitions of its topic stay in their current list. Otherwise a retry
- * would mistake the failed partition for one that was added to the topic later, and would start it at offset 0.
+ * Applies the share coordinator's response to the group's lists of initializing, initialized and deleting partitions.
+ *
+ * A topic moves on only if all its partitions succeeded. If the topic were partly initialized, a retry would treat the
+ * failed partition as newly added, and would start it at offset 0.
  */
 function finished(before: StatePartitions, change: Extract<StateChange, { done: unknown }>): StatePartitions {
   const { initializing, initialized, deleting } = before;

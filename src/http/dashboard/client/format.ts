@@ -74,9 +74,8 @@ function digitsBehindMs(value: number | bigint): number {
 
 /**
  * Formats a record's timestamp as `2026-11-20 14:03:07.123`, in the user's time zone.
- *
- * Some producers send microseconds or nanoseconds instead of milliseconds. Such timestamps are recognized by their
- * size, and are shown with more digits. A value that is not a time is shown as a plain number.
+ * - A very large value is taken as microseconds or nanoseconds, which some producers send. It gets more digits.
+ * - A value that cannot be a time is shown as a plain number.
  */
 export function timestamp(value: number | bigint | null | undefined): string {
   if (value === null || value === undefined || value < 0) return UNKNOWN;

@@ -30,8 +30,8 @@ import { Part } from "./part.ts";
 import { groupsOf, offsetsOf, placesOf, storageOf } from "./pictures.ts";
 
 /**
- * The refresh interval of each kind of data, in milliseconds. An interval can grow by a fixed time per item, for
- * example per partition.
+ * The refresh interval of each kind of data, in milliseconds: `everyMs`, plus `perItemMs` for each item, such as a
+ * partition.
  */
 const INTERVALS = {
   layout: { everyMs: 900, perItemMs: 0.5 },
@@ -42,7 +42,7 @@ const INTERVALS = {
   local: { everyMs: 900, perItemMs: 1 },
   transactions: { everyMs: 2_900, perItemMs: 4 },
 };
-/** The log start offsets are refreshed only once for this many refreshes of the end offsets. */
+/** The log start offsets are refreshed with every Nth refresh of the end offsets. This is N. */
 const STARTS_EVERY = 10;
 /** How long a live update waits for data that is being refreshed, in milliseconds. */
 const WAIT_MS = 250;

@@ -31,7 +31,8 @@ const time = (description: string) =>
 export const queryStoreRoute = route({
   method: "GET",
   path: "/streams/{application}/stores/{store}",
-  // No permissions are declared here, because the handler checks them on the application's query topic.
+  // The route declares no permissions. The handler itself checks the user's permissions on the application's query
+  // topic.
   needs: [],
   operationId: "queryStore",
   tag: "Streams",

@@ -1,9 +1,10 @@
 /**
- * Schedules the steps of long work in FIFO order, each in a later iteration of the event loop. After some milliseconds
- * of work, the next step waits until the loop has polled the network.
+ * Schedules the steps of long work in FIFO order, each in a later iteration of the event loop.
  *
- * Without this wait, network I/O would starve on every runtime. Deno polls only every 61 iterations while it is busy.
- * Bun and Node poll in every iteration, but they would run all scheduled steps in one long iteration.
+ * After some milliseconds of work, the queue pauses until the event loop has polled the network. Otherwise network I/O
+ * would starve:
+ * - A busy Deno polls only every 61 iterations.
+ * - Bun and Node poll in every iteration, but would run all queued steps in a single iteration.
  */
 
 import { Deque } from "../../../core/collections/deque.ts";
@@ -62,15 +63,15 @@ export class TurnQueue {
     (this.#short.takeFirst() ?? this.#waiting.takeFirst())!();
   };
 
-  /** Ends the pause after a network poll. It runs before the steps that were postponed. */
+  /** Called after the network was polled, before the postponed steps run. Allows steps to run again. */
   readonly #endRest = (): void => {
     this.#isResting = false;
     this.#startMs = null;
   };
 
   /**
-   * Resets `#startMs`, the start time of the current work, once no step is waiting. Until then, this function runs at
-   * the start of each iteration of the event loop.
+   * Runs in each iteration of the event loop until the queue is empty. Then clears `#startMs`, so that the next step
+   * starts with a new time budget.
    */
   readonly #watch = (): void => {
     if (this.#isResting) return;

@@ -81,8 +81,8 @@ export class FsDisk implements Disk, FileTools {
   readonly isCached: IsCached | null;
   #together: SharedFlush | null = null;
   /**
-   * The device ids of the file systems that are synced as a whole after {@link syncTogether}. There may be several,
-   * because the metadata log may be on its own device.
+   * The device ids of the file systems that are synced as a whole, instead of file by file; see {@link syncTogether}.
+   * There may be several, because the metadata log may be on its own device.
    */
   #sharedDevices: readonly number[] = [];
   readonly #unsynced: string[] = [];
@@ -138,9 +138,11 @@ export class FsDisk implements Disk, FileTools {
   }
 
   /**
-   * Writes a temporary file and renames it to `path`. All steps run in other threads, because each step can block.
-   * Creating and closing a file may wait for the journal. The rename(2) call frees the blocks of the replaced file
-   * before it returns. That takes up to 25 ms with the mount option `discard`.
+   * Writes a temporary file and renames it to `path`.
+   *
+   * All system calls run off the main thread, because they can block:
+   * - Creating or closing a file may wait for the file system's journal.
+   * - rename(2) frees the blocks of the old file, which takes up to 25 ms with the mount option `discard`.
    */
   async #replaceFile(path: string, bytes: Uint8Array): Promise<void> {
     const temporary = `${path}.tmp`;
@@ -270,9 +272,8 @@ export class FsDisk implements Disk, FileTools {
       await this.#together.flush();
       return true;
     } catch {
-      // Syncing the whole file systems failed: the `sync` command is missing, no file descriptor was free to start it,
-      // or the disk has failed. The caller then syncs each file separately. If the disk has failed, those syncs report
-      // the error.
+      // Returning false makes the caller sync each file separately. That works if the `sync` command is missing or
+      // could not start for lack of file descriptors. If the disk has failed, the separate syncs report the error.
       return false;
     }
   }

@@ -8,8 +8,8 @@ import { DiskError } from "../../disk.ts";
 import type { SpareFiles } from "./spare_files.ts";
 
 /**
- * How many small files are written concurrently. With a much higher limit, I/O threads finish faster than the event
- * loop handles their results, which delays other work by up to 250 ms.
+ * How many small files are written concurrently. A much higher limit would flood the event loop with I/O results, and
+ * delay other work by up to 250 ms.
  */
 const OPENED_ASIDE = 8;
 
@@ -23,8 +23,8 @@ export class ScarceFiles {
   }
 
   /**
-   * Registers a callback for the case that descriptors run out. The callback closes some files and returns whether it
-   * closed any. This method returns a function that unregisters the callback.
+   * Registers `close`, which is called when file descriptors run out. It must close some files and return true, or
+   * return false if it has none to close. Returns a function that unregisters `close`.
    */
   add(close: () => boolean): () => void {
     this.#closers.add(close);
@@ -56,8 +56,8 @@ export class ScarceFiles {
   }
 
   /**
-   * Raises the limit of concurrent file tasks. This is used during shutdown, when each task waits for a sync of the
-   * whole file system. Concurrent tasks share one sync, so a higher limit means fewer syncs.
+   * Raises the limit on concurrent file tasks, to speed up shutdown. During shutdown each task waits for a sync of the
+   * whole file system, and concurrent tasks share one sync.
    */
   raiseLimit(atOnce: number): void {
     this.#aside.raise(atOnce);

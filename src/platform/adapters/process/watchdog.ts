@@ -30,13 +30,16 @@ const GRACE_MS = 3_000;
 /** The nice value of the watched process, so that the process has a lower scheduling priority than its parent. */
 const PRIORITY = 5;
 
-/** How long the event loop may stay blocked while it uses no CPU time, in milliseconds. */
+/**
+ * How long the event loop may be blocked without using CPU time, in milliseconds. The watchdog then ends the process.
+ */
 const MAX_SILENCE_MS = 300_000;
 
 /**
- * The source code of the watchdog thread. `maxBusyMs` limits CPU time instead of elapsed time, because code runs more
- * slowly on a loaded machine. The thread measures the time since the last heartbeat by counting its own checks. A clock
- * would also count the time during which the machine was suspended.
+ * The source code of the watchdog thread. It avoids the wall clock in two places:
+ * - `maxBusyMs` limits CPU time, so that a loaded machine does not trigger the limit.
+ * - The time since the last heartbeat is measured by counting checks, so that a suspended machine does not trigger the
+ *   limit.
  */
 const WATCH = `
 const fs = require("node:fs");
@@ -90,11 +93,11 @@ else require("node:worker_threads").parentPort.postMessage("watching");
 `;
 
 /**
- * Starts the watchdog. Before the watchdog ends the process, it prints a line on standard error: `mark`, then
+ * Starts the watchdog. If the watchdog ends the process, it first prints a line on standard error: `mark`, followed by
  * `{"failure": "..."}`.
  *
- * Calls `stop` when standard input ends. The parent requests a clean stop by closing standard input, because on Windows
- * every signal kills the process.
+ * Calls `stop` when standard input closes, which is how the parent requests a clean stop. A signal would not work on
+ * Windows, where every signal kills the process.
  */
 export function watchThisProcess(limits: WatchLimits, mark: string, stop: () => void): void {
   watch({ ...limits, mark, listens: true }, INTERVAL_MS).on("message", () => {
@@ -107,9 +110,8 @@ export function watchThisProcess(limits: WatchLimits, mark: string, stop: () => 
 /** The state of a process that runs jobs and is watched by {@link watchJobs}. */
 export interface WatchedJobs {
   /**
-   * A number in shared memory, which the caller sets to show how far the job has got. When a limit is exceeded, the
-   * watchdog prints this number as `place` in its failure report. If the memory limit was exceeded, the report also has
-   * `limit: "memory"`.
+   * The job's progress: a number in shared memory, set by the caller. If the job exceeds a limit, the watchdog's
+   * failure report includes this number as `place`. A report for the memory limit also has `limit: "memory"`.
    */
   readonly place: Int32Array;
   /** The memory of the process before its first job. */

@@ -26,8 +26,8 @@ const FRAME = new RegExp(
 );
 
 /**
- * The imported bundles. Their line ranges do not overlap: each begins after the last line of the previous bundle. So a
- * line number identifies its bundle.
+ * The imported bundles. Each bundle's line numbers start after the last line of the previous bundle, so a line number
+ * in a stack trace identifies the bundle.
  */
 const imported: { readonly bundle: UserBundle; readonly headLine: number }[] = [];
 let usedLines = 0;

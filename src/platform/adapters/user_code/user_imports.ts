@@ -45,8 +45,8 @@ export function linked({ code, map, folder }: UserBundle): { code: string; impor
         start === column
       ) ?? [];
       if (source === undefined) return found;
-      // Rewrites a call only if it is `import` or `require` in the original source. This skips packages that were
-      // published as bundles and define their own `__require` function.
+      // The bundler renames `require` to `__require`, but some pre-bundled packages define their own `__require`. So a
+      // call is rewritten only if the original source has `import` or `require` at this position.
       const word = found.replace("__", "");
       sourceLines[source] ??= (trace.sourcesContent?.[source] ?? "").split(/\r\n|[\n\r\u2028\u2029]/);
       if (!sourceLines[source][sourceLine]?.startsWith(word, sourceColumn)) return found;
@@ -61,8 +61,8 @@ export function linked({ code, map, folder }: UserBundle): { code: string; impor
 const EXPORTS_ENDING = ".sluice-exports.cjs";
 
 /**
- * Returns virtual modules that re-export the user's already loaded modules. The virtual modules use CommonJS, so that
- * importers still see later changes of the exported variables.
+ * Returns one virtual module for each user module that is already loaded. Each re-exports the loaded module. They use
+ * CommonJS, so that importers see later assignments to exported variables.
  */
 export function exportModules({ modules }: Linker): Record<string, string> {
   return Object.fromEntries([...modules.keys()].map((path) => [
@@ -72,9 +72,9 @@ export function exportModules({ modules }: Linker): Record<string, string> {
 }
 
 /**
- * Transforms a module's source, so that bundles can share the module. A new module gets an extra last line, which
- * registers the module. If the module is already in `modules`, its source is replaced by a re-export of the loaded
- * module.
+ * Rewrites a module's source, so that several bundles use one instance of the module.
+ * - A module that is not loaded yet gets an extra line, which registers it in `modules`.
+ * - A module that is already in `modules` is replaced by a re-export of the loaded instance.
  */
 export function sharedText(path: string, text: string, modules: Linker["modules"]): string {
   if (isInstalled(path)) return text;

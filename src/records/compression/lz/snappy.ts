@@ -1,7 +1,7 @@
 /**
- * Snappy in the two forms that occur in record batches. librdkafka and franz-go write raw snappy: the uncompressed
- * length as a varint, followed by elements. Java clients write the stream format of the xerial library: a header,
- * followed by chunks. Each chunk is an int32 length, followed by raw snappy.
+ * Snappy in the two forms that occur in record batches:
+ * - Raw snappy, from librdkafka and franz-go: the uncompressed length as a varint, then the compressed data.
+ * - The xerial stream format, from Java clients: a header, then chunks. Each chunk is an int32 length and raw snappy.
  */
 
 import { finish } from "../../../core/work/steps.ts";

@@ -39,7 +39,7 @@ export function closestChoice(union: UnionType, value: unknown): Choice | undefi
   return most < 0 ? undefined : { index: known.indexOf(most), value };
 }
 
-/** Whether `value` still selects the union branch at `index` when it is written without the branch name. */
+/** Whether `value` can be written without its branch name, and still be read back as the union branch at `index`. */
 export function isPlain(union: UnionType, index: number, value: unknown): boolean {
   const [first, second] = choicesOf(union, value);
   return first !== undefined && second === undefined && first.index === index && first.value === value;
@@ -54,7 +54,7 @@ export function isAlwaysPlain(union: UnionType, index: number): boolean {
     const looksNamed = fields.length === 1 && union.branches.some((one) => nameOf(one) === fields[0]!.name);
     return !looksNamed && isPlain(union, index, Object.fromEntries(fields.map(({ name }) => [name, null])));
   }
-  // Only a JSON number or string can match several branches. `isShared` is true for types that accept either.
+  // Only a JSON number or string can match several branches. `isShared` finds the types written as one of these.
   const isShared = (type: AvroType) => !["null", "boolean", "array", "map", "record"].includes(type.kind);
   return !isShared(branch) || union.branches.filter(isShared).length === 1;
 }

@@ -28,7 +28,7 @@ interface Holder {
   readonly of: Message & { options?: Options | undefined } & Partial<Pick<DescriptorProto, "extension">>;
 }
 
-/** Stores a schema's textual options in descriptor fields, and also keeps the text. Skips undeclared options. */
+/** Parses a schema's options from text into descriptor fields. The text is kept. Undeclared options are skipped. */
 export function interpretOptions(file: FileDescriptorProto, registry: Registry): void {
   for (const { scope, of: { options } } of holdersIn(file)) {
     if (options === undefined) continue;

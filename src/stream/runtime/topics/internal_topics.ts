@@ -42,9 +42,10 @@ function changelogConfigs({ retentionMs, historyMs }: Changelog): Configs {
 }
 
 /**
- * Creates the missing internal topics, and resolves with the partition counts of all sources. Throws `UsageError` if a
- * source is missing or an existing topic does not fit the program. `checkMissing` is called first; if it rejects,
- * nothing is created.
+ * Creates the missing internal topics, and resolves with the partition counts of all sources. Before creating anything,
+ * calls `checkMissing`, which can prevent the creation by rejecting.
+ *
+ * Throws `UsageError` if a source topic is missing, or if an existing topic does not fit the program.
  */
 export async function prepareTopics(
   cluster: Cluster,
@@ -123,7 +124,7 @@ async function countExisting(cluster: Cluster, topology: Topology): Promise<Part
 async function create(cluster: Cluster, topics: readonly NewTopic[]): Promise<void> {
   if (topics.length === 0) return;
   await createMissingTopics(cluster, topics);
-  // Brokers learn of new topics with a short delay. With `allowAutoCreate`, the client waits for a topic to appear
-  // instead of failing.
+  // Waits until the new topics appear in the brokers' metadata. `allowAutoCreate` makes the client wait for an unknown
+  // topic instead of failing.
   for (const { name } of topics) await cluster.topic(name, { allowAutoCreate: true });
 }

@@ -18,9 +18,8 @@ function ancestorsOf(topology: Topology, subtopology: Subtopology): ReadonlySet<
 }
 
 /**
- * Returns the upstream subtopologies that limit the stream time of `subtopology`. Subtopologies that form a cycle with
- * `subtopology` are excluded, because the members of a cycle would wait for each other. A foreign-key join forms such a
- * cycle.
+ * Returns the upstream subtopologies that limit the stream time of `subtopology`. A subtopology that is both upstream
+ * and downstream, as in a foreign-key join, is left out. Otherwise the two would wait for each other.
  */
 export function upstreamOf(topology: Topology, subtopology: Subtopology): Subtopology[] {
   return writersOf(topology, subtopology).filter((one) => !ancestorsOf(topology, one).has(subtopology));
@@ -32,8 +31,10 @@ export function usesTime({ stores, nodes }: Subtopology): boolean {
 }
 
 /**
- * Returns the subtopologies whose stream time must not run ahead of their upstream tasks. These are the subtopologies
- * that read a repartition topic, if they or their downstream subtopologies use stream time.
+ * Returns the subtopologies whose stream time must not run ahead of their upstream tasks. A subtopology is included if
+ * both conditions hold:
+ * - It reads a repartition topic.
+ * - It uses stream time, or a subtopology downstream of it does.
  */
 export function heldSubtopologies(topology: Topology): ReadonlySet<Subtopology> {
   const concerned = topology.subtopologies.filter(usesTime).flatMap((

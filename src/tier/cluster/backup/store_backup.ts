@@ -1,9 +1,11 @@
 /**
- * Backs up cluster data to the store. Together with the segments, this data is enough to rebuild a lost cluster. The
- * live broker with the lowest id copies the metadata. Coordinators copy the offsets of their groups. Leaders copy the
- * schemas and the end offsets of partitions. The end offsets later show which records were lost.
+ * Backs up cluster data to remote storage. Together with the segments, this data is enough to rebuild a lost cluster.
+ * - The live broker with the lowest id copies the metadata.
+ * - Group coordinators copy the committed offsets.
+ * - Partition leaders copy the schemas and the end offsets. After a rebuild, the end offsets show which records were
+ *   lost.
  *
- * Nothing waits for the backup. A failed copy is retried in the next round.
+ * The backup runs in the background. A failed copy is retried in the next round.
  */
 
 import type { Broker } from "../../../broker/broker.ts";

@@ -26,9 +26,9 @@ export interface RebuiltPositions {
 }
 
 /**
- * Converts backed-up group offsets into batches for a rebuilt cluster. Caps each offset at its partition's end, so that
- * the group does not skip new records. Resets the commit timestamps, so that offsets do not expire because the cluster
- * was down. Throws {@link DecodeError}.
+ * Converts backed-up group offsets into batches for a rebuilt cluster. Throws {@link DecodeError}.
+ * - An offset beyond its partition's end is lowered to that end, so that the group does not skip new records.
+ * - Commit timestamps are reset, so that the cluster's downtime does not make offsets expire.
  */
 export function rebuildPositions(bytes: Uint8Array, context: PositionsContext): RebuiltPositions {
   const rebuilt: Uint8Array[] = [];
