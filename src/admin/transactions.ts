@@ -106,8 +106,8 @@ export const abortTransaction = operation({
   needs: [TransactionRight.WRITE],
   input: { transactionalId },
   async run(cluster, { transactionalId }) {
-    // Checks first that the transactional id exists. The abort works by taking over the id as a new producer, which
-    // would create the id if it did not exist.
+    // Checks first that the transactional id exists. The abort starts a new producer with this id, and that would
+    // create an unknown id.
     await client.abortTransaction(cluster, await existingTransaction(cluster, transactionalId, "abort"));
   },
 });

@@ -34,9 +34,8 @@ export class Parts implements Required<Part> {
   }
 
   /**
-   * Creates a function that calls the handlers in `names` on every component. `names` is a list because one event can
-   * imply another. For example, when a log is opened after a delay, its partition also becomes leader or follower at
-   * that moment.
+   * Creates a function that calls each handler in `names` on every component. One event can need several handlers. For
+   * example, a log that is opened late also makes its replica a leader or follower.
    */
   #event(...names: readonly (keyof ReplicaEvents)[]): (partition: Partition) => void {
     return (partition) => {

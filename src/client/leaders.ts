@@ -66,8 +66,8 @@ export async function askLeaders<Place extends TopicPartition, Result>(
 }
 
 /**
- * Sends one request to each leader. Returns null if all partitions have a result, and otherwise returns a temporary
- * error.
+ * Sends one request to each leader, and adds the results to `results`. Returns null if every partition now has a
+ * result. Otherwise returns a retriable error.
  */
 async function askOnce<Place extends TopicPartition, Result>(
   cluster: Cluster,

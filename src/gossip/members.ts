@@ -10,11 +10,14 @@ export interface Member {
   incarnation: number;
   standing: Standing;
   /**
-   * Whether the member has ever responded to this node. A node behind a firewall never responds, so its silence is no
-   * sign of failure.
+   * Whether the member has ever responded to this node. If it has not, a firewall may be blocking it, so missing
+   * responses do not count as a failure.
    */
   hasAnswered: boolean;
-  /** Whether this node has sent its first ping to the member. The first ping is sent outside the round-robin order. */
+  /**
+   * Whether this node has pinged the member at least once. The first ping does not wait for the member's turn in the
+   * round-robin order.
+   */
   isGreeted: boolean;
   /** The time at which the suspicion began. */
   suspectedMs: number;
@@ -97,9 +100,11 @@ export class Members {
   }
 
   /**
-   * Returns how many nodes must fail to reach `target` before `target` is declared dead. The result is a majority of
-   * the other nodes, but at most three. Suspected nodes count towards the total. So an isolated node, which suspects
-   * all other nodes, cannot declare any of them dead.
+   * Returns how many nodes must fail to reach `target` before it is declared dead: a majority of the other nodes, but
+   * at most three.
+   *
+   * Suspected nodes are included when the majority is computed. Otherwise an isolated node, which suspects everyone,
+   * would be a majority by itself.
    */
   witnessesNeeded(target: NodeId): number {
     let others = 1;

@@ -41,11 +41,11 @@ export interface LoadedLog extends LogOffsets, Pick<LogParts, "segments" | "epoc
   readonly config: LogConfig;
   readonly recoveryPoint: number;
   /**
-   * True if a crash could lose the directory or its files, because they may have been created without a directory sync.
+   * True if the log's directory or files may have been created without a directory sync. A crash could then lose them.
    */
   readonly namesMayBeLost: boolean;
   /**
-   * True if the files on disk match the log's state. Closing the log then writes nothing, unless records were appended.
+   * True if the files on disk are up to date. If no records are appended afterwards, closing the log needs no writes.
    */
   readonly clean: boolean;
   /** See {@link PartitionLog.isRepairable}. */

@@ -1,6 +1,6 @@
 /**
- * The totals over all partitions of a node. They are summed while the partition samples are read, because a second pass
- * over thousands of partitions would block other work.
+ * Metric totals over all partitions of a node. They are summed in the same pass that reads each partition's metrics,
+ * because a second pass over thousands of partitions would block the event loop.
  */
 
 import type { PartitionSample } from "./samples.ts";

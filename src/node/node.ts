@@ -168,8 +168,8 @@ export class Node {
     );
     const known = joining?.clusterId ?? existing?.clusterId ?? clusterIdOfVoters(config);
     const clusterId = config.get("cluster.id") ?? known;
-    // Saves the controller addresses before the cluster id. In the other order, a crash could leave a cluster id
-    // without controllers. The next start would then create a new cluster instead of joining.
+    // Saves the controller addresses before the cluster id. Otherwise a crash could leave a saved cluster id but no
+    // addresses, and the next start would create a new cluster instead of joining.
     const notes = notesOf(membership, peers.chosenPort);
     await writeNotes(platform.disk, directories.metadata, notes);
     const metas = await openMetas(directories, platform, { nodeId: id, clusterId });

@@ -6,8 +6,9 @@ import { listsOf } from "./changes/data_contract.ts";
 import type { Metadata, RuleSet, StoredSchema } from "./records.ts";
 
 /**
- * Returns the GUID of a schema: the MD5 of its content as a UUID, which is the same in all registries. An imported
- * schema keeps its original GUID, because data may refer to it.
+ * Returns the GUID of a schema: the MD5 hash of its content, formatted as a UUID. All registries compute the same GUID.
+ *
+ * An imported schema keeps the GUID that it came with, because records may refer to it.
  */
 export function guidOf(schema: StoredSchema): string {
   return schema.guid ?? hashOf(schema, { isFormer: false });

@@ -68,8 +68,8 @@ export async function copySegment(store: ObjectStore, copy: SegmentCopy): Promis
       return described;
     }
   } catch (error) {
-    // Keeps the uploaded objects if the failed request was the upload of the manifest. The store may have saved the
-    // manifest despite the error, and another leader may already rely on the segment.
+    // Removes the uploaded objects, unless the upload of the manifest has begun. The store may have saved the manifest
+    // despite the error, and another leader may then already rely on the segment.
     if (!mayCount) await copy.remove(key, "its copy failed").catch(() => {});
     throw error;
   }
@@ -113,8 +113,8 @@ async function copyFiles(
 async function describe({ log, segment, id, brokerId, isEncoded }: SegmentCopy & { readonly id: Uuid }) {
   await log.segments.ensureIndexes(segment, log.config.indexIntervalBytes);
   const endOffset = log.endOf(segment);
-  // Selects the leader epochs that begin before the segment's end. The log's first epoch is always included, even if it
-  // begins later. The offsets before that epoch hold lost records without a known epoch, so they are assigned to it.
+  // Selects the leader epochs that begin before the segment's end, and always the log's first epoch. Offsets before the
+  // first epoch belong to lost records whose epoch is unknown. They are counted as part of the first epoch.
   const epochs = log.epochs.entries.filter(({ startOffset }, index) =>
     startOffset < endOffset || index === 0
   );
@@ -125,9 +125,9 @@ async function describe({ log, segment, id, brokerId, isEncoded }: SegmentCopy &
       readIfPresent(log.context.disk, offsetPath(log.directory, endOffset, SNAPSHOT_SUFFIX)) ??
       new ProducerSnapshotWriter(0).toBytes(),
     leaderEpoch: new LeaderEpochCache(epochs).encode(),
-    // Lists all aborted transactions that have records in this segment, even if their abort markers are in later
-    // segments. A later leader may be unable to list such a transaction, because its local log may have the marker but
-    // not the records.
+    // Lists all aborted transactions with records in this segment, including those whose abort marker is in a later
+    // segment. A future leader could not list them when it uploads that later segment, because its local log may no
+    // longer have the records.
     transaction: TxnIndex.of(abortedTransactions(log, segment.baseOffset, { endOffset })).encode(),
   };
   const { indexes, ranges } = joinIndexes(parts);
@@ -148,9 +148,10 @@ async function describe({ log, segment, id, brokerId, isEncoded }: SegmentCopy &
 }
 
 /**
- * Returns the leader epochs that have records at or after `offset`. The start offset of the first returned epoch is set
- * to `offset`. As in Kafka, this tells readers that the segment's records before `offset` were deleted before the
- * upload.
+ * Returns the leader epochs that have records at or after `offset`. The first epoch's start offset is changed to
+ * `offset`.
+ *
+ * As in Kafka, readers of the segment treat any records before that start offset as deleted.
  */
 function epochsIn(epochs: TieredSegment["epochs"], offset: number): TieredSegment["epochs"] {
   const first = epochs.findLastIndex(({ startOffset }) => startOffset <= offset);

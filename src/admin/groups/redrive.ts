@@ -125,11 +125,11 @@ class Redrive {
   readonly #options: RedriveOptions;
   #lettersRead = 0;
   /**
-   * Remembers the records that were already handled, so that no record is resent twice. A leader change can create two
-   * dead letters for one record.
+   * The original records that were already handled. A leader change can create two dead letters for one record, and the
+   * record must be resent only once.
    *
-   * Each entry holds the record's position and a hash of its value. The position alone is not unique, because a deleted
-   * and recreated topic reuses its offsets.
+   * An entry holds the record's position and a hash of its value. The hash is needed because a recreated topic reuses
+   * offsets.
    */
   readonly #seen = new Set<string>();
   /** Caches the most recently fetched original records, by offset. They all come from one partition. */
@@ -204,9 +204,8 @@ class Redrive {
   /**
    * Returns the key, value and headers to resend, or null if they are no longer available.
    *
-   * A dead letter that contains the record's headers is a complete copy, and that copy is returned. For any other dead
-   * letter, this method also reads the original record, because by default Kafka does not copy the record into the dead
-   * letter.
+   * By default, Kafka does not copy the failed record into the dead letter, so this method reads the original record.
+   * It skips that read if the dead letter has the record's headers, which shows that it is a complete copy.
    */
   async #contentOf(letter: Letter): Promise<Content | null> {
     const { copy } = letter;
@@ -247,8 +246,8 @@ class Redrive {
 /**
  * Parses a dead letter. Returns null if the record is not a dead letter, or belongs to another group.
  *
- * If a header name occurs twice, the last value is used. The headers copied from the original record come first, and
- * the dead letter's own headers come last.
+ * If a header name occurs twice, uses the last value. The dead letter's own headers come after the headers that were
+ * copied from the original record.
  */
 function letterOf(record: FetchedRecord, group: string): Letter | null {
   const { headers } = record;

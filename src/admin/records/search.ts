@@ -1,7 +1,8 @@
 /**
- * Searches a topic in steps. The offset ranges to search are fixed when the search starts. Each step reads a limited
- * amount of data, and the next step continues from there. This keeps the search of a large topic from blocking other
- * clients, and no record is skipped.
+ * Searches a topic in steps, so that the search of a large topic does not block other clients.
+ *
+ * The offset ranges are fixed when the search starts. Each step reads a limited amount of data, and the next step
+ * continues exactly where it stopped.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -23,8 +24,9 @@ export const FETCH_BYTES = 262_144;
 const MAX_STEP_BYTES = 33_554_432;
 const MAX_STEP_MS = 2_000;
 /**
- * The target size in bytes of one window in a backward search. A backward search splits the log into offset ranges
- * (windows), starts with the newest window, and reads each window forward. The windows grow until they reach this size.
+ * The target size of one window, in bytes. A window is an offset range that a backward search reads at once, from
+ * oldest to newest record. The search begins with a small window at the end of the log, and the following windows grow
+ * to this size.
  */
 const WINDOW_BYTES = 1_048_576;
 /** If a fetch returns no records for an offset that exists, the fetch is retried with this `maxWaitMs`. */
@@ -38,8 +40,11 @@ export interface ScanRange {
 }
 
 /**
- * The search orders. `partition` finishes one partition before it starts the next. `oldest` and `newest` alternate
- * between partitions; `oldest` reads forward, and `newest` reads backward from the end.
+ * The search orders:
+ *
+ * - `partition`: finishes one partition before it starts the next.
+ * - `oldest`: alternates between the partitions, and reads forward.
+ * - `newest`: alternates between the partitions, and reads backward from the end.
  */
 export const SEARCH_ORDERS = ["partition", "oldest", "newest"] as const;
 
@@ -176,8 +181,8 @@ export class SearchStep {
     };
     while (isOpen(window)) {
       if (this.#bytes - bytesBefore > MAX_STEP_BYTES / 4 && end - start > 1) {
-        // This offset range holds too many bytes, so retry with a smaller range. The bytes of the abandoned attempt are
-        // not counted. Otherwise the search step could reach its byte limit without any progress.
+        // The offset range holds too many bytes, so retries with a smaller range. Resets the byte count too. Otherwise
+        // failed attempts could use up the byte limit of this search step without any progress.
         [this.#window, this.#bytes] = [Math.ceil((end - start) / 16), bytesBefore];
         return await this.#readBackward(range, wanted);
       }

@@ -1,6 +1,7 @@
 /**
- * A broker's session in the cluster (KIP-631): it registers with a new incarnation id, sends heartbeats, is unfenced
- * once it has caught up with the metadata, and requests a controlled shutdown when it stops.
+ * A broker's session with the controller (KIP-631). The broker registers with a new incarnation id and sends
+ * heartbeats. The controller unfences it once it has caught up with the metadata. When the broker stops, it requests a
+ * controlled shutdown.
  */
 
 import { messageOf, UsageError } from "../../core/errors.ts";
@@ -51,8 +52,10 @@ export interface LifecycleOptions
    */
   readonly loads?: () => NonNullable<BrokerHeartbeatRequest["loads"]>;
   /**
-   * Returns the `storeTerms` field of heartbeats: the controller terms that this node has saved for remote storage but
-   * that are missing from the metadata. If this option is omitted, the field is null.
+   * Returns the `storeTerms` field of a heartbeat; without this option, the field is null.
+   *
+   * The field lists controller terms, which are ids that mark the objects in remote storage. It holds the terms that
+   * this node has saved locally but that the metadata lacks.
    */
   readonly storeTerms?: (() => BrokerHeartbeatRequest["storeTerms"]) | undefined;
   /** Called when the broker has registered and received its broker epoch. */
@@ -70,8 +73,8 @@ const SHUTDOWN_TIMEOUT_MS = 5_000;
 const FAREWELL_TIMEOUT_MS = 2_000;
 const RETRY_MS = 100;
 /**
- * If the controller reports a stale broker epoch, this broker may have been removed. This is how long the broker then
- * waits for its local metadata to show the removal.
+ * How long to wait for the local metadata to show that this broker was removed. The wait begins when the controller
+ * reports a stale broker epoch, which can be a sign of removal.
  */
 const REMOVAL_NEWS_MS = 500;
 /** How often a node that was removed from the cluster tries to register again. */
@@ -80,9 +83,10 @@ const REREGISTER_INTERVAL_MS = 1_000;
 const FAST_HEARTBEAT_MS = 20;
 
 /**
- * How long to retry the registration while the controller reports a duplicate broker id, as a multiple of the session
- * timeout. After that time, the session of this broker's previous process has expired, so the id must belong to another
- * running broker.
+ * How long to retry a registration that fails with a duplicate broker id, as a multiple of the session timeout.
+ *
+ * The duplicate may be this broker's previous process, whose session expires within this time. If the error lasts
+ * longer, another running broker has the id.
  */
 const DUPLICATE_ID_TIMEOUTS = 1.2;
 
@@ -109,8 +113,8 @@ export class BrokerLifecycle {
   /** The directories that the last heartbeat reported as nearly full. */
   #toldFull = "";
   /**
-   * The monotonic time at which the last heartbeat was sent, if its response showed this broker as unfenced. Otherwise
-   * -Infinity.
+   * The send time of the last heartbeat, on the monotonic clock. It is -Infinity unless the controller responded that
+   * this broker is unfenced.
    */
   #unfencedMs = -Infinity;
   /** Whether an operator removed this node from the cluster while it was running. */
@@ -184,8 +188,8 @@ export class BrokerLifecycle {
   async #register(): Promise<void> {
     const { channel, timers, nodeId, clusterId, logDirs, previousEpoch, joins = false } = this.#options;
     // How long the controller has been reporting a duplicate broker id. The duplicate may be this broker's previous
-    // process, whose session has not expired yet. Only the pauses between attempts are counted. The time spent waiting
-    // for a response is not counted, because a controller that hangs does not expire sessions.
+    // process, so this waits for its session to expire. Time spent waiting for a response is not counted, because a
+    // hanging controller does not expire sessions.
     let rivalMs = 0;
     while (!this.#stopped) {
       let isTaken = false;
@@ -200,8 +204,8 @@ export class BrokerLifecycle {
             clusterId,
             logDirs,
             previousBrokerEpoch,
-            // `joins` allows a removed node id to register, so only the first registration sets it. If an operator
-            // removes the node later, this process must not rejoin by itself.
+            // `joins` lets a node register although its id was removed from the cluster. Only this process's first
+            // registration sets it, so that the process cannot undo a later removal by an operator.
             joins: this.#epoch < 0 && joins,
           }),
         );
@@ -242,8 +246,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * True if the metadata version now supports log directories but this broker's registration has none. After such an
-   * upgrade, the broker must register again.
+   * True if this broker registered without its log directories, and the metadata version has since been upgraded to
+   * support them. The broker must then register again.
    */
   get #lacksDirectories(): boolean {
     const { metadata: { image }, nodeId } = this.#options;
@@ -258,8 +262,8 @@ export class BrokerLifecycle {
     if (directories().full.join() !== this.#toldFull || this.#hasMoved && !this.#stopping) return;
     const woken = new Promise<void>((resolve) => this.#wake = resolve);
     const timer = this.#options.timers.after(waitMs, () => this.#wake?.());
-    // Looks for metadata changes since the last heartbeat was sent. This includes changes that arrived while that
-    // heartbeat was in flight.
+    // Compares with the metadata from when the last heartbeat was sent, so that changes during that request are not
+    // missed.
     const told = this.#told;
     void metadata.waitFor((image) => this.#isNews(told, image), waitMs).then((hasNews) => {
       if (hasNews) this.#wake?.();
@@ -270,9 +274,11 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Returns whether `image` has a change that needs an immediate heartbeat (KIP-631). For example, the controller
-   * unfences a broker only after a heartbeat shows that the broker has caught up. Also, a broker may stop only after
-   * the heartbeats of all other brokers show that they know the new partition leaders.
+   * Returns whether `image` has a change that this broker should confirm with an immediate heartbeat (KIP-631). The
+   * controller waits for such heartbeats, for example:
+   *
+   * - It unfences this broker only when a heartbeat shows that the broker has caught up with the metadata.
+   * - It lets another broker stop only when all heartbeats show that the new partition leaders are known.
    */
   #isNews(before: MetadataImage, image: MetadataImage): boolean {
     if (before.offset < this.#epoch && image.offset >= this.#epoch) return true;
@@ -355,8 +361,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Returns true if this node was removed from the cluster at the previous call, and an operator has since allowed it
-   * to rejoin.
+   * Returns true if this node had been removed from the cluster, and an operator has allowed it to rejoin since the
+   * previous call.
    */
   #mayReturn(): boolean {
     const wasKeptOut = this.#isKeptOut;

@@ -31,8 +31,8 @@ export interface PartitionReadOptions {
   readonly minOneBatch: boolean;
   readonly byTopicId: boolean;
   /**
-   * True on the first read for a request. False when the partition is read again after a wait; the follower offsets in
-   * the request are then out of date.
+   * True on the first read for a request, and false on a repeated read after the request has waited. Only the first
+   * read updates the follower's progress, because the request's offsets are out of date afterwards.
    */
   readonly isFirst: boolean;
 }
@@ -120,9 +120,9 @@ function isStored(
 }
 
 /**
- * Returns the requested records from remote storage, if they are already loaded. Returns null if the requested offset
- * is on the local disk. This function never waits for remote storage. The fetch request does the waiting, in the same
- * way as it waits for new records.
+ * Serves a fetch from remote storage without waiting. Returns null if the fetch offset is on the local disk.
+ *
+ * If the records are still loading, the result is empty. The fetch request then waits, as it would for new records.
  */
 function readStored(
   partition: Partition,
@@ -160,8 +160,9 @@ function servingReplica(
   if (replica?.isLeader === true) return replica;
   const found = byTopicId ? replicas.leaderById(topicId, index) : replicas.leaderOf(topic, index);
   if (typeof found !== "number" || !reader.mayReadFollowers) return found;
-  // Only a real follower may serve the read. A replica that was elected but has not started to lead may lack its last
-  // records. It would return OFFSET_OUT_OF_RANGE for those records, and consumers would reset their offsets.
+  // A follower may serve the read only if another broker is the leader. If this broker was elected but has not started
+  // to lead, its log may lack the last records. It would then return OFFSET_OUT_OF_RANGE, and consumers would reset
+  // their offsets.
   const isFollower = replica?.log.offline === null && replica.state.leader >= 0 &&
     replica.state.leader !== replica.localId;
   return isFollower ? replica : found;
@@ -195,8 +196,8 @@ function finish(
 }
 
 /**
- * Serves a read_committed fetch from a damaged log, but only if no batch is transactional. Transactional batches are
- * unsafe because the log may have lost abort markers, which would make aborted records look committed.
+ * Serves a read_committed fetch from a damaged log. Returns a storage error if any batch is transactional. The log may
+ * have lost abort markers, so aborted records could look committed.
  */
 function withoutTransactions(described: PartitionRead, records: RecordsSource): PartitionRead {
   const bytes = new Uint8Array(records.byteLength);

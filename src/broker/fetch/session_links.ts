@@ -1,19 +1,14 @@
 /**
- * Tracks which partitions of a fetch session have changed, so that idle partitions cost nothing. This matters because a
- * session may have thousands of partitions, and a follower may fetch a thousand times a second.
+ * Tracks which partitions of a fetch session have changed, so that a fetch can skip the idle partitions. A session may
+ * have thousands of partitions, and a follower may fetch a thousand times a second.
  *
- * Each partition has two flags, "named" and "changed". A fetch reads only the partitions that have both flags set. The
- * table shows how each event sets the flags; an empty cell leaves the flag as it is.
+ * A fetch reads a partition only if two flags are both set:
  *
- * | event                                                                       | named | changed |
- * | --------------------------------------------------------------------------- | ----- | ------- |
- * | a request lists the partition                                               | yes   | yes     |
- * | a fetch is about to read the partition                                      |       | no      |
- * | records of the partition are sent to a follower                             | no    |         |
- * | the response had no room for the partition, or the next response may differ |       | yes     |
- * | records are appended, or the partition's state changes                      |       | yes     |
- *
- * A follower lists a partition again when it requests the records that follow the ones it has received.
+ * - "changed" is set when a request lists the partition, records are appended, or the partition's state changes. It is
+ *   also set if the last response had no room for the partition, or the next response may differ. It is cleared just
+ *   before the partition is read.
+ * - "named" is set when a request lists the partition. It is cleared when records of the partition are sent to a
+ *   follower. The follower then lists the partition again, with its new fetch offset.
  */
 
 import type { FetchedPartition } from "./session.ts";
@@ -67,9 +62,10 @@ class SessionLink implements FetchWaiter {
   }
 
   /**
-   * Handles a partition change while no fetch is waiting. A consumer's session then unsubscribes from the partition
-   * until the next fetch, because one notification is enough. This also keeps abandoned sessions cheap: a session stays
-   * alive after its connection has closed.
+   * Handles a partition change while no fetch is waiting. A consumer's session stops listening to the partition until
+   * the next fetch, because it already knows that the partition has changed.
+   *
+   * This keeps abandoned sessions cheap. They stay in the cache after their connection has closed.
    */
   #onMissed(isUrgent: boolean): void {
     if (this.#links.isFollower) return;
@@ -82,7 +78,7 @@ export class SessionLinks {
   readonly isFollower: boolean;
   /** The partitions that have changed. The next fetch reads those whose `isNamed` is true. */
   readonly #changed = new Set<FetchedPartition>();
-  /** Whether more records became readable for a consumer after its last fetch, while no request was waiting. */
+  /** True if new records became available to a consumer between two of its fetch requests. */
   hasMissed = false;
   readonly #links = new Map<FetchedPartition, SessionLink>();
   #waiting: FetchWatch | null = null;
@@ -98,14 +94,16 @@ export class SessionLinks {
     this.#changed.add(one);
   }
 
-  /** Marks a partition as changed: it has a change to report, or the next read may find one. */
+  /**
+   * Marks a partition as changed, so that the next fetch reads it. The caller need not be sure that there is a change.
+   */
   change(one: FetchedPartition): void {
     this.#changed.add(one);
   }
 
   /**
-   * Notes that records of this partition were sent to a follower. The partition is not read again until a request of
-   * the follower lists it.
+   * Notes that records of this partition were sent to a follower. Fetches then skip the partition until the follower
+   * lists it in a request again.
    */
   give(one: FetchedPartition): void {
     one.isNamed = false;
@@ -118,15 +116,16 @@ export class SessionLinks {
   set waiting(watch: FetchWatch | null) {
     this.#waiting = watch;
     if (watch === null || this.isFollower) return;
-    // Subscribes to the changed partitions again. The session unsubscribed from each partition at its first change, but
-    // the waiting fetch must be notified of later changes too.
+    // While no fetch was waiting, the session stopped listening to each partition that changed. Listens to these
+    // partitions again, because a further change must wake this fetch.
     for (const one of this.#changed) this.#links.get(one)?.begin();
   }
 
   /**
-   * Subscribes the session to changes of a partition. Called just before each read of the partition. `place` is the
-   * partition's list of waiting fetches. It is passed on every call, because the partition may arrive on this broker
-   * after the client has added it to the session.
+   * Subscribes the session to changes of a partition. Called just before each read of the partition.
+   *
+   * `place` is the partition's list of waiting fetches. It can differ between calls: a client may add a partition to
+   * its session before this broker has that partition.
    */
   listen(wanted: FetchedPartition, place: FetchPlace | undefined): void {
     this.#changed.delete(wanted);
@@ -145,9 +144,11 @@ export class SessionLinks {
   }
 
   /**
-   * Returns the changed partitions that the next fetch must read. If records of a partition were sent to a follower,
-   * the partition is left out until the follower lists it in a request again. For a consumer, the result is sorted so
-   * that recently served partitions come last.
+   * Returns the changed partitions that the next fetch must read.
+   *
+   * - For a follower, skips a partition whose records were sent, until the follower lists that partition in a request
+   *   again.
+   * - For a consumer, puts the recently served partitions last.
    */
   toRead(): FetchedPartition[] {
     const found: FetchedPartition[] = [];

@@ -31,8 +31,10 @@ export function describeClientQuotasHandler({ access, metadata }: BrokerContext)
 }
 
 /**
- * Sorts quota entities into the order in which Kafka returns them. That order is the iteration order of a Java hash
- * map. The filter determines which map Kafka iterates: the map of all entities, or an index for one filter component.
+ * Sorts quota entities into the order in which Kafka returns them, which is the iteration order of a Java hash map.
+ *
+ * Kafka has one map of all entities, and uses separate index maps for filtered requests. So the order depends on the
+ * filter.
  */
 function ordered(all: readonly QuotaEntity[], components: readonly Component[]): readonly QuotaEntity[] {
   const entities = inMapOrder(all, hashOf);

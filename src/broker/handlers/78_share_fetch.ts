@@ -1,7 +1,9 @@
 /**
- * ShareFetch (78): lets a member of a share group acknowledge records and acquire more (KIP-932). The share session
- * remembers the partitions, so a request lists only those to add or remove. As in Kafka, neither membership nor
- * assignment is checked. v2 adds a strict record limit (KIP-1206) and lock renewal (KIP-1222).
+ * ShareFetch (78): lets a member of a share group acknowledge records and acquire more (KIP-932). Version 2 adds a
+ * strict record limit (KIP-1206) and lock renewal (KIP-1222).
+ *
+ * A request lists only the partitions to add to its share session or to remove from it. Like Kafka, the broker does not
+ * check that the client is a group member or has these partitions assigned.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -106,8 +108,8 @@ function waitMsOf({ maxWaitMs }: ShareFetchRequest): number {
 }
 
 /**
- * Adds partitions to the share session and removes the forgotten ones. Returns false if the session then has too many
- * unknown partitions.
+ * Adds the request's partitions to the share session, and removes those in `forgottenTopicsData`. Returns false if the
+ * session then has too many partitions that are not in the metadata.
  */
 function updateSession({ metadata }: BrokerContext, { request, session: { partitions } }: Asked): boolean {
   const before = partitions.size;
@@ -127,8 +129,8 @@ function updateSession({ metadata }: BrokerContext, { request, session: { partit
 }
 
 /**
- * Acquires records from the session's partitions. The result includes each partition that has records or an error. It
- * also includes each partition whose state has not yet been sent to the client.
+ * Acquires records from the session's partitions. A partition is in the result if it has records or an error. It is
+ * also included if it is new in the session, or if its previous result was an error.
  */
 async function fetch(broker: BrokerContext, asked: Asked): Promise<FetchResult[]> {
   const { request, context, session } = asked;

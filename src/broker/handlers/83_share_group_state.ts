@@ -1,7 +1,13 @@
 /**
- * InitializeShareGroupState (83), ReadShareGroupState (84), WriteShareGroupState (85), DeleteShareGroupState (86) and
- * ReadShareGroupStateSummary (87): the requests of brokers to the share coordinator (KIP-932). They differ only in the
- * fields of a partition. The rules are in coordinator/share.
+ * The requests that brokers send to the share coordinator (KIP-932):
+ *
+ * - InitializeShareGroupState (83)
+ * - ReadShareGroupState (84)
+ * - WriteShareGroupState (85)
+ * - DeleteShareGroupState (86)
+ * - ReadShareGroupStateSummary (87)
+ *
+ * They share one handler, because only their per-partition fields differ. The rules are in coordinator/share.
  */
 
 import { stateError, type StateOperation } from "../../coordinator/share/state_requests.ts";
@@ -40,8 +46,8 @@ export function shareGroupStateHandlers(broker: BrokerContext): Handler[] {
 }
 
 /**
- * Converts a partition's request fields to an operation of the share coordinator. A `summary` operation takes no
- * fields, so the leader epoch in the request is not checked.
+ * Converts the fields of one partition in a request to an operation of the share coordinator. A `summary` operation
+ * ignores all fields, so its leader epoch is not checked.
  */
 function operationOf(type: string, fields: object): StateOperation {
   return (type === "summary" ? { type } : { ...fields, type }) as StateOperation;

@@ -30,8 +30,8 @@ export function forwardedHandlers(broker: BrokerContext): Handler[] {
   };
   const forward = <A extends Api>(api: A): Handler =>
     handler(api, async (request, context) => {
-      // Only config requests go through an asynchronous check before they are forwarded. Other requests must be
-      // forwarded at once, because their fields may refer to a network buffer that is invalid after an `await`.
+      // Config requests are validated asynchronously before they are forwarded. All other requests must be forwarded
+      // without an `await` first. Their fields may point into a network buffer, which is valid only until then.
       const configs = configsRequest(api, request);
       if (configs !== null) {
         const answer = await checkedConfigs(broker, { request: configs, context }, async (checked) => {
@@ -44,8 +44,8 @@ export function forwardedHandlers(broker: BrokerContext): Handler[] {
       const [within, beyond] = withinReach(api, request);
       for (const part of partsOf(api, within, cutting)) {
         if (answers.length > 0) {
-          // A large request is sent as several smaller requests. Waits until the previous small request is applied, so
-          // that other clients wait for one small request at most.
+          // A large request is split into smaller requests. Each is sent only after the previous one is applied, so
+          // that requests of other clients can run in between.
           await broker.metadata.whenCaughtUp();
           // Yields to the event loop. If the controller runs in this process, all pieces of a split request could
           // otherwise run in one iteration and block other work.

@@ -1,12 +1,12 @@
 /**
- * Repairs replicas whose log is damaged, offline, or missing its last records. Kafka leaves this repair to the
- * operator.
+ * Repairs replicas whose log is damaged, offline, or missing its last records. Kafka leaves this to the operator. The
+ * steps:
  *
- * Such a replica is reported to the controller as lost (AssignReplicasToDirs with `DirectoryId.LOST`, KIP-858). The
- * controller then removes the replica from the ISR and elects another leader. Only the last in-sync replica stays in
- * the ISR, and serves the records that it still has.
+ * - The broker reports the replica to the controller as lost (AssignReplicasToDirs with `DirectoryId.LOST`, KIP-858).
+ * - The controller removes the replica from the ISR and elects another leader.
+ * - The broker copies the missing records from the other replicas.
  *
- * The missing records are copied from the other replicas.
+ * If the damaged replica is the last one in the ISR, it stays there and serves the records that it still has.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -51,9 +51,8 @@ const REOPEN_MS = 2_000;
 /** How long to wait for a log's missing directory to reappear. After this time, the log is recreated empty. */
 const ABSENT_MS = 60_000;
 /**
- * The maximum numbers of concurrent repairs and of concurrent end checks. In an end check, a new leader compares its
- * log end with the other replicas, which usually takes one small request. A repair costs more, because it reads and
- * writes whole segments.
+ * The concurrency limits for repairs and for end checks. A repair is expensive: it reads and writes whole segments. An
+ * end check is cheap: a new leader asks the other replicas for their log end offsets and compares them with its own.
  */
 const REPAIRS_AT_ONCE = 2;
 const END_CHECKS_AT_ONCE = 64;
@@ -87,8 +86,8 @@ export class DamagedReplicas {
     if (!this.#cares.has(partition)) return false;
     const { state, localId, log } = partition;
     const isHeld = state.isr.some((id) => id !== localId && this.#parts.isAlive(id));
-    // A log that lacks only its last records needs no repair, because normal replication restores them. The replica is
-    // reported as lost only to remove it from the ISR. It rejoins the ISR once it has caught up.
+    // If the log lacks only its last records, normal replication restores them. The replica is still reported as lost
+    // while it is in the ISR, so that the controller removes it. It rejoins once it has caught up.
     if (!log.integrity.needsRepair && !this.#parts.logs.mayReopen(log)) {
       return log.isShort && isHeld && state.isr.includes(localId);
     }
@@ -106,8 +105,8 @@ export class DamagedReplicas {
   }
 
   /**
-   * Starts repairing a partition if it needs that and no repair is running. Called when the partition gets a new role,
-   * or its log becomes damaged or offline.
+   * Starts a repair of the partition if one is needed and none is running. Called when the replica becomes leader or
+   * follower, and when its log becomes damaged or offline.
    */
   look(partition: Partition): void {
     if (this.#cares.has(partition) || !this.#needsCare(partition)) return;
@@ -140,7 +139,7 @@ export class DamagedReplicas {
 
   #needsCare({ closed, log, awaitsEndCheck }: Partition): boolean {
     if (closed) return false;
-    // An offline log is handled here only if it can be reopened. Other code reports a disk that has failed completely.
+    // An offline log needs repair only if it can be reopened. A completely failed disk is reported elsewhere.
     if (log.offline !== null) return this.#parts.logs.mayReopen(log);
     return awaitsEndCheck || log.integrity.needsRepair || log.integrity.expectedEnd > 0;
   }
@@ -215,8 +214,8 @@ export class DamagedReplicas {
 }
 
 /**
- * Finds the last missing segment that has a copy in remote storage, and drops the local segments up to and including
- * it. Consumers then read those offsets from remote storage.
+ * Finds the last missing segment that has a copy in remote storage. Drops that segment and all earlier local segments,
+ * so that consumers read those offsets from remote storage.
  */
 function leaveToStore(log: PartitionLog): void {
   const last = log.segments.list.findLast((segment) =>
@@ -226,7 +225,7 @@ function leaveToStore(log: PartitionLog): void {
   if (last !== undefined && !log.isBusy) log.giveUpCopied?.(Math.min(log.copiedTo, log.endOf(last)));
 }
 
-/** Called when a log that had lost its last records has grown back to its previous end offset. */
+/** Called when a log that had lost records at its end has received them again. */
 function endShortage({ integrity, context, name }: PartitionLog): void {
   integrity.expectedEnd = 0;
   if (integrity.isLossAccepted || integrity.needsRepair) return;

@@ -49,8 +49,8 @@ export interface ReplicaEvents {
   /** Called when a partition is added or its state changes. */
   readonly onRole: (partition: Partition) => void;
   /**
-   * Called when a partition starts or suspends its work as leader or follower without a metadata change, for example
-   * around a log repair.
+   * Called when a replica pauses or resumes acting as leader or follower although the metadata has not changed. A log
+   * repair can cause this.
    */
   readonly onLateRole: (partition: Partition) => void;
   /**
@@ -292,8 +292,11 @@ export class ReplicaManager {
   }
 
   /**
-   * Returns whether a replica may be in the ISR. The result is false if the replica's broker is fenced, is stopping, or
-   * has restarted since the replica's last fetch. It is also false if the replica's log directory is full or offline.
+   * Returns whether a replica may be in the ISR. It may not if:
+   *
+   * - its broker is fenced or stopping,
+   * - its broker has restarted since the replica's last fetch, or
+   * - its log directory is full or offline.
    */
   #isEligible(id: NodeId, brokerEpoch: number, directory: Uuid): boolean {
     const broker = this.#parts.metadata.image.brokers.get(id);
@@ -342,8 +345,8 @@ export class ReplicaManager {
     if (logs.unchecked.has(partitionDirectoryName(name, index))) return;
     try {
       const existing = logs.get(name, index);
-      // Creates no new log if the partition's directory has failed. The disk may come back, so a second log in another
-      // directory would only waste space.
+      // If the partition's log directory has failed, does not create a new log in another directory. The disk may come
+      // back, and the second log would then only waste space.
       if (existing === undefined && hasFailed(directoryOf(state, nodeId))) return;
       // Moves an existing log aside if it has another topic id. The log of a deleted topic must not become the data of
       // a new topic with the same name (KIP-516).

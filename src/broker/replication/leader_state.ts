@@ -1,7 +1,9 @@
 /**
- * The state of a leader with followers: each follower's progress, the committed ISR, the requested ISR, and the
- * resulting high watermark. While an ISR change is pending, the leader does not know which ISR the controller has
- * (KIP-497). A member of either ISR might be elected, so the high watermark waits for the members of both.
+ * The replication state of a partition leader: each follower's progress, the committed ISR, the requested ISR, and the
+ * high watermark.
+ *
+ * While an ISR change is pending, the controller may have the old or the new ISR (KIP-497), and could elect a member of
+ * either. So the high watermark waits for the members of both.
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
@@ -24,8 +26,8 @@ export interface LeaderContext {
   /** The epoch of a broker in the metadata; -1 when it is not registered. */
   readonly brokerEpochOf: (id: NodeId) => number;
   /**
-   * Returns the time of a follower's last fetch from this broker, in monotonic milliseconds, or -Infinity if there was
-   * none. An incremental fetch omits unchanged partitions, so it counts as a fetch of all partitions in its session.
+   * Returns the time of a follower's last fetch from this broker, in monotonic milliseconds; -Infinity if there was
+   * none. A fetch counts for all partitions of its fetch session, even those that the request does not list.
    */
   readonly heardMs: (id: NodeId) => number;
 }
@@ -76,11 +78,11 @@ export class LeaderState {
   /**
    * Applies a partition state from the controller.
    *
-   * A new leader epoch resets the progress of all followers. This broker may have missed an epoch, in which the
-   * followers truncated their logs.
+   * A new leader epoch resets the progress of all followers. They may have truncated their logs in an epoch that this
+   * broker missed.
    *
-   * The same state may arrive twice: in the controller's response and then in the metadata. If a new ISR request was
-   * made in between, that request stays pending.
+   * The same state may arrive twice, first in the controller's response and then in the metadata. The second arrival
+   * does not cancel an ISR request that was sent in between.
    */
   update(state: PartitionImage, options: { readonly endOffset: number; readonly nowMs: number }): void {
     if (state.leaderEpoch !== this.#state.leaderEpoch) {
@@ -89,8 +91,8 @@ export class LeaderState {
     }
     if (state.partitionEpoch !== this.#state.partitionEpoch) this.#proposed = null;
     for (const follower of this.#followers) {
-      // A follower may leave the ISR, for example because its broker stops. The high watermark then ignores that
-      // follower until it has caught up again.
+      // The controller may have removed a follower from the ISR, for example because its broker is stopping. The high
+      // watermark must not wait for that follower until it has caught up again.
       const left = this.#state.isr.includes(follower.id) && !state.isr.includes(follower.id);
       if (left) follower.onLeft();
     }
@@ -201,12 +203,12 @@ export class LeaderState {
   }
 
   /**
-   * Returns whether a follower may join the ISR. The follower must have all committed records, and it must also be
-   * caught up with the leader's log end.
+   * Returns whether a follower may join the ISR. It must have all committed records, and be caught up with the leader's
+   * log end.
    *
-   * The second condition matters while the ISR is smaller than min.insync.replicas, because the high watermark then
-   * stops (KIP-966). Even a slow follower reaches a stopped high watermark. That follower would join and leave the ISR
-   * in a loop.
+   * Reaching the high watermark is not enough. The high watermark stops while the ISR is smaller than
+   * min.insync.replicas (KIP-966), so even a slow follower reaches it. That follower would repeatedly join the ISR and
+   * drop out again.
    */
   #mayJoin(follower: FollowerProgress, { highWatermark, endOffset, nowMs }: LeaderPoint): boolean {
     return follower.endOffset >= Math.max(highWatermark, this.epochStartOffset) &&

@@ -9,7 +9,10 @@ import type { Partition } from "../replica/partition.ts";
 
 export interface StoredRemovalParts extends RemovalParts {
   readonly random: Random;
-  /** Whether this broker certainly leads the partition, and remote storage is still disabled for its topic. */
+  /**
+   * Returns true while the removal may continue: this broker is certainly the leader, and the topic still has remote
+   * storage disabled.
+   */
   readonly isWanted: () => boolean;
 }
 
@@ -62,9 +65,11 @@ export class StoredRemoval {
   }
 
   /**
-   * Writes a marker object that declares the stored records deleted, and resolves with the marker's key. The topic may
-   * enable remote storage again while only some objects are removed. Without the marker, the removed objects would then
-   * look like data loss, and a repair would start.
+   * Writes a marker object which says that the stored records were deleted on purpose. Resolves with its key, or with
+   * an empty list if no marker was written.
+   *
+   * The topic may enable remote storage again when only some objects are removed. Without the marker, that would look
+   * like data loss and start a repair.
    */
   async #markStart(keys: readonly string[]): Promise<string[]> {
     const { store, rights, random } = this.#parts;

@@ -86,8 +86,8 @@ export class MarkerSender {
     const outgoing = this.#outgoing;
     this.#outgoing = new Map();
     for (const [leader, shares] of outgoing) {
-      // Local markers use one request per transaction, so that no transaction waits for the replication of another
-      // transaction's partitions.
+      // If this broker is the leader, sends a separate request for each transaction. In a shared request, each
+      // transaction would wait until the markers of all others are replicated.
       const requests = leader === this.#parts.nodeId ? shares.map((share) => [share]) : [shares];
       for (const request of requests) void this.#deliver(leader, request);
     }
@@ -138,8 +138,8 @@ export class MarkerSender {
   }
 
   /**
-   * Logs that a partition rejected a transaction marker as fenced. Normally only an outdated coordinator gets this
-   * error. If the current coordinator gets it, the transaction cannot complete, and the producer has to wait.
+   * Logs that a partition rejected a transaction marker as fenced. That is normal if this coordinator has been
+   * replaced. If it has not, the transaction cannot complete, and its producer is blocked.
    */
   #warn({ job }: Share, { topic, partition }: TopicPartition, errorCode: number): void {
     this.#parts.logger.warn("a partition rejected a transaction marker", {

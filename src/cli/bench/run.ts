@@ -94,8 +94,8 @@ function stamped(size: number, sentMs: number): Uint8Array {
 }
 
 /**
- * Starts reading new records, and returns a function that ends the reading. That function waits a limited time for the
- * last records, and then reports what was received.
+ * Starts consuming new records. Returns a stop function, which waits a limited time for the outstanding records and
+ * then resolves with the measurements.
  */
 async function startReading(
   cluster: Cluster,

@@ -83,13 +83,12 @@ export class SeverableNetwork implements Network {
       secured: inner.secured,
       async read(target) {
         const length = await inner.read(target);
-        // Waits while the network is disconnected. This holds back bytes that arrived after the disconnection, as if
-        // they had not been delivered yet.
+        // If the network was disconnected during the read, holds the received bytes back until it is connected again.
         if (isCut()) await passes();
         return length;
       },
-      // While the network is connected, nothing is awaited before the write. The caller may close the connection right
-      // after this call, so a delayed write could be lost.
+      // Starts the write synchronously unless the network is disconnected. A delayed write could be lost, because the
+      // caller may close the connection right after this call.
       async write(bytes) {
         if (isCut()) await passes();
         await inner.write(bytes);

@@ -44,10 +44,10 @@ export async function programText(file: string, context: CliContext): Promise<st
 }
 
 /**
- * Loads the streams that a file declares. Throws `UsageError` if the file is missing or declares nothing, and
- * `CommandError` if its code fails.
+ * Loads the streams that `file` declares. If `code` is given, that file is imported in place of `file`; it may hold the
+ * bundle from {@link programText}.
  *
- * `code` optionally names another file to import instead, such as a file that holds the bundled {@link programText}.
+ * Throws `UsageError` if the file is missing or declares nothing, and `CommandError` if its code fails.
  */
 export async function loadProgram(file: string, context: CliContext, code = file): Promise<Program> {
   const run = await bundled(

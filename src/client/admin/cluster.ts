@@ -82,12 +82,12 @@ export interface ReplicaStorage {
   readonly endOffset: number;
   /** The replica's recent traffic; null if the broker does not report it. */
   readonly bytesPerSecond: number | null;
-  /** The bytes that are compacted, and those that are not yet; null for topics without compaction. */
+  /** The sizes of the compacted (clean) and not yet compacted (dirty) parts of the log; null without compaction. */
   readonly cleanBytes: number | null;
   readonly dirtyBytes: number | null;
   /**
-   * The offset ranges that are missing from the replica; `endOffset` is exclusive. `isLost` is true if no copy of the
-   * records exists. It is false if a copy may exist, so that the range may still be repaired.
+   * The offset ranges that are missing from the replica; `endOffset` is exclusive. `isLost` is true if the records
+   * exist nowhere else, and false while a repair may still be possible.
    */
   readonly damage: readonly {
     readonly startOffset: number;
@@ -153,9 +153,10 @@ export function replicasByBroker(dirs: readonly LogDirDescription[]): Map<number
 }
 
 /**
- * Returns how far a broker's clock is ahead of the local clock, in milliseconds; negative if the broker's clock is
- * behind. The real difference may be larger by up to one round trip. Returns null if the broker does not respond or
- * does not report its time. Apache Kafka brokers never report their time.
+ * Returns how far a broker's clock is ahead of the local clock, in milliseconds; negative if it is behind. The
+ * measurement may underestimate the difference by up to one round trip.
+ *
+ * Returns null if the broker does not respond or, like Apache Kafka, does not report its time.
  */
 export async function clockAheadMs(cluster: Cluster, brokerId: number): Promise<number | null> {
   const { clock } = cluster.options;

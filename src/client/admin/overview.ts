@@ -18,8 +18,12 @@ import { listReassignments, type Reassignment } from "./moves/reassignments.ts";
 import { isUnderReplicated, listTopics } from "./topics.ts";
 
 /**
- * Fenced: registered, but without heartbeats. Draining: cordoned and still with replicas. Drained: cordoned and
- * without replicas.
+ * The state of a broker:
+ *
+ * - `alive`: running normally.
+ * - `fenced`: registered, but the controller gets no heartbeats from it.
+ * - `draining`: cordoned (it gets no new replicas), and it still has replicas.
+ * - `drained`: cordoned, and it has no replicas left.
  */
 export type BrokerState = "alive" | "fenced" | "draining" | "drained";
 
@@ -75,8 +79,8 @@ export async function describeOverview(cluster: Cluster): Promise<ClusterOvervie
   // Yields to the event loop between requests. When this runs inside a node, responses arrive immediately, so other
   // work would otherwise have to wait.
   await timers.yield();
-  // Fetches `min.insync.replicas` only for topics with an under-replicated partition. Other topics have all their
-  // replicas in sync.
+  // Fetches `min.insync.replicas` only for topics with an under-replicated partition, because the value is not needed
+  // while all replicas are in sync.
   const incomplete = topics.filter(({ partitions }) => partitions.some(isUnderReplicated));
   const [description, dirs, minIsr] = await Promise.all([
     describeCluster(cluster, { fenced: true }),
@@ -142,8 +146,8 @@ function* countPartitions(
   minIsr: ReadonlyMap<string, string>,
   moves: readonly Reassignment[],
 ): Generator<void, { readonly totals: Totals; readonly byBroker: ReadonlyMap<number, Hosted> }> {
-  // Counts the replicas that each move is adding. These replicas are not in sync yet, but that alone does not make the
-  // partition under-replicated.
+  // The number of replicas that a reassignment is adding, by partition. A partition does not count as under-replicated
+  // just because these replicas are not in sync yet.
   const coming = new Map(moves.map((one) => [`${one.topic}-${one.partition}`, one.adding.length]));
   const byBroker = new Map<number, { leaders: number; replicas: number }>();
   const totals = { partitions: 0, replicas: 0, underReplicated: 0, underMinIsr: 0, offline: 0 };

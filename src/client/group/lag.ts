@@ -73,8 +73,8 @@ export async function lagOf(
 export type CommittedLag = Omit<CommittedOffset, "lag"> & Pick<PartitionLag, "endOffset" | "lag">;
 
 /**
- * The committed offsets and lags of many groups, in the order of `groups`. Needs a few requests for each broker, and
- * one for each share group.
+ * Returns the committed offsets and lags of many groups, in the order of `groups`. It sends only a few requests per
+ * broker, plus one request per share group.
  */
 export async function lagsOf(cluster: Cluster, groups: readonly GroupListing[]): Promise<CommittedLag[][]> {
   const committed = new Map<string, CommittedOffset[]>();

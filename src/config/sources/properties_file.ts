@@ -52,8 +52,10 @@ export function parseProperties(text: string): Map<string, string> {
 }
 
 /**
- * Removes shell-style quotes around config values, although Java would treat the quotes as part of the value. If
- * `mayHaveQuotes` returns true for a value, such as a password, the quotes are kept and a warning is returned.
+ * Removes the quotes around config values, as in `name="value"`. Java would keep them as part of the value.
+ *
+ * In some values, such as passwords, the quotes may be intended. `mayHaveQuotes` returns true for these values. They
+ * keep their quotes and cause a warning.
  */
 export function withoutQuotes(
   entries: ReadonlyMap<string, string>,

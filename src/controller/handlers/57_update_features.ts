@@ -1,11 +1,10 @@
 /**
- * UpdateFeatures (57), versions 0 to 2: finalizes feature levels (KIP-584, KIP-778). Either all levels of a request
- * change, or none. On a failure the response has only one error, as in Apache Kafka 4.
+ * UpdateFeatures (57), versions 0 to 2: finalizes feature levels (KIP-584, KIP-778).
  *
- * kraft.version is stored by the Raft layer (KIP-853). The handler first validates the whole request, then upgrades
- * kraft.version, then writes the other levels.
- *
- * Unsafe downgrades are unsupported, as in Kafka.
+ * - Either all levels of a request change, or none. A failed request gets a single error, as in Apache Kafka 4.
+ * - The Raft layer stores kraft.version separately (KIP-853). So the handler validates the whole request first, then
+ *   upgrades kraft.version, and then writes the other levels.
+ * - Unsafe downgrades are unsupported, as in Kafka.
  */
 
 import {

@@ -1,7 +1,8 @@
 /**
- * The controller mutation quota, which limits how fast a client creates and deletes partitions (KIP-599). A newer
- * client that exceeds the quota gets THROTTLING_QUOTA_EXCEEDED. Older clients do not know this error, so their request
- * is executed and they are throttled afterwards.
+ * The controller mutation quota, which limits how fast a client creates and deletes partitions (KIP-599).
+ *
+ * A request above the quota is rejected with THROTTLING_QUOTA_EXCEEDED. If the client is too old to know this error,
+ * the request is executed and the client is throttled afterwards.
  */
 
 import type { QuotaWindows } from "../../security/quota/sampled_rate.ts";

@@ -26,8 +26,8 @@ export interface UpkeepTask {
 }
 
 /**
- * Each change restarts a task's delay. The total wait is capped at this multiple of the delay, so that constant changes
- * cannot postpone a run forever.
+ * Each metadata change restarts the delay before a task runs. So that constant changes cannot postpone the run forever,
+ * the total wait is at most this many delays.
  */
 const MAX_DELAYS = 6;
 
@@ -83,7 +83,8 @@ export class TaskRunner {
     this.#isRunning = false;
     if (!this.#isActive) return;
     const nowMs = this.#controller.platform.clock.monotonicMs();
-    // A change during the run may already have scheduled the next run. The earliest time wins.
+    // A metadata change during this run may already have set `#dueMs`. Schedules the next run at the earliest of the
+    // three times.
     this.#arm(Math.min(againMs ?? Infinity, this.#task.intervalMs(), Math.max(0, this.#dueMs - nowMs)));
   }
 }

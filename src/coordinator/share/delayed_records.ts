@@ -22,8 +22,11 @@ export class DelayedRecords {
    */
   readonly offsets = new OffsetSet();
   /**
-   * The heap, in chunks. Each entry has three 32-bit words: the low bits of the due time, the low bits of the offset,
-   * and the high 16 bits of both.
+   * The heap, stored in several arrays. Each entry has three 32-bit words:
+   *
+   * - the low 32 bits of the due time,
+   * - the low 32 bits of the offset,
+   * - the high 16 bits of the due time and of the offset.
    */
   readonly #chunks: Uint32Array[] = [];
   #length = 0;

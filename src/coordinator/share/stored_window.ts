@@ -8,8 +8,8 @@ import { isFinal, RecordState, type StateBatch, type StoredState } from "./types
 import { newRun, NO_CHANGE, type Run, Window } from "./window.ts";
 
 /**
- * Rebuilds the window on a new leader. No records are locked, and offsets outside the stored ranges count as not
- * delivered.
+ * Rebuilds the in-memory state of a share partition on a new leader. All records start without a lock. Offsets outside
+ * the stored ranges count as not yet delivered.
  */
 export function restoreWindow({ startOffset, stateBatches, checkpoint }: StoredState): Window {
   const window = new Window(startOffset);
@@ -49,8 +49,8 @@ export function batchOf({ first, last, state, count, next }: Run): StateBatch {
 }
 
 /**
- * Converts the whole window to a checkpoint. If the window is being restored from an earlier checkpoint, the restore
- * must finish before this call.
+ * Converts the whole window (the unfinished records of a share partition) to a checkpoint. Must not be called while the
+ * window is still being restored from an earlier checkpoint.
  */
 export function checkpointOf(window: Window): StoredState {
   const { startOffset, endOffset, runs, delayed, keys } = window;

@@ -54,7 +54,7 @@ function complete(state: TransactionShardState, transaction: Transaction): void 
   const current = transaction.state;
   if (current === null || transaction.isChanging || !isEnding(current)) return;
   state.change(transaction, completed(current, state.now.wallMs), (errorCode) => {
-    // Does not retry after a timeout, because the record is still in flight and may yet be committed.
+    // Does not retry after a timeout, because the completion record is still being replicated and may yet be committed.
     if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.REQUEST_TIMED_OUT) return;
     state.incomplete.set(transaction, state.now.monotonicMs + RETRY_MS);
   });

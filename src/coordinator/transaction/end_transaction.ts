@@ -1,7 +1,9 @@
 /**
- * EndTxn: commits or aborts a transaction at the client's request. Also aborts transactions on the coordinator's own
- * initiative. The response is sent as soon as the decision is committed; the partitions get their markers afterwards.
- * With transaction version 2 (KIP-890), the response contains the epoch of the next transaction.
+ * EndTxn: commits or aborts a transaction at the client's request. This file also handles aborts that the coordinator
+ * starts itself.
+ *
+ * The response is sent once the decision is committed to the transaction log, before the partitions get their markers.
+ * With transaction version 2 (KIP-890), the response contains the producer epoch for the next transaction.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -44,8 +46,8 @@ function judge(current: TransactionState, request: EndTransactionRequest): Verdi
 }
 
 /**
- * Validates a request under transaction protocol version 2. The epoch shows whether the request is for this transaction
- * or is a retry for the previous one.
+ * Validates an EndTxn request under transaction version 2 (KIP-890). Each transaction has its own producer epoch, so
+ * the epoch shows whether the request is a retry for the previous transaction.
  */
 function judgeWithEpochs(current: TransactionState, request: EndTransactionRequest): Verdict {
   const { producerId, producerEpoch, isCommit } = request;
@@ -61,8 +63,8 @@ function judgeWithEpochs(current: TransactionState, request: EndTransactionReque
     return isCommitted(current) === isCommit ? ErrorCode.NONE : ErrorCode.INVALID_TXN_STATE;
   }
   if (!isCurrent) return ErrorCode.PRODUCER_FENCED;
-  // Allows an abort even if no transaction is open, because the client may not know whether its records began a
-  // transaction. The abort still gives the client a new epoch.
+  // No transaction is open. An abort is still allowed, because the client may not know whether its last requests opened
+  // one. The abort gives the client a new epoch, as usual.
   return isCommit ? ErrorCode.INVALID_TXN_STATE : "end";
 }
 

@@ -1,4 +1,4 @@
-/** A binary heap, for the smallest of many items (timers, merges, the oldest first). */
+/** A binary heap, for finding the smallest of many items quickly, such as the next timer that is due. */
 
 /** A heap that returns its smallest item first, as ordered by `before`. Equal items come out in any order. */
 export class Heap<T> {

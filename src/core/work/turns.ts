@@ -28,14 +28,14 @@ export class Turns {
   #periodStartMs = 0;
   #before = new Map<string, number>();
   #now = new Map<string, number>();
-  /** The periods in which work blocked the event loop for long, since the last call of {@link explain}. */
+  /** The long periods of a blocked event loop that were recorded since the last call of {@link explain}. */
   #recent: Turn[] = [];
   readonly #nextTurn: ((task: () => void) => void) | null;
   #spentMs = 0;
 
   /**
-   * `nextTurn` schedules a callback for the end of the current event loop iteration. Without it, {@link spentMs} stays
-   * 0.
+   * `nextTurn` must schedule a callback for the end of the current event loop iteration. If `nextTurn` is null, {@link
+   * spentMs} is always 0.
    */
   constructor(nextTurn: ((task: () => void) => void) | null = null) {
     this.#nextTurn = nextTurn;
@@ -57,9 +57,10 @@ export class Turns {
   }
 
   /**
-   * Records how much of a timer's delay is not explained by recorded work. The timer was due at `dueMs` and fired at
-   * `nowMs`. The longest gap between the recorded work in this period is recorded under the name "unknown". Must be
-   * called at regular intervals.
+   * Detects blocking of the event loop that no recorded work explains. A periodic timer must call this method, with its
+   * due time `dueMs` and its actual time `nowMs`.
+   *
+   * The longest period between these two times without recorded work is recorded under the name "unknown".
    */
   explain(dueMs: number, nowMs: number): void {
     let explainedToMs = dueMs;

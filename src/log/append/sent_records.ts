@@ -21,8 +21,8 @@ import type { LogConfig } from "../log_config.ts";
  */
 export const MAX_NAMED = 10_000;
 /**
- * The result for records that decompress to more than {@link AT_ONCE_BYTES}. The caller must decompress and check them
- * in time slices, and then append again.
+ * The result of an append whose records decompress to more than {@link AT_ONCE_BYTES}. The caller must check the
+ * records asynchronously with {@link checkInSlices}, and then retry the append.
  */
 export const NEEDS_SLICES: AppendRefused = {
   error: "needs-slices",

@@ -60,8 +60,11 @@ export class BatchFilter {
   readonly #inTxn = new Set<Long>();
   #batch = new BatchView(new Uint8Array(0));
   /**
-   * The decision for the current batch. A batch value means that this batch is kept. Null means that the batch is
-   * dropped. Undefined means that its records must be filtered one by one.
+   * The decision for the current batch:
+   *
+   * - a `BatchView`: the batch to keep.
+   * - null: drop the batch.
+   * - undefined: filter its records one by one.
    */
   #verdict: BatchView | null | undefined = null;
   #cursor: RecordCursor | null = null;
@@ -250,9 +253,10 @@ export class BatchFilter {
   }
 
   /**
-   * Decides whether to keep a transaction marker. The marker is kept as long as any batch of its transaction is kept,
-   * even an empty batch. Without the marker, Kafka would treat the transaction as open. After the last batch is
-   * removed, the marker is kept for another `delete.retention.ms`.
+   * Decides whether to keep a transaction marker.
+   *
+   * The marker stays while any batch of its transaction remains, even an empty batch. Otherwise Kafka would treat the
+   * transaction as open. Once all these batches are removed, the marker stays for another `delete.retention.ms`.
    */
   #judgeControl(batch: BatchView): BatchView | null {
     const { producers, nowMs, deleteRetentionMs } = this.#rules;

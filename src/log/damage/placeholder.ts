@@ -8,8 +8,10 @@ import { BatchBuilder } from "../../records/batch_builder.ts";
 import type { OffsetRange } from "./integrity.ts";
 
 /**
- * The timestamp of every placeholder batch, by which placeholders are recognized. It is also so old that retention
- * removes a placeholder as soon as an operator has accepted the loss and all earlier records are deleted.
+ * The timestamp that identifies a placeholder batch (an empty batch that stands in for lost records).
+ *
+ * Time-based retention sees this timestamp as expired. So a placeholder is deleted once an operator has accepted the
+ * loss and all earlier records are deleted.
  */
 const TIMESTAMP_MS = 0;
 

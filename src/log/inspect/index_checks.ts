@@ -52,8 +52,8 @@ export function checkOffsetIndex(entries: readonly OffsetIndexEntry[], onWrong: 
 export function checkTimeIndex(entries: readonly TimeIndexEntry[], onWrong: OnWrongEntry): IndexCheck {
   let next = 0;
   let largest: Long = -1;
-  // The largest timestamp of the batches that have records. An index entry is valid if it matches either this value or
-  // `largest`. Both are accepted because Kafka also indexes batches that compaction has emptied, and Sluice does not.
+  // Like `largest`, but ignores batches that compaction has emptied. Kafka indexes such batches and Sluice does not, so
+  // an index entry may match either value.
   let largestOfRecords: Long = -1;
   const compare = ({ timestamp, offset }: TimeIndexEntry) => {
     if (timestamp !== largest && timestamp !== largestOfRecords) {

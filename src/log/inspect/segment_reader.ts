@@ -60,8 +60,8 @@ export class SegmentReader {
   readonly #to: number;
   readonly #onDamage: (damage: Damage) => void;
   /**
-   * The read buffer. New chunks go into its second half. The first half takes the incomplete batch left over from the
-   * previous chunk.
+   * The read buffer. Each new chunk of the file is read into the second half. If the previous chunk ended in the middle
+   * of a batch, the start of that batch is copied into the first half.
    */
   #window = new Uint8Array(2 * CHUNK_BYTES);
   #spare = new Uint8Array(2 * CHUNK_BYTES);

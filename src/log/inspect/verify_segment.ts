@@ -51,7 +51,7 @@ export interface VerifySegmentOptions {
    * flushes the log.
    */
   readonly lacksEpochs: boolean;
-  /** A broker uses the directory now and may have removed the segment meanwhile. */
+  /** True if a running broker uses the directory. That broker may delete the segment during the check. */
   readonly isLive: boolean;
   /**
    * True if the broker has not finished this segment. The segment may then end with a partly written batch, and its
@@ -103,14 +103,14 @@ class Verification {
   /** The exclusive upper limit for offsets in this segment. */
   readonly #endOffset: number;
   /**
-   * The previous batch, if it came after an offset gap; otherwise null. `from` is the first offset of the gap. The next
-   * batch shows whether the gap is real or the base offset of this batch is corrupt.
+   * The previous batch, if there was an offset gap before it; otherwise null. `from` is the first offset of the gap.
+   * The gap may be real, or the batch may have a corrupt base offset. The next batch will show which.
    */
   #early: { readonly batch: BatchOffsets; readonly position: number; readonly from: number } | null = null;
   readonly #misplaced = new MisplacedBatches();
   /**
-   * The batches with wrong offsets that are not reported yet. `isElsewhere` is true if a batch's offsets may also occur
-   * in another segment of the log.
+   * The batches with wrong offsets that have not been reported yet. `isElsewhere` is true if another segment of the log
+   * may hold the same offsets.
    */
   readonly #oddities: (Damage & { readonly isElsewhere: boolean })[] = [];
   /** The index of the epoch entry that applies to the current offset. */
@@ -133,8 +133,8 @@ class Verification {
       counts.bytes = before + reader.readBytes;
     } while (await reader.more());
     counts.bytes = before + size;
-    // Reports the remaining batches with wrong offsets. Records that are missing from the end of the log are not
-    // detected here, but later, by a comparison with the high watermark.
+    // Reports the batches with wrong offsets that are not reported yet. Missing records at the end of the log are found
+    // later, by comparing the log end with the high watermark.
     this.#tellMisplaced(this.#options.endOffset ?? Math.max(this.#nextOffset, this.#misplaced.endOffset));
     // Skips the final index checks after damage, because the indexes may correctly refer to batches beyond the damage.
     if (!this.#isCut) { for (const check of this.#checks) check.onEnd(); }
@@ -188,8 +188,8 @@ class Verification {
   }
 
   /**
-   * Checks the previous batch again if it came after an offset gap. If the current batch continues at the lower offsets
-   * from before the gap, then the base offset of the previous batch is wrong.
+   * Decides whether the offset gap before the previous batch was real. If the current batch continues with the offsets
+   * from before the gap, there was no gap, and the previous batch has a corrupt base offset.
    */
   #checkEarly(followingOffset: number): void {
     if (this.#early === null) return;
@@ -210,8 +210,8 @@ class Verification {
   }
 
   /**
-   * Reports the batches with wrong offsets that were collected so far. Reports them as damage if records may be
-   * missing, and otherwise as notes. `to` is the first offset of the next batch with correct offsets.
+   * Reports the collected batches that have wrong offsets. A batch that only repeats offsets of other batches gets a
+   * note. It is reported as damage if records may be missing. `to` is the base offset of the next correct batch.
    */
   #tellMisplaced(to: number): void {
     const { report } = this.#options;
@@ -279,8 +279,8 @@ function indexCheck<Entry>(
   read: (bytes: Uint8Array) => IndexEntries<Entry>,
 ): IndexCheck | null {
   const path = offsetPath(directory, baseOffset, suffix);
-  // A segment without aborted transactions has no transaction index; the other indexes are rebuilt when they are
-  // missing.
+  // A missing index is not damage. The broker rebuilds offset and time indexes, and a transaction index exists only if
+  // the segment has aborted transactions.
   if (!disk.exists(path)) {
     if (suffix !== TXN_INDEX_SUFFIX && disk.fileSize(offsetPath(directory, baseOffset, LOG_SUFFIX)) > 0) {
       report.note(path, "the index is missing; the broker will rebuild it");

@@ -1,7 +1,9 @@
 /**
- * Rebuilds a log's producer state at an offset. It starts from the newest snapshot before that offset, and replays the
- * batches after the snapshot. Also rebuilds lost aborted-transaction indexes. Those indexes need the producer state,
- * because a marker does not say where its transaction began.
+ * Rebuilds a log's producer state at an offset: loads the newest snapshot before that offset, and replays the later
+ * batches.
+ *
+ * The replay also rebuilds lost aborted-transaction indexes. An index entry needs the first offset of the transaction,
+ * which is in the producer state but not in the abort marker.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -69,9 +71,9 @@ function loadNewestSnapshot(
  * Rebuilds `producers` up to the offset `to`, and builds missing aborted-transaction indexes. Returns the offset of the
  * snapshot that it started from. Throws DiskError.
  *
- * Batches below the log start offset are replayed too if they still exist, because a producer's next sequence depends
- * on them. A snapshot that is older than the first segment is ignored, because the batches between the snapshot and
- * that segment are gone.
+ * - Batches below the log start offset are replayed if they still exist. They determine a producer's next sequence
+ *   number.
+ * - A snapshot from before the first segment is ignored, because the batches that follow the snapshot are gone.
  */
 export function* rebuildProducers(
   context: LogContext,

@@ -1,10 +1,11 @@
 /**
- * Linux system calls that copy less data than the runtimes' own functions. They send from a file to a socket, and
- * receive from a socket directly into the target buffer. The calls never block, because sockets are non-blocking and
- * only file data in the page cache is sent.
+ * Linux system calls that avoid copies which the runtimes' own functions make. They send from a file to a socket, and
+ * receive from a socket directly into the target buffer.
  *
- * The calls are optional. If {@link loadLibc} or the kernel does not support them, every file range is reported as not
- * cached, so callers never use sendfile.
+ * The calls never block: sockets are non-blocking, and file data is sent only if it is in the page cache.
+ *
+ * The calls may be unavailable, if {@link loadLibc} or the kernel lacks support. Every file range is then reported as
+ * not cached, so callers never use sendfile.
  */
 
 import process from "node:process";
@@ -102,13 +103,16 @@ export function cork(socket: number, on: boolean): void {
   available()?.setsockopt(socket, IPPROTO_TCP, TCP_CORK, on ? corked : uncorked, 4);
 }
 
-/** A congestion control without pacing, available in every kernel without privileges. */
+/**
+ * The name of the Reno TCP congestion control. It does not pace, every kernel has it, and using it needs no privileges.
+ */
 const RENO = new TextEncoder().encode("reno");
 
 /**
- * Turns off TCP pacing for a connection within this machine. Congestion controls such as BBR limit the send rate to the
- * estimated bandwidth. A local connection has no real bandwidth limit: the estimate only measures scheduling delays. So
- * pacing brings no benefit there, and its timers cost time.
+ * Turns off TCP pacing for a connection within this machine.
+ *
+ * Congestion controls such as BBR pace the sender: they limit its rate to the estimated bandwidth. On a local
+ * connection, that estimate reflects only scheduling delays. Pacing then has no benefit, and its timers cost time.
  */
 export function sendUnpaced(socket: number): void {
   available()?.setsockopt(socket, IPPROTO_TCP, TCP_CONGESTION, RENO, RENO.length);

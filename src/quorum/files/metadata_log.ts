@@ -96,11 +96,10 @@ export class MetadataLog {
   }
 
   /**
-   * Whether the log is consistent with a snapshot: the log contains the snapshot's last record, or starts at the
-   * snapshot's end.
+   * Whether the log continues a snapshot: it contains the snapshot's last record, or starts at the snapshot's end.
    *
-   * A follower first stores a snapshot from the leader, and then deletes its old log. After a crash between these two
-   * steps, the old log may be too short, or may have diverging records from a former leader.
+   * This can be false after a crash. A follower stores the leader's snapshot first and deletes its old log afterwards.
+   * A crash in between leaves the old log, which may be too short or may have diverged.
    */
   async #leadsTo({ offset, epoch }: OffsetAndEpoch): Promise<boolean> {
     if (this.endOffset < offset) return false;
@@ -233,8 +232,10 @@ export class MetadataLog {
   }
 
   /**
-   * Removes old snapshots and records. Keeps the two newest snapshots, and all records after the older of the two. A
-   * slightly lagging follower then needs no snapshot. Returns the new log start offset, or null if it has not changed.
+   * Deletes all but the two newest snapshots, and the records that the older of the two covers. The records between the
+   * two snapshots are kept, so that a slightly lagging follower can catch up without a snapshot.
+   *
+   * Returns the new log start offset, or null if it has not changed.
    */
   removeOld(): Offset | null {
     const { disk } = this.#log.context;

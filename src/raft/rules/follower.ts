@@ -90,8 +90,8 @@ function successionDelayMs(replica: Replica, request: EndQuorumEpochRequest): nu
 export function handleFetchResponse(replica: Replica, sent: Outstanding, response: FetchResponse): void {
   const state = replica.state;
   if (state.role !== "follower") {
-    // This replica sent the fetch to find the leader, but the response names no leader that it can follow. Backs off
-    // before querying the same peer again.
+    // The fetch was sent to find the leader, but the response named no usable leader. Backs off before asking the same
+    // peer again.
     return replica.peers.backOff(sent.to, replica.nowMs);
   }
   if (response.errorCode !== NONE) return handleFetchError(replica, sent, response);
@@ -153,11 +153,11 @@ const ELECTION_STAGGER_MS = 40;
 /**
  * Called when the leader's process seems to have exited.
  *
- * A voter starts to grant pre-votes, and soon requests pre-votes itself (KIP-996). The voters do this one after
- * another, in the order of their ids, so that they do not split the vote. If most voters can still reach the leader,
- * the pre-vote fails and the leader stays.
+ * - An observer asks other nodes for the new leader.
+ * - A voter starts to grant pre-votes, and soon requests pre-votes itself (KIP-996). Voters with higher ids wait longer
+ *   before they request, which avoids a split vote.
  *
- * An observer asks other nodes for the new leader.
+ * A false alarm is harmless: if most voters can still reach the leader, they reject the pre-vote.
  */
 export function doubtLeader(replica: Replica, state: FollowerState): void {
   const { config, nowMs } = replica;
@@ -225,12 +225,13 @@ export function followHighWatermark(replica: Replica, leaderHighWatermark: Offse
 }
 
 /**
- * If most nodes report the leader as unreachable, a follower does not wait for the full fetch timeout. It waits only
- * `fetchMaxWaitMs` times this factor for a response from the leader.
+ * A leader counts as silent after `fetchMaxWaitMs` times this factor without a response. If most nodes also report the
+ * leader as unreachable, a follower then acts without waiting for the full fetch timeout.
  */
 const SILENCE_FACTOR = 1.5;
 /**
- * The minimum interval between pre-votes while the leader is silent and unreachable for most nodes, in milliseconds.
+ * The minimum interval between pre-vote attempts, in milliseconds. It applies while the leader does not respond and
+ * most nodes report it as unreachable.
  */
 const PREVOTE_RETRY_MS = 100;
 
@@ -243,11 +244,11 @@ export function silenceMs({ fetchMaxWaitMs }: Pick<RaftConfig, "fetchMaxWaitMs">
 }
 
 /**
- * Returns the time at which this follower gives up on a leader that most nodes report as unreachable through gossip.
+ * Returns the time at which this follower stops waiting for a leader that gossip reports as unreachable for most nodes.
  * Returns Infinity if there is no such report.
  *
- * The leader must also have stopped responding to this follower's fetches. Gossip alone is not enough: a firewall may
- * block only the gossip traffic of a healthy leader.
+ * Each response from the leader postpones this time. The leader may be healthy, with a firewall blocking only its
+ * gossip traffic.
  */
 function silentLeaderMs(replica: Replica): number {
   if (!replica.unreachable.has(replica.leaderId)) return Infinity;
@@ -309,9 +310,10 @@ export function pollLeaderSearch(replica: Replica): void {
 }
 
 /**
- * While this replica is looking for the leader, returns the time at which it stops waiting for node `id` and asks
- * another node. An observer waits only briefly. A voter waits for the full request timeout, because it cannot send a
- * vote request to a node that still has a request in flight.
+ * Returns the time at which the search for the leader stops waiting for node `id` and asks another node.
+ *
+ * An observer waits only briefly. A voter waits for the full request timeout, because an unanswered request to a node
+ * would prevent it from sending a vote request to that node.
  */
 function heldUntilMs({ peers, canStand }: Replica, id: NodeId): number {
   return canStand ? peers.readyAtMs(id) : peers.heldUntilMs(id);
@@ -325,8 +327,8 @@ function searchTargets(
   const others = otherVoters(replica);
   // Prefers reachable voters, because a request to an unreachable voter would delay the search until it times out.
   const reachable = others.filter(({ id }) => !unreachable.has(id));
-  // If the requests to all reachable voters have failed, an observer also queries the voters marked as unreachable.
-  // They may have recovered without the observer knowing.
+  // If its requests to all reachable voters have failed, an observer also tries the voters marked as unreachable. That
+  // mark may be out of date.
   const isHopeful = reachable.some(({ id }) => canStand || !peers.hasFailed(id, nowMs));
   return [
     ...(isHopeful ? reachable : others),
@@ -360,8 +362,7 @@ export function followerDeadlineMs(replica: Replica): number {
   }
   if (state.role !== "unattached" || !isFlushed(replica)) return Infinity;
   const { peers, searchAtMs, serverIds } = replica;
-  // Includes the voters that are marked as unreachable, because an observer queries them when the reachable voters do
-  // not respond.
+  // Includes voters that are marked as unreachable. An observer falls back to them if no reachable voter responds.
   const ids = [...otherVoters(replica).map(({ id }) => id), ...serverIds];
   const firstReadyMs = Math.min(...ids.map((id) => peers.readyAtMs(id)));
   return Math.max(

@@ -1,8 +1,9 @@
 /**
- * Holds fetches at the leader until they time out or the leader has something to return: records, a truncation, a
- * snapshot or a newer high watermark (KIP-1166). A hundred brokers may be waiting, so checking all fetches after every
- * event would be expensive. The leader checks all of them only after a change that affects every fetch, such as an
- * append.
+ * Holds fetch requests at the leader until they time out or there is something to return: records, a truncation, a
+ * snapshot or a newer high watermark (KIP-1166).
+ *
+ * A hundred brokers may be waiting. So the leader goes through all waiting fetches only after an event that affects
+ * them all, such as an append.
  */
 
 import { NONE, NOT_LEADER_OR_FOLLOWER } from "../error_codes.ts";

@@ -18,8 +18,8 @@ export function sameReplica(left: ReplicaKey, right: ReplicaKey): boolean {
 }
 
 /**
- * Whether the voter entry `entry` has exactly the node id and directory id of `key`. An entry without a directory id
- * does not match, because the node's disk may have been replaced since the entry was made.
+ * Whether `entry` and `key` have exactly the same node id and directory id. An unknown directory id in `entry` is not a
+ * wildcard here, because the node may have got a new disk since the entry was written.
  */
 export function isNamedBy(entry: ReplicaKey, key: ReplicaKey): boolean {
   return entry.id === key.id && entry.directoryId === key.directoryId;
@@ -75,9 +75,10 @@ export class VoterHistory {
   }
 
   /**
-   * Whether the replica is in the current voter set, or is being removed by a change that may not be committed yet. A
-   * voter that is being removed must still be able to become a candidate, because it may be the only replica whose log
-   * can win an election (Raft thesis section 4.2.2).
+   * Whether the replica is a voter, or was one before a change that may still be uncommitted.
+   *
+   * Such a replica may still become a candidate. Until its removal is committed, it may be the only replica with a log
+   * that can win an election (Raft thesis section 4.2.2).
    */
   mayNeed(key: ReplicaKey): boolean {
     return this.#sets.some(({ voters }) => voters.some((voter) => sameReplica(voter, key)));

@@ -23,8 +23,8 @@ export function checkWritable(subject: string, basis: Basis): void {
 export interface Registration {
   readonly version: StoredSchema;
   /**
-   * Whether the response must contain the full version, because the registry may have added to what the client sent.
-   * This is the case if the client sent no schema text, or if the version has metadata or rules.
+   * Whether the response must contain the whole stored version, because it may differ from what the client sent. True
+   * if the client sent no schema text, or if the version has metadata or rules.
    */
   readonly isCompleted: boolean;
 }
@@ -76,9 +76,12 @@ export async function register(request: SentSchema, basis: Basis): Promise<Decis
 }
 
 /**
- * Returns the existing versions that may match a request to register a schema. `version` is the requested version
- * number: null allows all versions, and -1 only the newest. An explicit number matches an existing version only in
- * import mode.
+ * Returns the existing versions that a schema is compared with, to see whether it is already registered. They depend on
+ * the requested `version`:
+ *
+ * - null: all versions.
+ * - -1: the newest version.
+ * - any other number: that version in import mode, otherwise none.
  */
 function comparableTo(
   version: number | null,
@@ -153,8 +156,8 @@ function stored(
 }
 
 /**
- * Finds the older soft-deleted versions that have the same id as the newly registered schema, and can therefore be
- * removed. Leaves out the versions that other schemas refer to.
+ * Returns the subject's older, soft-deleted versions that have the same id as this new version. They can be removed.
+ * Versions that other schemas refer to are left out.
  */
 function replacedBy({ subject, version, id }: StoredSchema, state: RegistryState): readonly StoredSchema[] {
   return state.versions(subject, "only").filter((one) =>

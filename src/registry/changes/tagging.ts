@@ -24,7 +24,7 @@ export async function withTags(
   const hasFormer = areInherited && previous?.schemaType === sent.schemaType;
   const inherited = hasFormer ? await refusing(basis.schemas.stored(previous, basis.state).tags()) : [];
   const schema = await refusing(parsed.withTags({ toAdd, toRemove, inherited }));
-  // If tags change and the request has no version number, sets `version` to -1 (the next version). The new version then
-  // stores its number in its metadata.
+  // A tag change without a version number gets `version` -1, which means "the next version". The registry then writes
+  // the actual number into the new version's metadata.
   return { ...sent, schema, version: sent.version ?? (toAdd.length + toRemove.length > 0 ? -1 : null) };
 }

@@ -11,7 +11,7 @@ import type { Form, SchemaFacts, Task } from "./messages.ts";
 export class FencedSchema {
   readonly source: SchemaSource;
   readonly fence: Fence;
-  /** Set if the schemas that this schema refers to could not be collected. Every call then fails with this error. */
+  /** The error from resolving this schema's references, or null. If it is set, every method call fails with it. */
   readonly failure: SchemaError | null;
   readonly #party: string;
   #facts: Promise<SchemaFacts> | null = null;

@@ -38,8 +38,8 @@ export async function* outcomesOf(
   { task, party }: { readonly task: ItemTask; readonly party: string },
 ): AsyncGenerator<readonly Outcome[]> {
   /**
-   * The item at which the helper process exceeded a time or memory limit and exited. The results of the earlier items
-   * in that job were lost, so those items are sent again.
+   * Set when an item made the helper process exceed a time or memory limit and exit. The exit also loses the results of
+   * the job's earlier items, so those items are sent again.
    */
   let stopped = null as { readonly index: number; readonly text: string } | null;
   let size = JOB_ITEMS;
@@ -55,8 +55,8 @@ export async function* outcomesOf(
           task,
           party,
         );
-        // Limits the next job to twice the number of items that this job completed. A job may stop early, and its
-        // unprocessed items must then be sent again, so a much larger job would waste work.
+        // A job may stop early, and its remaining items must then be sent to the helper process again. To limit this
+        // waste, the next job gets at most twice as many items as this job completed.
         size = Math.min(JOB_ITEMS, 2 * outcomes.length);
       } catch (error) {
         if (error instanceof HelperError && task.kind === "decode") {

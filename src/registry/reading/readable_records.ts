@@ -28,8 +28,8 @@ const SAMPLE = 64;
 /** The Protobuf message-index prefix that selects the first message of a schema. */
 const FIRST_MESSAGE = Uint8Array.of(0);
 /**
- * The maximum number of cached decoding failures. Only failures at a time or memory limit are cached. They are slow to
- * repeat, and dashboards request the same records again and again.
+ * The size of the cache of decodings that exceeded a time or memory limit. Repeating such a decoding is slow, and
+ * dashboards request the same records again and again.
  */
 const MAX_REMEMBERED = 1_000;
 
@@ -103,7 +103,7 @@ interface Pending<Found extends FoundSchema> extends Item {
 export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
   readonly #maxJsonBytes: number;
   readonly #schemas: FoundSchemas<Found>;
-  /** Whether a schema that the reader supplied equals a schema of the registry. */
+  /** Caches the results of comparing a user-supplied schema with a registry schema. */
   readonly #isSame = new Pairs<boolean>();
   readonly #atLimit = new Map<string, Decoded<Found>>();
 
@@ -123,8 +123,8 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     const { walk = (visitEach) => fetched.forEachWaiting(visitEach), readAs } = reading;
     const isChosen = readAs?.key !== undefined || readAs?.value !== undefined;
     let [group, bytes] = [[] as Held<Found>[], 0];
-    // Records are decoded in groups that start small and grow. A caller that needs only a few records then does not
-    // wait for many to be decoded.
+    // The number of records to decode at once. It starts small and grows, so that a caller that needs only a few
+    // records gets them quickly.
     let size = 1;
     const show = () => {
       const records = group;
@@ -136,8 +136,8 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
       const { offset, timestamp, key, value, headers } = record;
       group.push({ offset, timestamp, key, value, headers, decodedKey: undefined, decodedValue: undefined });
       bytes += (key?.length ?? 0) + (value?.length ?? 0);
-      // An eight-byte key or value may be a plain number that only looks like a schema id. In that case, collects a
-      // larger group of records, because the other records may show whether the id is real.
+      // An eight-byte key or value may be a plain number whose first bytes look like a schema id. A larger sample of
+      // records helps to tell the two apart, so more records are collected first.
       const mayBeNumber = key?.length === NUMBER_BYTES || value?.length === NUMBER_BYTES;
       return group.length < (mayBeNumber ? Math.max(size, SAMPLE) : size) && bytes < JOB_BYTES || show();
     });
@@ -253,8 +253,8 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
 /** Whether a record names no schema. */
 function isPlain(record: FetchedRecord): boolean {
   const { headers } = record;
-  // Fast path: the first byte of the key and of the value usually shows that there is no schema id. Creating byte views
-  // of the key and value would be the most expensive part of searching a topic.
+  // Fast path: checks only the first byte of the key and the value, which usually rules out a schema id. This avoids
+  // creating byte views, which would be the largest cost of a topic search.
   if (record instanceof RecordCursor && headers.length === 0) {
     const { payload, keyAt, valueAt } = record;
     if (!mayNameSchema(payload[keyAt]) && !mayNameSchema(payload[valueAt])) return true;
@@ -264,8 +264,8 @@ function isPlain(record: FetchedRecord): boolean {
 }
 
 /**
- * Returns the candidate bytes to decode with the schema that the user supplied. If the data seems to start with a
- * schema id, there are two candidates: with and without that prefix. The prefix may really be part of the data.
+ * Returns the byte sequences to try when decoding with a user-supplied schema. If the data seems to start with a schema
+ * id, returns the data both without and with that prefix, because the prefix may be ordinary data.
  */
 function readingsOf({ source }: FencedSchema, bytes: Uint8Array, named: SchemaData | null): Uint8Array[] {
   if (named?.isInHeader) return [named.data];
@@ -310,8 +310,8 @@ function decodedOf<Found extends FoundSchema>(
       ? { json: bytes, schema: found, problem }
       : { json: bytes, schema: found, problem: `${other}, so the JSON may be wrong`, isOtherSchema: true };
   }
-  // Discards a partial result if the schema belongs to another topic, because arbitrary bytes are often partly valid
-  // Avro or Protobuf. A result of a JSON Schema is kept, because bytes are never valid JSON by accident.
+  // Discards a partly valid result if the schema belongs to another topic. Unrelated bytes often decode partly as Avro
+  // or Protobuf by accident. This does not happen with JSON, so a JSON result is kept.
   const isAccident = use?.isForeign && problem.kind === "breach" && schema.source.type !== "JSON";
   const text = `${found === null ? "the given schema" : `schema ${found.id}`}: ${problem.text}`;
   return {

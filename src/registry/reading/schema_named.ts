@@ -7,8 +7,8 @@ import type { RegistryState } from "../state.ts";
 import { contextOf, topicOf } from "../subjects.ts";
 
 /**
- * Finds a version with this id or GUID. Each context has its own ids, so the context of the topic's subjects is
- * searched first, then the default context.
+ * Finds a schema version by its id or GUID. Several versions can match, for example because each registry context has
+ * its own ids. Prefers a version whose subject belongs to `topic`. For an id, the default context is the next choice.
  */
 export function schemaNamed(name: SchemaName, topic: string, state: RegistryState): StoredSchema | undefined {
   const all = typeof name === "string"
@@ -34,8 +34,8 @@ export async function findNamed(
 }
 
 /**
- * Returns the versions that currently have this schema, across all subjects. Comparing ids is not enough, because ids
- * are reused after the schemas topic is deleted.
+ * Returns the current versions, in any subject, that have the same id and the same text as `stored`. The text is
+ * compared too, because ids are reused after the schemas topic is deleted.
  */
 export function versionsLike(stored: StoredSchema, state: RegistryState): readonly StoredSchema[] {
   return state.byId(stored.id, contextOf(stored.subject)).filter(({ schema }) => schema === stored.schema);

@@ -6,21 +6,21 @@ import { quoted } from "./text.ts";
 
 /** Rewrites a pattern for JavaScript's `u` flag, which JSON Schema requires. Returns null if that is impossible. */
 export function unicodeSource(pattern: string): string | null {
-  // Other regex dialects allow a backslash before any punctuation, but the `u` flag does not. Uses hex escapes.
+  // The `u` flag rejects escapes such as `\-`, which other regex dialects allow. Replaces them with hex escapes.
   const inHex = (whole: string, next: string) =>
     /[ !"#%&',\-:;<=>@_`~]/.test(next) ? `\\x${next.charCodeAt(0).toString(16)}` : whole;
   const source = pattern.replace(/\\(.)/gs, inHex);
   return attempt(() => new RegExp(source, "u")) === null ? null : source;
 }
 
-/** Returns a matcher, which throws on too much backtracking, or null if invalid. Java and Go patterns use RE2. */
+/** Returns a matcher, or null for an invalid pattern. RE2 handles Java and Go syntax. Excessive backtracking throws. */
 export function finderOf(pattern: string): ((text: string) => boolean) | null {
   const source = unicodeSource(pattern);
   const foreign = source === null ? attempt(() => RE2JS.compile(pattern)) : null;
   if (foreign !== null) return (text) => foreign.matcher(text).find();
   const own = source === null ? attempt(() => new RegExp(pattern)) : new RegExp(source, "u");
   if (own === null) return null;
-  // JavaScriptCore reports "no match" after too much backtracking. That is the only case in which `orEnd` fails.
+  // `orEnd` matches any text. If it does not, JavaScriptCore gave up silently after too much backtracking.
   const orEnd = new RegExp(`${own.source}|$`, own.flags);
   return (text) => {
     const at = text.search(orEnd);

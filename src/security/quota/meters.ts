@@ -70,8 +70,8 @@ export class RateMeters extends Meters<SampledRate> {
   }
 
   /**
-   * Returns the largest usage, such as bytes, that one request of the client should have. With more, the throttle time
-   * could exceed the total length of the quota windows.
+   * Returns how much of its quota, for example in bytes, a client should use in one request at most. A larger request
+   * could cause a throttle time that is longer than all quota windows together.
    */
   most(client: MeasuredClient): number {
     const found = this.find(client);

@@ -26,10 +26,7 @@ export class AcceptRate {
     this.#limits = limits;
   }
 
-  /**
-   * Counts a connection. Returns how long it must wait before it is served, in milliseconds. The wait is at most one
-   * window.
-   */
+  /** Counts a new connection. Returns how long to delay it, in milliseconds. The delay is at most one quota window. */
   take(listener: string, nowMs: number): number {
     const limits = this.#limits(listener);
     return Math.max(this.#record(null, limits.broker, nowMs), this.#record(listener, limits.listener, nowMs));

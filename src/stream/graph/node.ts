@@ -17,8 +17,8 @@ export interface Change<V> {
   /** The previous value of the row. Null if the row is new, or if no later operator needs the previous value. */
   readonly previous: V | null;
   /**
-   * Set if the change arrived out of order, after a newer change of the same row. It then affects only the row's
-   * history.
+   * Set if a newer change of the same row arrived before this one. This change then updates only the row's history, not
+   * its current value.
    */
   readonly isLate?: true;
 }
@@ -43,7 +43,8 @@ export interface Node {
   readonly children: Node[];
   readonly make: MakeStep;
   /**
-   * The user function that the operator runs. Its source text distinguishes the operator from others of the same kind.
+   * The user function that the operator runs. Its source text is used to tell apart two operators of the same kind,
+   * such as two filters.
    */
   readonly code?: object | undefined;
   /** Set if the operator runs user code that may depend on stream time. */

@@ -68,8 +68,8 @@ export const suppressing = ({ store }: SuppressState, options: Suppressed): Make
 };
 
 /**
- * Returns a view of the table that omits the changes that are still suppressed. It matches what downstream steps have
- * seen.
+ * Returns a view of the table as downstream operators have seen it, that is, without the changes that are still held
+ * back.
  */
 export const suppressedView = ({ store }: SuppressState, of: View): View => ({
   stores: [store, ...of.stores],

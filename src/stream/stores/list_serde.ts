@@ -1,4 +1,4 @@
-/** Several values in one row of a store, or one record of an internal topic. */
+/** Serializes a list of values, so that it fits into one store row or one record of an internal topic. */
 
 import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
 import type { Change } from "../graph/node.ts";

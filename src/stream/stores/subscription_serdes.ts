@@ -5,18 +5,25 @@ import type { AnySerde, Serde } from "../serdes/serde.ts";
 import { bytesOfId, idOfBytes } from "./rows/key_codec.ts";
 import type { Subscriber } from "./subscription_store.ts";
 
-/** A message from the task of a left row to the task that holds the referenced right row. */
+/**
+ * In a foreign-key join, a row of the left table refers to a row of the right table. The left row's task sends this
+ * message to the right row's task, to subscribe to that row or to unsubscribe.
+ */
 export interface Subscription extends Subscriber {
   /** The key of the left row. */
   readonly key: unknown;
   /** True if the left row subscribes to the right row; false if it unsubscribes. */
   readonly isMade: boolean;
-  /** Whether a response is needed even when there is no right row, because an earlier join result must be removed. */
+  /**
+   * Whether to respond even if the right table has no such row. The sender needs that response to remove an earlier
+   * join result.
+   */
   readonly needsAnswer: boolean;
 }
 
 /**
- * The response to a subscription. `value` is the value of the referenced right row, or null if that row does not exist.
+ * The response to a subscription in a foreign-key join. `value` is the value of the referenced row in the right table,
+ * or null if that row does not exist.
  */
 export interface Answer extends Subscriber {
   readonly value: unknown;

@@ -1,8 +1,8 @@
 /**
- * Manages the memory that all reads from remote storage share, and the queue of reads that wait for this memory.
+ * Manages the memory that all reads from remote storage share, and the queue of reads that wait for memory.
  *
- * Loaded batches that no consumer has read yet are protected from eviction for a limited time, even if other reads are
- * waiting. Otherwise slow readers would evict each other's data.
+ * A loaded batch is not evicted until a consumer has read it or a timeout has passed. Otherwise slow consumers would
+ * evict each other's batches before reading them.
  */
 
 import { ReadBuffers } from "../../log/read/read_buffers.ts";
@@ -13,8 +13,10 @@ import type { Stretch } from "./stretch.ts";
 /** The memory limit for all batches that were loaded from remote storage. */
 const MAX_BYTES = 96 * 1024 * 1024;
 /**
- * How long loaded batches that no consumer has read yet are protected from eviction. The next constant, `UNUSED_MS`, is
- * the idle time after which batches are dropped even if memory is free.
+ * Two timeouts for loaded batches:
+ *
+ * - `UNREAD_MS`: how long a batch is protected from eviction while it waits for its first reader.
+ * - `UNUSED_MS`: the idle time after which a batch is dropped, even if there is enough memory.
  */
 const UNREAD_MS = 10_000;
 const UNUSED_MS = 30_000;
@@ -47,8 +49,8 @@ export interface ReadLimits {
 
 export class ReadMemory {
   /**
-   * The pool of read buffers. Allocating a new buffer would cost as much as the read itself. The buffers are shared
-   * memory, because another thread writes the bucket's responses into them.
+   * The pool of read buffers. Buffers are reused, because allocating one takes as long as the read itself. They are in
+   * shared memory, because another thread writes the responses of the object store into them.
    */
   readonly buffers = new ReadBuffers({
     stepBytes: STRETCH_BYTES / 4,
@@ -72,8 +74,8 @@ export class ReadMemory {
   }
 
   /**
-   * Queues `read`. If other reads are waiting, this read may load fewer bytes than `wantedBytes`. Returns false if the
-   * queue is full.
+   * Queues `read`, or returns false if the queue is full. The read may get less than `wantedBytes` of memory if other
+   * reads are waiting too.
    */
   add(read: StretchRead, wantedBytes: number): boolean {
     if (this.#waiting.length >= this.#limits.waiting()) return false;

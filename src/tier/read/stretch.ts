@@ -39,8 +39,8 @@ export class Stretch implements StretchPlace {
     this.endPosition = place.endPosition;
     this.bytes = bytes;
     this.#aborted = aborted;
-    // Starts the index at the first batch in `bytes`, even if that batch is before `from`. Batches before `from` stay
-    // in the buffer but are not served, because they were deleted or another segment replaces them.
+    // `bytes` may begin with batches before `from`, which were deleted or replaced by another segment. They are never
+    // served, but the index still starts at the first batch in `bytes`.
     this.#index = new OffsetIndex(bytes.length === 0 ? place.from : new BatchView(bytes).baseOffset);
     let indexedAt = 0;
     const cursor = new BatchCursor(bytes);

@@ -93,8 +93,8 @@ export class FolderStore implements ObjectStore {
   }
 
   async #walk(prefix: string, found: StoredObject[], after: string): Promise<void> {
-    // Selects the entries that may have keys after `after`. An entry may be a directory, so the comparison uses the
-    // highest key that the directory could contain.
+    // Skips files and directories whose keys all sort at or before `after`. For a directory, the highest possible key
+    // inside it decides.
     const isWanted = (name: string) => `${prefix}${name}/\uffff` > after;
     for (const entry of await this.#entriesOf(this.#pathOf(prefix.slice(0, -1)), isWanted)) {
       const key = prefix + entry.name;

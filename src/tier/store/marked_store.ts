@@ -1,10 +1,11 @@
 /**
- * A store wrapper that checks for this cluster's marker, an empty object named after the cluster. Without the check, an
- * unmounted folder or a wrong bucket would look like an empty store. The stored records would seem to be gone. Also,
- * segments would be uploaded to the wrong place, and their local copies would be deleted.
+ * A store wrapper that checks that the store holds this cluster's marker, an empty object named after the cluster.
  *
- * Each node records where it found the marker. From then on, it rejects a store that lacks the marker. A new node also
- * rejects such a store if other nodes of its cluster have found the marker.
+ * The check detects an unmounted folder or a wrong bucket, which would otherwise look like an empty store. Stored
+ * records would seem lost. New segments would be uploaded to the wrong place and then deleted locally.
+ *
+ * A store without the marker is rejected once this node, or another node of its cluster, has found the marker. Each
+ * node records where it found the marker.
  */
 
 import { DiskError } from "../../platform/disk.ts";
@@ -27,8 +28,8 @@ import type { StoreNote } from "./store_note.ts";
  */
 export const CLUSTERS = "clusters/";
 /**
- * A marker which records that an unknown cluster also uses the store. Kafka clusters can share a bucket, but write no
- * markers of their own.
+ * The key of a marker object that stands for another, unidentified cluster in the same store. Sluice writes it if it
+ * finds topic folders there. They may belong to Apache Kafka, which writes no marker.
  */
 const UNKNOWN_CLUSTER = `${CLUSTERS}unknown`;
 
@@ -73,8 +74,8 @@ export class MarkedStore extends StoreLayer {
   }
 
   /**
-   * Reads an object. Before reporting the object as missing, checks that the cluster's marker object exists, because
-   * every object is missing in an unmounted or wrong store.
+   * Reads an object. If it is not found, checks that the cluster's marker object still exists. A missing marker means
+   * that the store is unmounted or is the wrong store, not that the object is gone.
    */
   override async get(key: string, range?: ObjectRange, into?: Uint8Array): Promise<Uint8Array> {
     if (!this.#isFound) await this.#check(`read ${key}`);
@@ -108,8 +109,9 @@ export class MarkedStore extends StoreLayer {
   async #check(action: string): Promise<void> {
     if (this.#isFound && !this.#isFolder) return;
     try {
-      // Until the cluster marker is found, concurrent calls share one check. Otherwise one call could create the marker
-      // and upload objects, and a slower call could mistake those objects for another cluster's.
+      // Concurrent calls share the first check, which may create the cluster marker. With separate checks, one call
+      // could already upload objects while another is still checking. That check would take the objects for another
+      // cluster's data.
       if (this.#isFound) await this.#findMark();
       else await (this.#checking ??= this.#findMark().finally(() => this.#checking = null));
     } catch (error) {

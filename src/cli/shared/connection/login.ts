@@ -1,6 +1,6 @@
 /**
- * How a command logs in: with Kafka's client configs, or with a user name and a password. The password is never passed
- * as a command-line argument.
+ * Builds the login of a CLI command, from Kafka's client configs or from a user name and a password. The password is
+ * never passed as a command-line argument.
  */
 
 import type { ClientConfig } from "../../../config/client_config.ts";
@@ -79,8 +79,8 @@ export async function loginOf(
 }
 
 /**
- * Caches passwords, because one CLI command may log in to both the brokers and a schema registry. The cache key
- * includes `sasl.password.command`, because two contexts may have the same user name with different passwords.
+ * Caches passwords, because one CLI command may log in to both the brokers and a schema registry. The same user name
+ * may have a different password on each, so the cache key also includes `sasl.password.command`.
  */
 const knownPasswords = new WeakMap<CliContext["process"], Map<string, string>>();
 

@@ -57,8 +57,8 @@ export async function takeOut(
       "Run the command again.",
     ]);
   }
-  // BROKER_ID_NOT_REGISTERED is not a failure. Kafka returns this error for a node that is only a controller. The error
-  // also occurs if an earlier request already removed the node, but the response to that request was lost.
+  // BROKER_ID_NOT_REGISTERED counts as success. Kafka returns it for a controller-only node. It also occurs on a retry,
+  // if the first request removed the node but its response was lost.
   const isGone = removed.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED;
   if (!isGone) mustSucceed(`remove node ${node}`, removed);
   const hint = `It can rejoin only after "sluice cluster remove ${node} --cancel" or with --join.`;

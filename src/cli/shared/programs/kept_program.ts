@@ -11,12 +11,15 @@ import { type ProgramWord, WORD_MARK } from "../../../stream/deploy/keeper.ts";
 import { KeptProcess } from "../node/kept_process.ts";
 
 /**
- * The limits and routes that the broker passes to a program. `routes` is missing if the broker runs an older release
- * than the program. That happens when the executable is replaced while the broker keeps running.
+ * The limits and routes that the broker passes to a program. An older broker passes no `routes`. A broker can be older
+ * than the program if the executable was replaced while the broker was running.
  */
 type Place = WatchLimits & { readonly routes?: readonly LocalRoute[] };
 
-/** The environment variable with the {@link WatchLimits} of a program, and its routes to the brokers of its machine. */
+/**
+ * The environment variable through which a broker passes settings to a stream program, as JSON. It holds the program's
+ * {@link WatchLimits}, and the routes to the brokers on the same machine.
+ */
 export const LIMITS_VARIABLE = "SLUICE_STREAM_LIMITS";
 
 export class KeptProgram {

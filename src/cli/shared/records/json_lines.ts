@@ -46,8 +46,8 @@ export function jsonLines(input: ByteSource, maxBytes: number): Lines {
 }
 
 /**
- * Returns a source that yields `first` and then `rest`. `first` is returned in a single read. It always fits, because
- * it is a small sample and all callers read into larger buffers.
+ * Returns a source that yields `first` and then `rest`. The first read returns all of `first`, so its buffer must be
+ * large enough. This holds for all callers, because `first` is only a small sample.
  */
 function startingWith(first: Uint8Array, rest: ByteSource): ByteSource {
   let isRead = false;

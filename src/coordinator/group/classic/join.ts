@@ -1,6 +1,8 @@
 /**
- * JoinGroup: a member joins or rejoins a group. KIP-62 (rebalance timeout), KIP-134 (initial delay), KIP-345 (static
- * members), KIP-389 (group.max.size), KIP-394 (member ids), KIP-814 (skipAssignment).
+ * JoinGroup: a member joins or rejoins a classic group.
+ *
+ * Implements the rebalance timeout (KIP-62), the initial delay (KIP-134), static members (KIP-345), group.max.size
+ * (KIP-389), required member ids (KIP-394) and skipAssignment (KIP-814).
  */
 
 import { isSameList } from "../../../core/collections/lists.ts";
@@ -133,11 +135,10 @@ function makeRoom(shard: GroupShardState, group: ClassicGroup, { request, protoc
 }
 
 /**
- * Returns whether a joining member's metadata fits into the single log record that stores the group. May evict new
- * members to make room.
+ * Returns whether a joining member's metadata fits into the single log record that stores the whole group.
  *
- * A dynamic member that has not rejoined yet may have crashed, so its metadata is not counted. New members can
- * therefore use its space. If that member does rejoin and the record is full, new members are evicted.
+ * Dynamic members that have not rejoined yet are not counted, because they may have crashed. So new members can take
+ * their space. If such a member then rejoins and the record is full, this function evicts new members to make room.
  */
 function makeRoomInRecord(
   shard: GroupShardState,
@@ -226,9 +227,9 @@ function joinExisting(shard: GroupShardState, group: ClassicGroup, join: Join): 
 function rejoin(shard: GroupShardState, group: ClassicGroup, join: Join, member: Member): void {
   const changed = !sameProtocols(member.protocols, join.protocols);
   if (group.state !== "PreparingRebalance") {
-    // A rejoin by the leader of a stable group starts a rebalance, because the leader may have seen topic changes. Any
-    // other rejoin with unchanged protocols just returns the current generation. A member sends such a request, for
-    // example, when the first response was lost.
+    // If a member rejoins with unchanged protocols, for example after a lost response, it just gets the current
+    // generation. The exception is the leader of a stable group. Its rejoin starts a rebalance, because it may have
+    // seen topic changes.
     const leads = group.state === "Stable" && group.isLeader(member.memberId);
     if (!changed && !leads) return shard.reply(join.waiting.token, joinedResponse(group, member));
   }
@@ -261,8 +262,8 @@ function addMember(shard: GroupShardState, group: ClassicGroup, join: Join, memb
   member.awaitingJoin = join.waiting;
   group.addMember(member, join.request.protocolType);
   if (group.initialRebalance !== null) group.initialRebalance.newMemberAdded = true;
-  // Starts a timeout that removes the new member if its client is gone. Nothing else would detect that: the client
-  // sends no heartbeats while it waits for the JoinGroup response, and the coordinator does not see closed connections.
+  // Starts a timeout for the new member, in case its client is gone. The coordinator has no other way to notice that.
+  // It does not see closed connections, and clients send no heartbeats while they wait for the JoinGroup response.
   shard.armSession(member, shard.config.newMemberJoinTimeoutMs);
   const reason = join.request.reason ?? "new member";
   rebalanceOrCompleteJoin(shard, group, `${memberId}: ${reason}`);

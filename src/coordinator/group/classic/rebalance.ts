@@ -280,9 +280,9 @@ export function setAssignments(
 export function onSessionDeadline(shard: GroupShardState, group: ClassicGroup, memberId: string): void {
   const member = group.members.get(memberId);
   if (member === undefined) return;
-  // A member cannot send heartbeats while it waits for a JoinGroup or SyncGroup response, so it is not removed here.
-  // Its session restarts with the response. A new member is removed even while it waits, because nothing else would
-  // detect that its client is gone.
+  // Keeps a member that waits for a JoinGroup or SyncGroup response, because it cannot send heartbeats meanwhile. The
+  // response restarts its session timeout. New members are the exception: this timeout is the only way to notice that
+  // their client is gone.
   if (!member.isNew && (member.awaitingJoin !== null || member.awaitingSync !== null)) return;
   dropMember(shard, group, member, ErrorCode.UNKNOWN_MEMBER_ID);
   rebalanceOrCompleteJoin(shard, group, `session of ${memberId} timed out`);

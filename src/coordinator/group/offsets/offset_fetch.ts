@@ -1,7 +1,9 @@
 /**
- * OffsetFetch: returns the offsets of a group that are committed in the log. KIP-447: with requireStable, a member that
- * takes over a partition waits until all transactions that contain an offset for it have ended. KIP-709: a request for
- * several groups becomes one event per group.
+ * OffsetFetch: returns a group's committed offsets.
+ *
+ * - With requireStable, a partition's offset is not returned while an open transaction has an offset for that partition
+ *   (KIP-447).
+ * - A request for several groups (KIP-709) is handled as one event per group.
  */
 
 import { eachOnce } from "../../../core/collections/lists.ts";
@@ -21,8 +23,8 @@ export function stepOffsetFetch(shard: GroupShardState, event: RequestOf<"offset
   if (errorCode !== ErrorCode.NONE) return shard.reply(token, fetchError(group, errorCode));
   const waits = requireStable && shard.mayHaveAppends(group.groupId);
   if (!waits) return shard.reply(token, fetchOffsets(shard, event));
-  // Waits for in-flight commits, because a stable response must include them. If the wait fails, responds with
-  // NOT_COORDINATOR, because all consumers retry after that error. Consumers older than 3.9 would not retry after a
+  // With requireStable, the response must include offset commits that are still being written, so this waits for them.
+  // A failed wait is reported as NOT_COORDINATOR, which all consumers retry. Consumers before 3.9 do not retry a
   // timeout error.
   shard.afterInFlight((errorCode) => {
     const isKnown = errorCode === ErrorCode.NONE;
@@ -77,8 +79,8 @@ function isOfCurrentTopic({ topics }: GroupShardState, name: string, value?: Off
 }
 
 /**
- * Removes duplicate entries from the request, for topics that have offsets. Each duplicate would repeat the stored
- * metadata, so the response could become much larger than the request.
+ * Removes duplicate topic entries from the request, if the topic has committed offsets. The response would repeat the
+ * offset metadata for each duplicate, and could become much larger than the request.
  */
 function distinct(topics: readonly RequestedTopic[], offsets: GroupOffsets): readonly RequestedTopic[] {
   const stored = topics.filter(({ name }) => offsets.has(name));

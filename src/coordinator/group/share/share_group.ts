@@ -54,17 +54,17 @@ export class ShareGroup implements Group {
   /** The group epoch for which the target assignments were computed. */
   assignmentEpoch = 1;
   /**
-   * The wall-clock time at which the target assignments were computed. 0 means that the next assignment need not wait
-   * for the assignment interval.
+   * The wall-clock time at which the target assignments were last computed. The next computation waits for the
+   * assignment interval after this time. With 0, it does not wait.
    */
   assignmentTimestampMs = 0;
   readonly members = new Map<string, ShareMember>();
   readonly targets = new Map<string, Assignment>();
-  /** The partitions that have state in the share coordinator; null until the group has had a topic. */
+  /** The partitions that have state in the share coordinator; null if the group has never had a topic. */
   partitions: StatePartitions | null = null;
   /**
-   * The topic metadata at the last heartbeat that found nothing to assign or initialize. While the topic metadata stays
-   * the same, later heartbeats skip that work. Reset to null after any change of the group.
+   * Lets heartbeats skip the check for partitions to assign or initialize. It holds the topic metadata for which the
+   * last check found nothing to do. Any change of the group resets it to null.
    */
   settledTopics: TopicsImage | null = null;
   /** The topics with a share coordinator request in progress, each with its deadline on the monotonic clock. */
@@ -124,7 +124,7 @@ export class ShareGroup implements Group {
     ];
   }
 
-  /** Applies a committed record. In a compacted log the records of a member come in any order. */
+  /** Applies a committed record. After log compaction, the records of a member may arrive in any order. */
   apply({ type, key, value }: ShareGroupRecord): void {
     this.settledTopics = null;
     switch (type) {

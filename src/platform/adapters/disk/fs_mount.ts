@@ -1,7 +1,8 @@
 /**
- * Access to mounts that may hang, such as NFS, over node:fs. A hanging operation blocks one of the runtime's I/O
- * threads, and there are few of them. Bun has one thread per processor and at least two, Node has four, and Deno has
- * 32. So the number of concurrent operations is limited, to leave threads for other disks.
+ * File access for mounts that may hang, such as NFS, implemented with node:fs.
+ *
+ * The number of concurrent operations is limited, so that other disks still get I/O threads. Each hanging operation
+ * blocks one thread, and runtimes have few: Node has 4, Deno has 32, and Bun has one per processor (at least 2).
  */
 
 import * as fs from "node:fs";
@@ -99,8 +100,8 @@ export class FsMount implements Mount {
       close: async () => {
         const close = () => this.#run("close", path, () => closed(descriptor), { always: true });
         if (running === null) return await close();
-        // Closes only after the running operation ends, because another file may reuse the number of a closed
-        // descriptor.
+        // Closes the descriptor only after the running operation ends. Otherwise that operation could access another
+        // file that has got the same descriptor number.
         void running.then(close, close).catch(() => {});
       },
     };
@@ -139,8 +140,10 @@ export class FsMount implements Mount {
   }
 
   /**
-   * Queues `call`, and rejects if the call does not finish within the timeout. If `always` is set, `call` runs even if
-   * it has already timed out in the queue. `undo` cleans up a result that arrives after the timeout.
+   * Queues `call`, and rejects if it does not finish within the timeout. The options:
+   *
+   * - `always`: run `call` even if the timeout expired while it was still queued.
+   * - `undo`: cleans up a result that arrives after the timeout.
    */
   #run<T>(
     action: string,

@@ -3,11 +3,11 @@
 import { SharedRuns } from "../../../core/work/shared_runs.ts";
 
 /**
- * Shares flushes between concurrent callers. One flush serves all calls that were made before the flush began. A call
- * during a flush waits for the next flush, because the caller may have written newer bytes.
+ * Lets concurrent callers share one flush. A call that arrives during a flush waits for the next flush, because the
+ * running flush may miss the caller's writes.
  *
- * After one failure, all later flushes fail too. The operating system may have dropped the pages that it could not
- * write, and would wrongly report success the next time.
+ * After one flush fails, all later flushes fail too. The operating system may have dropped the unwritten pages, so a
+ * later success would not mean that they are on disk.
  */
 export class SharedFlush {
   readonly #runs: SharedRuns;

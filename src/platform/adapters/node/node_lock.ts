@@ -38,8 +38,8 @@ function claim(descriptor: number, path: string): void {
   try {
     fs.writeSync(descriptor, holderText(), 0, null, 0);
   } catch (error) {
-    // If flock(2) holds the lock, a failed write is ignored, for example on a full disk. Without flock(2), the text in
-    // the file is the only lock, so the error is thrown.
+    // A failed write, for example on a full disk, matters only if flock(2) is unavailable. The file's content is then
+    // the only lock.
     if (isFlocked === null) throw error;
   }
 }

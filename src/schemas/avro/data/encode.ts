@@ -33,8 +33,8 @@ class Encoder {
   readonly #path = new Path();
 
   /**
-   * Encodes one value. `isDefault` is true for a default value from the schema. A default never names a union branch,
-   * and never uses the readable form of a logical type.
+   * Encodes one value. `isDefault` is true for a default value from the schema. Defaults have a simpler syntax: no type
+   * name around a union value, and no readable form of a logical type, such as a date string.
    */
   value(type: AvroType, value: unknown, isDefault: boolean): void {
     if (type.kind === "record") return this.#record(type, value, isDefault);

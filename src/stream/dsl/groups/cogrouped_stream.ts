@@ -54,8 +54,8 @@ export class CogroupedStream<K, A> {
     this.#members[member]!.aggregator(aggregate, value, key);
 
   /**
-   * Merges the cogrouped streams into one, and tags each value with the index of its stream. With `hasNulls`, null
-   * values are tagged too. Windowed aggregates need this, because they also aggregate null values.
+   * Merges the cogrouped streams into one, and tags each value with the index of its stream. Null values are tagged
+   * only if `hasNulls` is true. Windowed aggregates set it, because they do not skip null values.
    */
   #merged(hasNulls: boolean): GroupedStream<K, Tagged> {
     const { program, ...first } = this.#members[0]!.placed;

@@ -13,8 +13,10 @@ import { type Duration, hopping, type SessionWindows, type WindowOptions, type W
 import { SessionWindowedStream, WindowedStream } from "./windowed_stream.ts";
 
 /**
- * The records of a stream, grouped by key. Aggregates skip records with a null key or value, and include late records.
- * Without windows, results are kept forever in a store with a changelog.
+ * The records of a stream, grouped by key.
+ *
+ * Aggregates skip records with a null key or value. They do count records that arrive late. An aggregate without
+ * windows keeps its results forever, in a store with a changelog.
  */
 export class GroupedStream<K, V> {
   readonly #made: StreamParts;

@@ -36,7 +36,7 @@ export class Outbox {
       : given;
     this.isUsed = true;
     if (this.#sending === null && this.#isReadyFor(topic, record)) {
-      // The writer is ready, so it returns no promise that would have to be awaited.
+      // The result need not be awaited: `send` returns a promise only if the writer is not ready.
       void this.#writer.send(topic, this.#placed(topic, record));
       return;
     }

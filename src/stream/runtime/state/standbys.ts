@@ -162,8 +162,8 @@ export class Standbys {
     this.#noteCaughtUp();
     let hasMore = false;
     for (const changelog of changelogs) {
-      // Also fetches if the copy's position is beyond the end offset. Either the changelog has lost records, or an open
-      // transaction keeps the end offset low. The fetch response shows which case it is.
+      // Uses `!==` because the position can also be beyond the end offset. Then the changelog has lost records, or an
+      // open transaction holds the end offset back. Only a fetch can tell these cases apart.
       if (this.#isFollowed(changelog) && positionOf(changelog) !== changelog.end) {
         hasMore = await this.#readPiece(changelog) || hasMore;
       }
@@ -207,8 +207,8 @@ export class Standbys {
   }
 
   /**
-   * Reads the upper limit on stream time that each active task has committed, and applies it to the task's standby
-   * copy. This keeps rows from expiring earlier in the copy than in the active task.
+   * Copies the stream time limit of each active task to its standby copy. The active task stores this limit with its
+   * committed offsets. Without the limit, rows could expire earlier in the copy than in the active task.
    */
   async #followTime(copies: readonly Following[]): Promise<void> {
     for (const { subtopology, partition, local, changelogs } of copies) {
@@ -292,8 +292,8 @@ export class Standbys {
   }
 
   /**
-   * Requests a rebalance once the standby copies are up to date for the tasks that will move to this instance. Does
-   * nothing if the group leader already knows this.
+   * Requests a rebalance when the tasks that will move to this instance all have an up-to-date standby copy here. Does
+   * nothing if these copies were already reported to the group leader.
    */
   #tellReady(): void {
     const moving = this.#plan.moving.filter((name) => !this.#refused.has(name));

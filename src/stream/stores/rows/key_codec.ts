@@ -70,8 +70,8 @@ export class KeyCodec<K> {
    */
   restoredId(bytes: Uint8Array): string {
     const { length } = bytes;
-    // For speed, validates only keys that could have a window. Such a key has a timestamp near its end, and the first
-    // byte of that timestamp is zero. Other keys rarely have a zero at that position.
+    // Keys with a window are invalid in this store. Such a key has a timestamp near its end, whose first byte is zero.
+    // For speed, only keys with a zero at that position are validated.
     if (length >= 12 && (bytes[length - 12] === 0 || bytes[length - 8] === 0)) this.#check(bytes);
     // Sorts the properties of object keys. Keys from a table's source topic may have their properties in any order.
     const isObject = this.isJson && (bytes[0] === OPENING_BRACE || bytes[0] === OPENING_BRACKET);

@@ -63,7 +63,7 @@ async function writeLogs(
     }
     writeSchemas(cluster, logOf);
     const positions = writePositions(cluster, logOf, platform.clock.wallMs());
-    // Checks for offline logs: a failing or full disk takes a log offline, and nothing else would report it.
+    // A failing or full disk takes a log offline without throwing, so the error is thrown here.
     for (const { offline } of logs.logs()) if (offline !== null) throw offline;
     return positions;
   } finally {
@@ -100,8 +100,8 @@ function writePositions(
 }
 
 /**
- * Writes the initial metadata snapshot and quorum state, with this node as the only voter. Its endpoints are left
- * empty, because the node records them once it is the leader.
+ * Writes the initial metadata snapshot and quorum state, with this node as the only voter. The voter has no endpoints
+ * yet: the node adds them when it becomes the leader.
  */
 async function writeMetadata(
   cluster: StoredCluster,

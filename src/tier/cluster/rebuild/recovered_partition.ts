@@ -16,12 +16,15 @@ import type { StoredPartition } from "../../stored_partition.ts";
 export interface RecoveredPartition extends StoredPartition {
   /** The segments that lack a manifest but have valid batches. The rebuilt cluster recreates their manifests. */
   readonly repairable: readonly SegmentEntry[];
-  /** The keys of the corrupt `.log` objects without a manifest that might have filled a gap in the offsets. */
+  /** The keys of corrupt `.log` objects that have no manifest. They may have held some of the missing offsets. */
   readonly unreadable: readonly string[];
   readonly missing: readonly OffsetRange[];
   /** Whether the partition's last segment shows that transactional producers have written to it. */
   readonly hasTransactions: boolean;
-  /** The transactions whose end marker was never stored. Their records will be read as committed. */
+  /**
+   * The transactions whose commit or abort marker never reached remote storage. Consumers will see their records as
+   * committed.
+   */
   readonly cutTransactions: readonly CutTransaction[];
 }
 
@@ -90,9 +93,10 @@ function transactionsOfSurvey({ open }: BatchSurvey): Transactions {
 }
 
 /**
- * Finds the transactions that are open at the end of `segment` and were not aborted later. This function uses the
- * segment's producer snapshot and the segment's index of aborted transactions. If these are unusable, it scans the
- * segment's batches.
+ * Finds the transactions that are open at the end of `segment` and were not aborted later.
+ *
+ * Reads them from the segment's producer snapshot and aborted-transaction index. If those files are unusable, scans the
+ * segment's batches instead.
  */
 async function transactionsAtEnd(
   store: ObjectStore,

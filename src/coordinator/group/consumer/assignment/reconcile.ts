@@ -1,7 +1,9 @@
 /**
- * Moves a member step by step from its current assignment to its target assignment (KIP-848). First the member revokes
- * the partitions that other members need. Then it gets the target partitions that have no owner. Finally it gets the
- * remaining partitions, after their owners have revoked them.
+ * Moves a member from its current assignment to its target assignment (KIP-848), in three steps:
+ *
+ * - The member revokes the partitions that other members need.
+ * - It gets the target partitions that have no owner.
+ * - It gets the other target partitions, once their owners have revoked them.
  */
 
 import type { Uuid } from "../../../../core/ids.ts";

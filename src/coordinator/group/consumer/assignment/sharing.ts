@@ -5,8 +5,8 @@
 export class Sharing<Share extends { readonly size: number }> {
   readonly #shares: readonly Share[];
   /**
-   * The smallest number of partitions that any member has. `#from` is the index at which the search for such a member
-   * continues.
+   * The cached minimum of the members' partition counts. The search for a member with this count resumes at the index
+   * `#from`.
    */
   #least = 0;
   #from: number;
@@ -21,8 +21,8 @@ export class Sharing<Share extends { readonly size: number }> {
   }
 
   /**
-   * Returns the assignment of the next member that has the fewest partitions. If no assignment has the cached minimum
-   * size any more, recomputes the minimum and searches again from the start.
+   * Returns the assignment of a member with the fewest partitions. The search resumes where the last one stopped. At
+   * the end of the list, it recomputes the minimum and starts over.
    */
   smallest(): Share {
     while (true) {

@@ -20,9 +20,10 @@ export function decodedOf(record: NewRecord, part: RecordPart): NewRecord["decod
 }
 
 /**
- * Returns the original encoded bytes of a key or value that a client has read and now sends again. The result excludes
- * the schema id. Returns null if the key or value is not such a copy, or if the client has chosen a different schema in
- * `keySchema` or `valueSchema`.
+ * Returns the original bytes, without the schema id, of a key or value that a client has read and now sends back.
+ *
+ * Returns null if the request has no original bytes, or if `keySchema` or `valueSchema` names a different schema than
+ * the bytes do.
  */
 export function originalOf(record: NewRecord, part: RecordPart): Uint8Array | null {
   const id = record[`${part}Schema`]?.id;
@@ -30,20 +31,20 @@ export function originalOf(record: NewRecord, part: RecordPart): Uint8Array | nu
   try {
     const bytes = bytesOf(part, record[part], record[`${part}Base64`]);
     const named = schemaDataOf(part, bytes, headersOf(record.headers));
-    // The bytes may name their schema by a GUID (a string) instead of an id. A GUID is accepted without comparison,
-    // because REST responses give clients only the numeric id.
+    // The bytes may refer to their schema by a GUID (a string) instead of an id. Any GUID is accepted. It cannot be
+    // compared with the request, because REST clients know only the numeric id.
     return named !== null && (named.schema === id || typeof named.schema === "string") ? named.data : null;
   } catch (error) {
-    // With invalid bytes, the record is not treated as a copy, and its JSON is encoded instead. Invalid headers are
-    // rejected later, by code that can report their position in the request.
+    // If the original bytes are invalid, ignores them, so that the JSON is encoded instead. Invalid headers also end up
+    // here. Later code rejects them, and can report their position in the request.
     if (error instanceof InvalidValue) return null;
     throw error;
   }
 }
 
 /**
- * Returns the keys and values that must be encoded. A copied key or value is left out if the client has not edited it,
- * that is, if its original bytes decode to the same JSON.
+ * Returns the keys and values that must be encoded. Leaves out those that the client has read and sent back unedited:
+ * their original bytes decode to the JSON that the client sent.
  */
 export async function withoutUnchanged<
   Part extends { readonly writer: Writer; readonly json: string; readonly original: Uint8Array | null },
@@ -87,7 +88,10 @@ function digitsOf(number: string): string {
   return /[1-9](?:\d*[1-9])?/.exec(number.replace(/[eE].*|\./g, ""))?.[0] ?? "";
 }
 
-/** Whether a library could have written this number for a double. If not, a person has chosen its last digits. */
+/**
+ * Whether the text `number` is what a JSON library could print for a double. If not, its last digits cannot come from
+ * rounding, so the user must have typed them.
+ */
 function isDouble(number: string): boolean {
   const digits = digitsOf(number);
   return digits === digitsOf(Number(number).toPrecision(Math.min(100, digits.length || 1)));
