@@ -101,8 +101,9 @@ export class Cluster {
   }
 
   /**
-   * A second client with its own connections, which is closed together with this one. Responses on a connection come in
-   * order, so a request that waits for an unreachable controller would delay all later requests of this client.
+   * A second client for requests that may take long, such as requests to an unreachable controller. It has its own
+   * connections, because a slow request delays all later responses on its connection. It is closed together with this
+   * client.
    */
   get forSlowRequests(): Cluster {
     if (this.#closed) return this;

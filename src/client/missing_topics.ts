@@ -13,7 +13,10 @@ export class MissingTopics {
   /** For each topic, the number of consecutive metadata responses that reported it as unknown. */
   readonly #counts = new Map<string, number>();
 
-  /** Counts the unknown topics in a metadata response. Returns the topics that now count as deleted. */
+  /**
+   * Updates how many times in a row each topic was reported as unknown. Returns the topics that have reached
+   * `MISSING_LIMIT`, and so count as deleted.
+   */
   update({ topics }: MetadataResponse): string[] {
     const deleted: string[] = [];
     for (const { name, errorCode } of topics) {

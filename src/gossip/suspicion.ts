@@ -1,4 +1,7 @@
-/** Suspected nodes: how a suspicion is confirmed, and how a node shows that it is alive. */
+/**
+ * Failure detection in the gossip protocol (SWIM). A node that does not respond is first suspected to be dead. Other
+ * nodes can confirm the suspicion, and the node itself can refute it.
+ */
 
 import type { NodeId } from "../core/ids.ts";
 import type { Circle } from "./circle.ts";
@@ -19,7 +22,10 @@ function become(circle: Circle, member: Member, standing: Standing): void {
   if (isNew) circle.effects.push({ type: "standing", id: member.id, standing });
 }
 
-/** Suspects a member that responded neither to this node nor to its helpers. */
+/**
+ * Marks a member as suspected to be dead. It has responded neither to this node nor to the other nodes that were asked
+ * to probe it.
+ */
 export function suspect(circle: Circle, member: Member, witnesses: Iterable<NodeId>): void {
   if (member.standing === "dead") return;
   const isNew = addWitnesses(member, witnesses) || member.standing === "alive";
@@ -37,8 +43,8 @@ function addWitnesses(member: Member, witnesses: Iterable<NodeId>): boolean {
 }
 
 /**
- * Records a node's incarnation number, and marks the node as alive if the number is new. Only a higher incarnation
- * refutes a suspicion.
+ * Marks a node as alive if `incarnation` is higher than its last known incarnation number. A suspected node raises this
+ * number to show that it is alive (SWIM).
  */
 export function heardOf(circle: Circle, id: NodeId, incarnation: number): void {
   const member = circle.members.get(id);
@@ -63,8 +69,8 @@ export function learn(circle: Circle, news: News): void {
 }
 
 /**
- * Refutes a suspicion against this node by announcing a higher incarnation. Also lengthens this node's timeouts,
- * because it may be slow itself.
+ * Handles a report that this node may be dead. Announces a higher incarnation number, which shows that the node is
+ * alive (SWIM). Also lengthens this node's timeouts, because the report suggests that this node is slow.
  */
 function defend(circle: Circle, { standing, incarnation }: News): void {
   if (standing === "alive" || incarnation < circle.incarnation) return;

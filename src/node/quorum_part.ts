@@ -183,8 +183,8 @@ export class QuorumPart {
 }
 
 /**
- * If this node was removed from the cluster, logs that it is waiting for that reason, and how the operator can add it
- * again.
+ * Logs a warning whenever the metadata shows that this node was removed from the cluster. The warning tells the
+ * operator how to add the node again.
  */
 export function tellRemoval(member: QuorumMember, id: NodeId, logger: Logger): void {
   let wasRemoved = false;

@@ -1,6 +1,6 @@
 /**
- * An embedded database that stores tables in one file. A table holds bytes, ordered by key. The database holds only
- * copies of data, so it can be rebuilt.
+ * The interface of an embedded database: key-value tables in one file, ordered by key. The database is never the only
+ * copy of its data, so it can be rebuilt if it is lost.
  */
 
 /** A database operation failed. `message` names the file. */

@@ -34,15 +34,15 @@ export interface Timers {
   /** Resolves after `delayMs` milliseconds. */
   sleep(delayMs: number): Promise<void>;
   /**
-   * Resolves in a later iteration of the event loop, after pending I/O. Long tasks call it between their steps. If
-   * `isShort` is true, the caller may resume before the waiting long tasks do.
+   * Resolves in a later iteration of the event loop, after pending I/O. A long task calls this between its steps, so
+   * that other work can run. With `isShort`, the caller may be resumed ahead of long tasks that have also yielded.
    */
   yield(isShort?: boolean): Promise<void>;
   /** Records the duration of each iteration of the event loop. */
   readonly turns?: Turns;
   /**
-   * Reports an amount of work and returns its simulated duration in ms. Exists only in simulations, where computing
-   * takes no time.
+   * Exists only in simulations, where computing would otherwise take no time. Returns how many simulated milliseconds
+   * it takes to process `things` items.
    */
   work?(things: number): number;
 }

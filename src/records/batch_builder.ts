@@ -149,7 +149,8 @@ export class BatchBuilder {
 
   /** An upper bound for {@link uncompressedBytes} after `record` is appended. */
   uncompressedBytesWith(record: RecordToAppend): number {
-    // Adds the maximum sizes of the varints for length, timestamp delta and offset delta, and one byte of attributes.
+    // The numbers are the maximum sizes of a record's fields: length (5), timestamp delta (10), offset delta (5) and
+    // attributes (1).
     return this.#records.position + 5 + 10 + 5 + 1 +
       bodyBytes(record, encodeKeys(record.headers ?? NO_HEADERS));
   }
@@ -277,9 +278,8 @@ export function headerOf(batch: BatchView): BatchOptions {
 }
 
 /**
- * Builds a batch without records that has the offset range and largest timestamp of `batch`. With the default `header`,
- * the producer's last sequence number is kept too. Compaction writes such a batch in place of a batch whose records
- * were all removed.
+ * Builds an empty batch with the same offset range and largest timestamp as `batch`. Compaction writes it in place of a
+ * batch whose records were all removed. The default `header` also keeps the producer's last sequence number.
  */
 export function emptyBatchOf(batch: BatchView, header = headerOf(batch)): Uint8Array<ArrayBuffer> {
   const builder = new BatchBuilder(header);

@@ -25,12 +25,14 @@ jsep.plugins.register(arrow, regex);
 
 const MAX_LENGTH = 2_000;
 /**
- * `MAX_PATTERN_SIZE` is the maximum number of instructions in a compiled regular expression. `PATTERN_COST` is the
- * amount that counts toward the filter's cost limit when one instruction runs on one character.
+ * `MAX_PATTERN_SIZE` limits the number of instructions in a compiled regular expression.
+ *
+ * A filter may do only a limited amount of work per record. A regular expression counts as `PATTERN_COST` units of work
+ * per instruction and input character.
  */
 const MAX_PATTERN_SIZE = 1_000;
 const PATTERN_COST = 4;
-/** The cost of visiting one array element is this factor times the length of the filter expression. */
+/** Visiting one array element counts as this many units of work per character of the filter expression. */
 const ELEMENT_COST = 2;
 
 export interface Filter {

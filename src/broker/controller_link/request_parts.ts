@@ -1,7 +1,9 @@
 /**
- * Splits a large request to the controller into smaller requests, and merges their responses. Splitting is needed
- * because each request becomes one batch in the metadata log, and a node applies a whole batch in one event loop
- * iteration. Related items stay in the same request.
+ * Splits a large request to the controller into smaller requests, and merges their responses. Related items stay in the
+ * same request.
+ *
+ * A large request would block the event loop of every node. It becomes one batch in the metadata log, and a node
+ * applies a whole batch without a pause.
  */
 
 import { collisionKey } from "../../core/topic_names.ts";
@@ -16,8 +18,8 @@ import type { Api, Decoded } from "../../protocol/schema.ts";
 /** A large request is split into smaller requests with this many topics each. */
 const TOPICS_PER_PART = 64;
 /**
- * The maximum number of partitions that the controller creates in one request. A request above this limit is sent
- * unsplit, so that the controller rejects it.
+ * The maximum number of partitions that the controller creates in one request. A request above this limit must be
+ * rejected, so it is forwarded without being split.
  */
 const MAX_PARTITIONS = 10_000;
 
@@ -30,9 +32,11 @@ export interface Cutting {
 }
 
 /**
- * Splits a CreateTopics request that has more topics than the controller allows in one request. `within` has the topics
- * up to the limit. `beyond` has the remaining topics, or is null if there are none. The remaining topics need not be
- * sent: the controller would reject them, and they would delay other requests.
+ * Splits a CreateTopics request at the controller's limit for topics per request. `within` has the topics up to the
+ * limit. `beyond` has the rest, or is null.
+ *
+ * The caller need not send `beyond`. The controller would only reject these topics, and that work would delay other
+ * requests.
  */
 export function withinReach<R>(api: Api, request: R): readonly [within: R, beyond: R | null] {
   if (api.key !== createTopics.key) return [request, null];

@@ -30,8 +30,7 @@ const LOOK_INTERVAL_MS = 250;
 /** The reserved disk space is limited to this fraction of the disk's size. This limit matters for small disks. */
 const LARGEST_PART = 1 / 20;
 /**
- * After a disk was nearly full, produce requests are accepted again when the free space exceeds the reserved space
- * times this factor.
+ * A nearly full disk accepts produce requests again when its free space reaches this multiple of the reserved space.
  */
 const RESUME_FACTOR = 1.25;
 
@@ -78,8 +77,8 @@ export class DiskGuard {
     try {
       const { totalBytes, freeBytes } = disk.space(directory);
       const reserved = Math.min(reservedBytes(), totalBytes * LARGEST_PART);
-      // Sets how much producers may append until the next check. This is the larger of two values: half of the free
-      // space above the reserve, and a quarter of the reserve.
+      // Sets how many bytes producers may append before the next check: half of the free space that is not reserved. To
+      // limit the number of checks, the amount is at least a quarter of the reserved space.
       guarded.trustedBytes = Math.max((freeBytes - reserved) / 2, reserved / 4);
       const wasFull = guarded.isFull;
       guarded.isFull = reserved > 0 && freeBytes < (wasFull ? reserved * RESUME_FACTOR : reserved);

@@ -1,6 +1,8 @@
 /**
- * The Fetch purgatory: each waiting request has one small watch object, to which partitions report appended bytes. A
- * watch finishes once: when enough bytes are readable, when a partition's state changes, or on timeout.
+ * The Fetch purgatory, where fetch requests wait for data.
+ *
+ * Each waiting request has a small `FetchWatch` object, and partitions report appended bytes to it. The wait ends when
+ * enough bytes are readable, when a partition's state changes, or on timeout.
  */
 
 import type { Timer, Timers } from "../../platform/platform.ts";
@@ -8,13 +10,13 @@ import type { Timer, Timers } from "../../platform/platform.ts";
 /** A waiting fetch, which is notified of events in its partitions. */
 export interface FetchWaiter {
   /**
-   * Whether a request is waiting. This is nearly always true for a follower's session, but may be false for a
-   * consumer's.
+   * Whether a fetch request is waiting right now. It is false for a fetch session that is between two requests. That is
+   * rare for followers, but normal for consumers.
    */
   readonly isWaiting: boolean;
   /** Called when `bytes` more bytes have become readable in the partition. */
   onReadable(bytes: number): void;
-  /** The high watermark or the log start offset has moved; the next response contains it. */
+  /** Called when the high watermark or the log start offset has changed. The next response reports the new value. */
   onMoved(): void;
   /** Ends the wait, because of a change that the client must learn about at once. */
   finish(): void;
@@ -76,8 +78,8 @@ export interface FetchWait {
   /** Whether the waiting replica needs a new high watermark at once. */
   readonly wantsHighWatermark?: boolean;
   /**
-   * Whether to finish in a microtask instead of at once, so that all batches of one produce request go into one
-   * response.
+   * Whether to delay the fetch response by one microtask. The response then includes all batches of the produce request
+   * that woke the fetch, not only the first batch.
    */
   readonly atEndOfTurn?: boolean;
 }

@@ -57,8 +57,10 @@ export class GroupCoordinator {
   }
 
   /**
-   * Removes the offsets of deleted topics, shard by shard. A delay is harmless: nobody commits to these topics any
-   * more, and new topics with the same names have other ids.
+   * Removes the committed offsets of deleted topics, one `__consumer_offsets` partition per step.
+   *
+   * The removal need not be immediate. Nobody commits to a deleted topic, and a new topic with the same name has a
+   * different topic id.
    */
   *#forget(topics: readonly DeletedTopic[]): Generator<void> {
     for (const shard of [...this.shards]) yield shard.onTopicsDeleted(topics);

@@ -1,4 +1,7 @@
-/** Requests by which members join a group, stay in it and leave it. The rules are in coordinator/group. */
+/**
+ * Shared code for the requests with which members join a group, send heartbeats and leave. The group logic is in
+ * coordinator/group.
+ */
 
 import type { GroupResponse } from "../../coordinator/group/types.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";

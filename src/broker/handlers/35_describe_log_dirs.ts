@@ -1,7 +1,9 @@
 /**
- * DescribeLogDirs (35): returns each log directory with its disk space (v4+, KIP-827) and the sizes of its replicas. If
- * the request has Sluice's own tagged field, the response also includes the broker's time, and each replica's segments
- * and damage. Every response says which disks are slow.
+ * DescribeLogDirs (35): returns each log directory with its disk space (v4+, KIP-827) and the sizes of its replicas.
+ *
+ * Sluice extends the response:
+ * - It always says which disks are slow.
+ * - On request (a tagged field), it includes the broker's time, and the segments and damage of each replica.
  */
 
 import { addTo } from "../../core/collections/lists.ts";

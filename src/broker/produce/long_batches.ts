@@ -1,7 +1,8 @@
 /**
- * Prepares batches that take long to decompress. Their records are decompressed, compressed with the topic's codec and
- * checked before the append, while other requests are served. Batches are prepared one at a time, which bounds the
- * memory.
+ * Handles produced batches that take long to decompress, without blocking other requests.
+ *
+ * Before the append, such a batch is decompressed, validated, and compressed with the topic's codec. Only one batch is
+ * handled at a time, to limit memory use.
  */
 
 import type { TopicConfig } from "../../config/table.ts";

@@ -33,9 +33,11 @@ export class FollowerProgress {
   }
 
   /**
-   * Updates the follower's progress from a fetch. On a busy partition, a follower may never reach the leader's current
-   * log end offset (KAFKA-1546). So this method also compares with the log end offset at the previous fetch. If the
-   * follower has reached that offset, it counts as caught up at the time of the previous fetch.
+   * Updates the follower's progress from a fetch.
+   *
+   * On a busy partition, a follower may never reach the leader's current log end offset (KAFKA-1546). So it is enough
+   * to reach the offset that was the log end at the follower's previous fetch. The follower then counts as caught up at
+   * the time of that previous fetch.
    */
   onFetch(fetch: FollowerFetch, leaderEndOffset: number, nowMs: number): void {
     const { fetchOffset } = fetch;
@@ -51,8 +53,8 @@ export class FollowerProgress {
   }
 
   /**
-   * Called before the leader appends. A follower that has all records so far counts as caught up at `heardMs`, the time
-   * of its last fetch.
+   * Called before the leader appends. If the follower already has the leader's whole log, moves `caughtUpMs` forward to
+   * `heardMs`, the time of the follower's last fetch.
    */
   onAppend(leaderEndOffset: number, heardMs: number): void {
     // Ignores a follower that has not fetched since it left the ISR, because its recorded progress is out of date.

@@ -155,8 +155,8 @@ export class ShareFetch implements ShareWaiter {
         readCommitted,
       });
       for (const { view } of batches) missing -= view.sizeBytes;
-      // Also returns true if the read stopped before the last readable record, so that the fetch does not wait while
-      // more data is available. A read stops early at its size limit, at the end of a segment, or at an error.
+      // Also returns true if there is more data than this read returned, so that the fetch does not wait. A read can
+      // stop early at its size limit, at the end of a segment, or at an error.
       if (missing <= 0 || (batches.at(-1)?.lastOffset ?? offset - 1) + 1 < end) return true;
     }
     return false;

@@ -10,7 +10,10 @@ export function hasEnds({ exit, until }: ConsumeOptions): boolean {
   return exit || until !== undefined;
 }
 
-/** Returns the wall-clock time of --until if the command has to wait for that time; otherwise Infinity. */
+/**
+ * Returns the time given with --until, if that time is in the future and --exit is not set. The command then waits for
+ * records until that time. Otherwise returns Infinity.
+ */
 export function endOfWaiting({ exit, until }: ConsumeOptions, nowMs: number): Long {
   return !exit && until?.at === "time" && until.timestampMs > nowMs ? until.timestampMs : Infinity;
 }

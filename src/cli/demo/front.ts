@@ -161,10 +161,13 @@ interface UnderWay {
 }
 
 /**
- * Forwards a response body from a node to the browser. If the node is killed or disconnected, an event stream ends
- * without an error, and the dashboard page reconnects. Any other body fails with an error.
+ * Forwards a response body from a node to the browser.
  *
- * The abort signal also cancels the body directly, because aborting a request does not always abort its response body.
+ * If the node is killed or disconnected, the result depends on the kind of body:
+ * - An event stream ends normally, and the dashboard page reconnects.
+ * - Any other body fails with an error.
+ *
+ * On abort, this function cancels the body itself, because aborting a request does not always stop its response body.
  */
 function passedOn(
   from: ReadableStream<Uint8Array<ArrayBuffer>>,

@@ -80,8 +80,10 @@ function isBlank(line: Uint8Array): boolean {
 }
 
 /**
- * Returns a function that converts the key or the value in an input line. With a schema, the result is JSON that is
- * encoded later. Without a schema, the result is the raw bytes. In both cases the null marker becomes null.
+ * Returns a function that converts the key or the value of an input line:
+ * - The user's marker for null becomes null.
+ * - With a schema, other input becomes JSON, which is encoded later.
+ * - Without a schema, other input stays raw bytes.
  */
 function bytesMaker(orNull: (bytes: Uint8Array) => Uint8Array | null, hasSchema: boolean) {
   if (!hasSchema) return orNull;

@@ -1,4 +1,7 @@
-/** Reads what `sluice schema export` prints: the versions of a registry, with their configs and the used ids. */
+/**
+ * Reads the data for `sluice schema export` from a registry: the schema versions, their configs, and the highest schema
+ * ids.
+ */
 
 import { contextOf, contextPrefix, DEFAULT_CONTEXT } from "../../registry/subjects.ts";
 import { type RegistryClient, RegistryRefusal, type SchemaEntry } from "../shared/schemas/registry_client.ts";

@@ -59,8 +59,8 @@ export const analyzeCommand = defineCommand({
 });
 
 /**
- * Reads the batches in the offset range of each entry in `points`. Returns the number of records, and the number of
- * batches of each size.
+ * Reads the offset range of each partition in `points`. Returns the number of records, and a map from batch size to the
+ * number of batches with that size.
  */
 async function countBatches(cluster: Cluster, points: readonly StartingPoint[]) {
   const sizes = new Map<number, number>();

@@ -39,8 +39,8 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
   // Checks the command in advance, because a mistyped command would use up a record's delivery attempts.
   const obstacle = whyNotRunnable(words[0]!);
   if (obstacle !== null) throw new CommandError(`cannot run "${words[0]}": ${obstacle}`);
-  // Drops record variables such as SLUICE_KEY from the inherited environment. This worker may have been started by a
-  // job of another worker. The record of that outer job must not be visible to this worker's jobs.
+  // Removes variables that describe a record, such as SLUICE_KEY, from the inherited environment. They are present if
+  // another worker started this process, and they describe that other worker's record.
   const inherited = Object.entries(process.environment())
     .filter(([name]) => !(name.startsWith(PREFIX) && OPTIONAL_FIELD.test(name.slice(PREFIX.length))));
   const running = new Set<RunningCommand>();

@@ -49,8 +49,9 @@ export function isOpen({ state }: { readonly state: string }): boolean {
 }
 
 /**
- * Lists the transactional ids on all brokers, sorted by name. `openForMs` selects transactions that began more than
- * that many milliseconds ago. `states` selects transactions by state; with `openForMs`, it defaults to the open states.
+ * Lists the transactional ids on all brokers, sorted by name. The options filter the list:
+ * - `openForMs`: only transactions that began more than this many milliseconds ago.
+ * - `states`: only transactions in these states. If `openForMs` is set, the default is the open states.
  */
 export async function listTransactions(
   cluster: Cluster,
@@ -145,8 +146,8 @@ export async function findHanging(
     if (!isKnown) hanging.push(one);
   }
   if (hanging.length === 0) return [];
-  // Asks the partition leaders again, and keeps only the transactions that are still open. A transaction may have ended
-  // normally between the first request to its leader and the request to its coordinator.
+  // Asks the partition leaders again, to rule out transactions that ended normally during this check. Such a
+  // transaction was open at its leader, but had ended when its coordinator was asked.
   const still = new Set((await openIn(cluster, places)).map(nameOfOpen));
   return hanging.filter((one) => still.has(nameOfOpen(one)));
 }
@@ -194,8 +195,8 @@ export async function abortHanging(cluster: Cluster, hanging: HangingTransaction
     markers: [{
       producerId,
       producerEpoch,
-      // Uses 0 if the coordinator epoch is unknown. It stays unknown until the partition gets its first marker for this
-      // producer.
+      // Sends 0 if the coordinator epoch is unknown. A partition learns that epoch only from the producer's first
+      // transaction marker.
       coordinatorEpoch: Math.max(0, coordinatorEpoch),
       transactionResult: false,
       topics: [{ name: topic, partitionIndexes: [partition] }],

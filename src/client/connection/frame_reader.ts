@@ -11,8 +11,8 @@ const BUFFER_BYTES = 32 * 1024;
  */
 const TRUSTED_BYTES = 4 * 1024 * 1024;
 /**
- * The memory of a received chunk above this size is freed right after the chunk is copied. The garbage collector would
- * free that memory only much later, when it has left the CPU cache.
+ * A received chunk above this size is freed right after it is copied, so that its memory can be reused while it is
+ * still in the CPU cache. The garbage collector would free it much later.
  */
 const FREED_BYTES = 2048;
 const LENGTH_BYTES = 4;
@@ -35,8 +35,8 @@ export async function readFrames(stream: Connection, receiver: FrameReceiver): P
   const frames = new FrameAssembler(receiver);
   if (stream.takeChunks === undefined) await readInto(stream, frames);
   else await readChunks(stream, frames);
-  // The error message mentions if the server closed the connection without sending any response. That case is worth
-  // reporting, because a broker normally responds to a client's first request even before the login.
+  // A broker normally responds to the first request, even before the login. So the error message points out when no
+  // response arrived at all.
   const when = frames.hasRead ? "" : " without a response";
   throw new NetworkError("reset", `the server closed the connection${when}`);
 }

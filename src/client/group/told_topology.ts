@@ -1,7 +1,8 @@
 /**
- * Reads the topology description of a stream program from its group's assignments. The group leader puts the
- * description in the user data of one member's assignment. Any client that describes the group can then read it. Other
- * assignors use that field for other data.
+ * Reads the topology of a stream program from the assignments of its consumer group.
+ *
+ * The group leader writes the topology into the user data of one member's assignment, where any client can read it by
+ * describing the group. In other kinds of groups, the user data holds something else.
  */
 
 import { decodeUtf8 } from "../../core/bytes/bytes.ts";

@@ -1,6 +1,8 @@
 /**
- * A share consumer (KIP-932) that runs a handler for each record of a topic. It acquires no more records than it has
- * free slots, renews the locks of running jobs, and follows leaders. It waits for brokers that are down.
+ * A share consumer (KIP-932) that runs a handler for each record of a topic.
+ *
+ * It acquires only as many records as it can handle in parallel, and renews their locks while the handlers run. It
+ * follows leader changes, and waits for brokers that are down.
  */
 
 import { Deque } from "../../core/collections/deque.ts";
@@ -85,7 +87,8 @@ export class ShareWorker {
   #isEarlyTold = false;
   #mayAcquire: boolean;
   /**
-   * The time at which to call `onWaiting`. It is set to Infinity after that call, and reset to null when a job starts.
+   * The time at which to call `onWaiting`. Infinity means that it was already called. Starting a job resets this field
+   * to null.
    */
   #tellWaitingMs: number | null = null;
 
@@ -110,8 +113,12 @@ export class ShareWorker {
   }
 
   /**
-   * Runs until {@link stop}, and resolves when the last job is acknowledged. Rejects with the handler's error, with
-   * `BrokerError` for a permanent error, and with `UnreachableError` if no broker responds at the start.
+   * Runs until {@link stop} is called, and resolves when the last record is acknowledged.
+   *
+   * Rejects with:
+   * - the handler's error, if the handler fails
+   * - `BrokerError`, for an error that is not retriable
+   * - `UnreachableError`, if no broker responds at the start
    */
   async run(): Promise<void> {
     const { topic, stopsWhenEmpty } = this.#options;
@@ -143,8 +150,8 @@ export class ShareWorker {
   }
 
   /**
-   * Returns null if the record can be delivered again. If this is its last allowed delivery, returns a message that
-   * says what happens to the record when it is released.
+   * Returns a message about giving up on the record, if this is the record's last allowed delivery. Returns null if the
+   * record can be delivered again.
    */
   endAtLimit({ deliveryCount }: Delivery): string | null {
     if (deliveryCount < this.#queue.deliveryLimit) return null;

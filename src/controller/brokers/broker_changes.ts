@@ -70,9 +70,9 @@ export function beginControlledShutdown(view: ClusterView, broker: BrokerImage):
  * Returns the records that move leaderships away from a stopping broker. Skips a partition that still needs the broker
  * to satisfy min.insync.replicas.
  *
- * The stopping broker stays in the ISR until each new leader has sent a heartbeat. Only then is it fenced. Without the
- * heartbeat, a new leader may just have lost power, and with it the unflushed records. The stopping broker would then
- * have the only complete log. Kafka removes the broker from the ISR at once, and so can lose these records.
+ * The stopping broker stays in the ISR, and is fenced only after each new leader has sent a heartbeat. The heartbeat
+ * proves that the new leader has not just lost power. After such a power loss, only the stopping broker would have all
+ * records. Kafka removes the broker from the ISR at once, and so can lose these records.
  */
 export function leavePartitions(view: ClusterView, { id }: BrokerImage): MetadataRecordDraft[] {
   return partitionChanges(
@@ -83,9 +83,12 @@ export function leavePartitions(view: ClusterView, { id }: BrokerImage): Metadat
 }
 
 /**
- * Returns whether a stopping broker may leave the ISR of a partition. The broker must wait if leaving would shrink the
- * ISR below min.insync.replicas, and enough other replicas are online to refill the ISR. This is common in a rolling
- * restart. Kafka does not wait, so its producers with acks=all must retry until the other replicas have caught up.
+ * Returns whether a stopping broker may leave the ISR of a partition now. The broker must wait if both are true:
+ * - Without the broker, the ISR would drop below min.insync.replicas.
+ * - Enough other replicas are online to refill the ISR once they catch up.
+ *
+ * This case is common in a rolling restart. Kafka does not wait, so its acks=all producers get errors until the other
+ * replicas catch up.
  */
 function canDoWithout(view: ClusterView, topic: TopicImage, partition: PartitionImage, id: NodeId): boolean {
   const { isr, replicas, leader } = partition;
@@ -114,8 +117,10 @@ export interface Successor {
 }
 
 /**
- * Handles the registration of a broker's new process. The previous process stops being a leader or follower. If a log
- * directory is now missing, its replicas count as lost, even if the previous process stopped cleanly.
+ * Returns the records for a broker that registers again after a restart. The broker's previous process loses its roles
+ * as leader and follower.
+ *
+ * If the new process lacks a log directory, the replicas in that directory count as lost, even after a clean shutdown.
  */
 export function replaceIncarnation(
   view: ClusterView,
@@ -190,7 +195,10 @@ export function handOverSlow(
   });
 }
 
-/** Whether a stopping broker still leads a partition, or a partition still needs it. */
+/**
+ * Whether a stopping broker must keep running: it still leads a partition, or an ISR needs it to satisfy
+ * min.insync.replicas.
+ */
 export function isNeeded(view: ClusterView, id: NodeId): boolean {
   for (const topic of view.image.topics.byId.values()) {
     const needs = (partition: PartitionImage) =>
@@ -226,8 +234,8 @@ function partitionChangeFor(
   const cancelled = unregistered === true && partition.addingReplicas.includes(removed!)
     ? cancelReassignment(partition)
     : {};
-  // Keeps the reassignment if the only in-sync replicas are those that the reassignment added. Cancelling would delete
-  // these replicas and their records, so an operator must decide.
+  // Does not cancel the reassignment if that would leave the ISR empty. Cancelling deletes the newly added replicas,
+  // and here they are the only in-sync replicas. An operator must decide.
   const target = cancelled.isr?.length === 0 ? {} : cancelled;
   return partitionChange(partition, {
     ...target,

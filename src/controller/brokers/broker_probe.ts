@@ -1,10 +1,10 @@
 /**
- * Detects quickly that the process of a registered broker has ended, by connecting to its port.
+ * Detects a dead broker process quickly, by connecting to the broker's port.
  *
- * When a broker is killed, Kafka waits for its session timeout, which is nine seconds by default. But the broker's
- * machine starts to refuse connections to the port at once. So this controller fences a broker as soon as a connection
- * is refused. Any other result of the connection attempt proves nothing, and the session timeout then applies
- * (KIP-631).
+ * When a process dies, its machine at once refuses connections to the port. So the controller fences a broker as soon
+ * as a connection is refused. Kafka instead waits for the session timeout, which is nine seconds by default (KIP-631).
+ *
+ * If the connection attempt has any other result, the session timeout still applies.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -24,7 +24,7 @@ const TIMEOUT_MS = 1_000;
 const PROBE_PAUSES_MS = [0, 20, 80, 250, 1_000];
 const MAX_PROBES = 16;
 
-/** How long a broker must be silent before a new process may take over its broker id, in heartbeat intervals. */
+/** A new process may take over a broker's id after the broker has been silent for this many heartbeat intervals. */
 const MISSED_HEARTBEATS = 1.5;
 
 interface Watched {
@@ -88,11 +88,11 @@ export class BrokerProbes {
   }
 
   /**
-   * Decides whether a new process may replace a registered broker that still appears to be connected. Both have the
-   * same address and directories. `rival` is the connection of the new process.
+   * Decides whether a new broker process may replace an old process that still seems to be connected. Both processes
+   * have the same address and directories. `rival` is the connection of the new process.
    *
-   * Resolves to true if the old connection closes, or if the old process misses its heartbeats. Heartbeats are checked
-   * too, because a dead connection can appear to be open after a network failure.
+   * Resolves to true if the old connection closes, or if the old process misses its heartbeats. The second check is
+   * needed because a dead connection can look open after a network failure.
    */
   async givesWay(broker: BrokerImage, rival: ConnectionInfo): Promise<boolean> {
     const { platform: { clock, timers }, heartbeats, config } = this.#controller;

@@ -84,8 +84,8 @@ function decide(controller: ControllerContext, at: PlanPoint, request: BrokerHea
   const before: Standing = broker.fenced ? "fenced" : broker.inControlledShutdown ? "stopping" : "unfenced";
   const failed = newlyOffline(broker, request);
   const mustWait = isTooEarlyToStop(controller, broker, request);
-  // The broker's state (fenced, unfenced or stopping) stays the same if this heartbeat reports a failed directory, or
-  // if it is too early to stop. A later heartbeat then changes the state.
+  // Postpones a change of the broker's state to a later heartbeat in two cases: this heartbeat reports a failed
+  // directory, or it is too early for the broker to stop.
   const after = failed.length > 0 || mustWait ? before : nextStanding(controller, at, broker, request);
   const records: MetadataRecordDraft[] = failed.length > 0
     ? takeDirectoriesOffline(view, broker, failed)
@@ -126,9 +126,10 @@ function decide(controller: ControllerContext, at: PlanPoint, request: BrokerHea
 }
 
 /**
- * Whether a broker wants to stop before this controller knows which other brokers are alive. Stopping is unsafe at that
- * point. For example, another broker may have lost power while no controller was active. That broker is still in the
- * ISR and could become the leader, although it has lost records.
+ * Whether a broker's shutdown must wait, because this new controller has not yet heard from all other brokers.
+ *
+ * Another broker may have lost power, and some records, while no controller was active. That broker is still in the
+ * ISR, so the shutdown could make it the leader.
  */
 function isTooEarlyToStop(
   { heartbeats }: ControllerContext,

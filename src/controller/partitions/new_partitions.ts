@@ -1,4 +1,6 @@
-/** Places new partitions, checks the replicas that clients choose, and makes the records. */
+/**
+ * Creates new partitions: chooses their brokers or validates the client's assignment, and builds the metadata records.
+ */
 
 import type { LeaderEpoch, NodeId, Uuid } from "../../core/ids.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -78,8 +80,8 @@ interface AssignmentRules {
   /** The number of replicas that the other partitions have. */
   readonly replicationFactor?: number;
   /**
-   * The replicas that the partition has now. The new assignment may keep these replicas even if their broker is
-   * cordoned (KIP-1066). Kafka rejects such an assignment.
+   * The partition's current replicas. Unlike Kafka, Sluice lets the new assignment keep these replicas even if their
+   * broker is cordoned (KIP-1066).
    */
   readonly current?: readonly number[];
 }

@@ -1,7 +1,9 @@
 /**
- * Adds the missing replicas of internal topics. These topics are created on first use, and get at most one replica per
- * broker that exists at that time. So a cluster that started with one broker has them only on that broker. Without this
- * task, losing that broker would lose all groups, even after the cluster has grown.
+ * Adds replicas to internal topics when the cluster grows.
+ *
+ * An internal topic is created on first use, with at most one replica per existing broker. In a cluster that started
+ * with one broker, `__consumer_offsets` would otherwise stay on that broker alone. Losing that broker would lose all
+ * groups.
  */
 
 import { replicaPlaces } from "../../metadata/machines.ts";

@@ -1,16 +1,23 @@
 /**
- * The coordinator for all transactional ids of one `__transaction_state` partition. It is a step function: each step
- * takes an event and the time, and returns replies, log appends, markers to write and the next deadline.
+ * The transaction coordinator for one `__transaction_state` partition.
  *
- * The caller must do the following:
- * - Create a TransactionShard when this broker becomes the partition's leader. Pass every record of the log to {@link
- *   TransactionShard.replay}, in order. Send the event "loaded" when all these records are committed. Until then,
- *   requests get COORDINATOR_LOAD_IN_PROGRESS.
- * - Handle requests, appends, "tick" and "unload" as for a group shard; see group_shard.ts.
- * - Send `markers` to the leaders of the transaction's partitions. Use the leader epoch of the `__transaction_state`
- *   partition as the coordinator epoch. Retry until each partition has its marker or no longer exists. Report the
- *   finished partitions in one or more "markersWritten" events. After a failover, the new coordinator sends the markers
- *   of the unfinished transactions.
+ * It is a state machine without I/O. Each step takes an event and the time. It returns replies, log appends,
+ * transaction markers to write, and the next deadline.
+ *
+ * To load it, when this broker becomes the partition's leader:
+ * - Create a TransactionShard, and pass every record of the log to {@link TransactionShard.replay}, in order.
+ * - Send the event "loaded" when all these records are committed. Until then, requests get
+ *   COORDINATOR_LOAD_IN_PROGRESS.
+ *
+ * Requests, appends and the events "tick" and "unload" work as described in group_shard.ts.
+ *
+ * When a step returns `markers`:
+ * - Send them to the leaders of the transaction's partitions. The coordinator epoch is the leader epoch of the
+ *   `__transaction_state` partition.
+ * - Retry until each partition has its marker or no longer exists.
+ * - Report the finished partitions in one or more "markersWritten" events.
+ *
+ * After a failover, the new coordinator sends the markers of the unfinished transactions.
  *
  * The responses match those of Kafka 4.4, with these differences:
  * - A request waits briefly if its transaction is changing state. Kafka returns CONCURRENT_TRANSACTIONS at once.
@@ -94,7 +101,7 @@ export class TransactionShard {
     return { transactionalId, state, partitions: (unmarked ?? state.partitions).byTopic() };
   }
 
-  /** Yields all transactional ids. The caller must not run a step of the shard during the iteration. */
+  /** Yields a summary of each transactional id. The caller must not pass events to this shard during the iteration. */
   *summaries(): Generator<TransactionSummary> {
     for (const id of this.#state.transactions.keys()) {
       const summary = this.find(id);

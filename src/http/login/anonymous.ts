@@ -1,6 +1,6 @@
 /**
- * Protects a cluster in which all Kafka listeners require authentication but the HTTP port requires none. Without this
- * protection, an anonymous HTTP request could create a user or change a listener's configs.
+ * Refuses HTTP requests that change users, quotas or broker configs. This applies if all Kafka listeners require a
+ * login but the HTTP port does not. Otherwise anyone could use HTTP to create a user or to change a listener's configs.
  */
 
 import { pathOf } from "../origin/url.ts";

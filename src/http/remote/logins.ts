@@ -47,8 +47,8 @@ export class Logins {
   }
 
   /**
-   * Returns the digest of `password`. Without `password`, returns the digest of the password that the user logged in
-   * with, or null if the user is not logged in.
+   * Returns the digest of a user's password. If `password` is omitted, returns the digest that was saved at the user's
+   * login, or null if the user is not logged in.
    */
   digestOf(name: string, password?: string): string | null {
     if (password === undefined) return this.#users.get(name)?.digest ?? null;

@@ -17,8 +17,10 @@ import { readableRecords, RecordView, type ViewChoice } from "./records/record_v
 import { TransactionalIds } from "./records/write/transactional_ids.ts";
 
 /**
- * The concurrency limits for three kinds of requests: streams that follow a topic, requests that wait for records or a
- * rebalance, and requests to the controller.
+ * The maximum numbers of concurrent requests, by kind:
+ * - `MAX_STREAMS`: streams that follow a topic
+ * - `MAX_WAITING`: requests that wait for records or for a rebalance
+ * - `MAX_CONTROLLING`: requests to the controller
  */
 const MAX_STREAMS = 64;
 const MAX_WAITING = 64;
@@ -85,9 +87,10 @@ export class RestContext {
   }
 
   /**
-   * Runs `use` with exclusive access to a pooled Kafka client. Brokers respond in order, so on a shared client one slow
-   * request would block all later ones. Examples of slow requests are a waiting Fetch, a JoinGroup, and a request
-   * forwarded to an unreachable controller.
+   * Runs `use` with exclusive access to a pooled Kafka client.
+   *
+   * Use this for slow requests, such as a waiting Fetch, a JoinGroup, or a request to an unreachable controller.
+   * Brokers respond in order, so on a shared client a slow request would block all later requests.
    */
   async alone<T>(use: (cluster: Cluster) => Promise<T>, limiter = this.controlling): Promise<T> {
     const release = limiter.enter();

@@ -1,14 +1,19 @@
 /**
- * The inventory of a log is a file next to its segments. It lists the closed segments with their sizes, the known
- * damage, and the checksums of the aborted-transaction indexes. At startup the inventory is compared with the
- * directory. This reveals missing records without reading any batches. A log has no inventory if it has only one
- * segment, no damage and no aborted-transaction index. Kafka ignores the file.
+ * Maintains the inventory of a log: a file that lists what the log's directory should contain. At startup, comparing
+ * the inventory with the directory reveals missing records without reading any batches.
+ *
+ * The file lists:
+ * - the closed segments and their sizes
+ * - the known damage
+ * - the checksums of the aborted-transaction indexes
+ *
+ * A log with a single segment and nothing else to list has no inventory. Kafka ignores the file.
  *
  * Three rules prevent a false report of missing records after a crash:
  * - A segment is added to the inventory only when the segment is durable.
  * - A truncation saves the inventory before it removes data.
- * - Retention and compaction first rename a segment to `.deleted`, which shows that the removal is intended. They
- *   delete the renamed file only after they have saved an inventory without the segment.
+ * - Retention and compaction first rename a segment to `.deleted`, which shows that the removal is intended. Then they
+ *   save the inventory, and only then delete the file.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -34,8 +39,8 @@ export interface Holdings extends SavedDamage {
    */
   readonly open: { readonly baseOffset: number; readonly writtenTo: number } | null;
   /**
-   * The checksums of the aborted-transaction indexes, one for each segment that has such an index. For the open
-   * segment, the checksum is from the last clean shutdown.
+   * The checksum of each segment's aborted-transaction index, if the segment has such an index. The checksum for the
+   * segment `open` is updated only at a clean shutdown.
    */
   readonly aborted: readonly { readonly baseOffset: number; readonly crc: number }[];
 }
@@ -132,9 +137,11 @@ export class Inventory {
       this.#saved = holdings;
     } catch (error) {
       if (!(error instanceof DiskError && error.code === "no-space")) throw error;
-      // The disk is too full to save the inventory. Retention waits for this save before it frees space, so the
-      // inventory file is removed instead. But a damaged log keeps its old inventory file: an outdated file may report
-      // too much damage, whereas a missing file would hide the damage.
+      // The disk is too full to save the inventory. Retention cannot free space while the file is outdated, so the file
+      // is removed.
+      //
+      // A damaged log is the exception and keeps its old file, because removing the file would hide the damage. At
+      // worst, the old file reports too much damage.
       if (holdings.ranges.length > 0 || holdings.expectedEnd > 0) return;
       disk.remove(path);
       await disk.syncDirectory(directory);
@@ -151,8 +158,8 @@ export class Inventory {
     const aborted = (this.#isClosing ? list : settled)
       .map(({ baseOffset, abortedTxns }) => ({ baseOffset, crc: abortedTxns?.crc ?? 0 }))
       .filter(({ crc }) => crc !== 0);
-    // Reuses the saved checksum of the open segment's aborted-transaction index. If the checksum were dropped, the
-    // inventory would differ from its file and would be rewritten at every start.
+    // Keeps the index checksum that was saved for the open segment at the last shutdown. Without it, the new inventory
+    // would differ from the file, and the file would be rewritten at every start.
     const ofOpen = this.#isClosing ? [] : this.#saved?.aborted.filter((one) => one.baseOffset === baseOffset);
     return {
       closed: settled.map(({ baseOffset, sizeBytes }) => ({ baseOffset, sizeBytes })),

@@ -1,6 +1,8 @@
 /**
- * Measures the sync latency of a data directory's disk. It only times syncs that happen anyway: log flushes and writes
- * of checkpoint files. The checkpoint files change every few seconds while records are written.
+ * Measures the sync latency of a data directory's disk.
+ *
+ * It adds no syncs of its own, but times log flushes and the writes of checkpoint files. While records are being
+ * written, this gives a sample every few seconds.
  */
 
 import type { Clock } from "../../platform/platform.ts";

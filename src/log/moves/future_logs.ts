@@ -1,7 +1,8 @@
 /**
- * Manages logs that are moving between the data directories of a node (KIP-113). A log is copied into a directory named
- * `TOPIC-PARTITION.ID-future`. When the copy is complete, that directory gets the log's name. If the process is killed
- * during a move, the next process finds both the complete log in its old place and the unfinished copy.
+ * Moves logs between the data directories of a node (KIP-113).
+ *
+ * A log is first copied into a directory named `TOPIC-PARTITION.ID-future`. The finished copy is renamed to
+ * `TOPIC-PARTITION`. A crash during the copy is safe, because the original log is still complete.
  */
 
 import { DiskError } from "../../platform/disk.ts";
@@ -115,8 +116,8 @@ export class FutureLogs {
   }
 
   /**
-   * Called when a partition is deleted. Removes the copy of an unfinished move, and the old log of a finished move.
-   * Both must go now, because a new log with the same name may be created in their data directories.
+   * Called when a partition is deleted. Removes the files that a move has left: the unfinished copy, or the old log.
+   * The removal cannot wait, because a new partition with the same name may be created in the same data directory.
    */
   forget(name: string): void {
     this.drop(name);
@@ -140,8 +141,8 @@ export class FutureLogs {
   }
 
   /**
-   * Returns true if the copy can replace `current` now. A move back to an earlier directory must wait until the old log
-   * there is removed.
+   * Returns true if the copy can replace `current` now. If the log is moving back to a data directory that it recently
+   * left, the copy must wait until the old log in that directory is removed.
    */
   isReady(current: PartitionLog): boolean {
     const copy = this.#copies.get(current.name);
@@ -157,8 +158,8 @@ export class FutureLogs {
     const logs = this.#logs;
     const next = this.#copies.get(current.name)!;
     const [from, disk] = [logs.directoryOf(current), logs.diskOf(current)];
-    // Writes a marker into the old directory, so that the next start can distinguish the old directory from the new
-    // one. Both have the log's name until the old directory is renamed for deletion.
+    // Writes a marker file into the old directory. For a short time, the old and the new directory have the same name.
+    // After a crash in that time, the marker shows which directory is the old one.
     const marker = join(current.directory, MOVED_MARKER);
     disk.open(marker, { create: true }).close();
     try {
@@ -176,8 +177,8 @@ export class FutureLogs {
   }
 
   /**
-   * Removes the old log after a move. First waits until all records that were durable in the old log are also durable
-   * in the new log. Also gives running reads of the old log time to end.
+   * Removes the old log after a move. Before that, it waits for the new log to be flushed, so that no durable record is
+   * lost. It also gives running reads of the old log time to end.
    */
   async #leave(
     current: PartitionLog,
@@ -186,8 +187,8 @@ export class FutureLogs {
   ): Promise<void> {
     try {
       if (!await next.flushWithNames()) return;
-      // Saves the log start offset, so that deleted records stay deleted. If the disk is full, the next checkpoints
-      // save the offset.
+      // Saves the log start offset, so that deleted records stay deleted. A full disk is not an error here, because a
+      // later checkpoint saves the offset too.
       await to.writeCheckpoint("logStartOffsets").catch((error) => {
         if (!(error instanceof DiskError && error.isPassing)) throw error;
       });
@@ -232,7 +233,7 @@ export function beginAnew(
  */
 export async function matchLogs(copy: PartitionLog, current: PartitionLog): Promise<void> {
   const { epochs, logEndOffset, logStartOffset } = copy;
-  // Resets an empty copy, so that it gets the producer state of the source log. The copy may not have that state yet.
+  // Starts again if the copy is empty, because an empty copy may not have received the source log's producer state yet.
   if (logEndOffset === logStartOffset) return await beginAnew(copy, current);
   const common = epochs.latestEpoch < 0
     ? logEndOffset

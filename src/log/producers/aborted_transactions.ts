@@ -5,8 +5,9 @@ import type { PartitionLog } from "../partition_log.ts";
 
 /**
  * Returns the aborted transactions that have records between `offset` and `read.endOffset`, ordered by their last
- * offset. `read.endOffset` may be a slow getter that scans batches. It is not accessed if the log has no aborted
- * transactions.
+ * offset.
+ *
+ * `read.endOffset` is accessed only if the log has aborted transactions, because its getter may have to scan batches.
  */
 export function abortedTransactions(
   log: PartitionLog,
@@ -24,8 +25,8 @@ export function abortedTransactions(
     for (let at = abortedTxns.ceiling(offset); at < abortedTxns.count; at++) {
       const entry = abortedTxns.at(at);
       if (entry.firstOffset < endOffset) found.push(entry);
-      // `lastStableOffset` is the last stable offset at the time of this abort, so no transaction that was aborted
-      // later began before it. If it is beyond the range that is being read, no later entry can match.
+      // Stops early if possible. `lastStableOffset` was recorded at this abort, so the transactions of all later
+      // entries begin at or after it. If it is beyond the range of the read, none of them can match.
       if (entry.lastStableOffset >= endOffset) return found;
     }
   }

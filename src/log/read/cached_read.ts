@@ -67,9 +67,12 @@ class HeaderReader extends BatchView {
 const scratch = new Uint8Array(BATCH_HEADER_BYTES);
 
 /**
- * Reads whole batches from the page cache, starting at the requested offset. Returns null if the caller must read from
- * the disk instead. That is the case if the data or the index is not in memory, if there is damage, or if empty batches
- * must be skipped.
+ * Reads whole batches from the page cache, starting at the requested offset.
+ *
+ * Returns null if the caller must use a normal disk read instead:
+ * - The data or the index is not in memory.
+ * - The data is damaged.
+ * - Empty batches must be skipped.
  */
 export function readCached(
   log: PartitionLog,

@@ -53,8 +53,8 @@ export function offsetOfMaxTimestamp(log: PartitionLog): Promise<TimestampSearch
       log,
       (segment) => isCut(segment) ? largestOfRecords(log, segment) : waitFor(largestTimestamp(log, segment)),
     );
-    // "gone" means that no record has the indexed timestamp. This can happen because Kafka also indexes batches that
-    // compaction has emptied. In that case, the search is repeated in the batches themselves.
+    // "gone" means that the time index has a timestamp that no record has. Kafka creates such entries for batches that
+    // compaction has emptied. The search is then repeated on the records, without the index.
     if (found !== "gone") return found;
     const again = yield* findLargest(log, (each) => largestOfRecords(log, each));
     return again === "gone" ? null : again;
@@ -82,8 +82,10 @@ function* findLargest(
 }
 
 /**
- * Runs the timestamp lookup `find`, and handles disk errors and damaged records. If `isFirstMatch` is true, the lookup
- * wants the first matching record, so damage after that record does not affect the result.
+ * Runs the timestamp lookup `find`. Returns "storage-error" after a disk error, or if damaged records could hide the
+ * correct result.
+ *
+ * Set `isFirstMatch` if the lookup wants the first matching record. Damage after that record is then ignored.
  */
 async function search(
   log: PartitionLog,
@@ -160,7 +162,7 @@ function* findInSegment(
 ): Steps<TimestampSearch> {
   const indexes = yield* waitFor(log.segments.ensureIndexes(segment, log.config.indexIntervalBytes));
   let found: TimestampSearch = null;
-  // A batch that is too large to be read with its neighbours is read separately afterwards.
+  // Set if the scan reaches a batch that is too large to search in one step. That batch is searched after the scan.
   let large: { readonly baseOffset: number } | null = null;
   yield* scanBatches(segment, {
     from: indexes.offsets.positionFor(indexes.times.offsetBefore(timestampMs)),

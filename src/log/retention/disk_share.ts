@@ -28,8 +28,8 @@ export interface SharedLog {
 }
 
 /**
- * Returns the size limit in bytes of each log on one disk, in the order of `logs`. Both the node's share and the
- * topic's share apply. A log without a limit gets Infinity.
+ * Returns the size limit in bytes of each log on one disk, in the order of `logs`; Infinity for a log without a limit.
+ * The limit satisfies two percentages of the disk: one for all logs of the node, and one for the log's topic.
  */
 export function diskShares(
   logs: readonly SharedLog[],

@@ -11,8 +11,8 @@ import { enforceRetention } from "./retention.ts";
 import { RetentionClock } from "./retention_clock.ts";
 
 /**
- * Limits the segment size, so that at least this many segments fit into the disk space that a log may use. Segments
- * must be small compared with that space, because retention removes only whole segments.
+ * The minimum number of segments that must fit into a log's disk space limit; the segment size is reduced to achieve
+ * this. Retention removes only whole segments, so large segments would make it too coarse.
  */
 const SEGMENTS_PER_SHARE = 8;
 const MIN_SEGMENT_BYTES = 64 * 1024;

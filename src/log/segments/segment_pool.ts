@@ -29,16 +29,16 @@ export class SegmentPool {
   /** The buffer pool for reads of segment files. */
   readonly readBuffers = new ReadBuffers();
   /**
-   * The maximum number of concurrent flushes. The same limit applies to concurrent reads. The limit is needed because a
-   * file cannot be closed while a flush or read uses it.
+   * The maximum number of concurrent flushes, and also of concurrent reads. Each flush or read keeps a file open, so
+   * without this limit the pool could exceed its limit of open files.
    */
   readonly maxAtOnce: number;
   readonly flushes: LimitedRuns;
   readonly reads: LimitedRuns;
   readonly #limits: SegmentPoolLimits;
   /**
-   * The segments that hold resources, each with the size of its indexes in bytes. They are in the order in which the
-   * eviction sweep last visited them.
+   * Maps each segment that has an open file or loaded indexes to the size of its indexes, in bytes. The map's order is
+   * the order in which segments are considered for eviction.
    */
   readonly #holders = new Map<Poolable, number>();
   #indexBytes = 0;

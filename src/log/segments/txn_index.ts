@@ -40,7 +40,10 @@ export class TxnIndex {
     this.#crc = null;
   }
 
-  /** The index of the first entry whose marker is at or after `offset`; the entry count when there is none. */
+  /**
+   * Returns the position of the first entry whose abort marker is at or after `offset`. Returns the number of entries
+   * if there is no such entry.
+   */
   ceiling(offset: number): number {
     return partitionPoint(this.count, (entry) => this.#entries[entry]!.lastOffset < offset);
   }

@@ -1,4 +1,7 @@
-/** The difference between any two images, for a node that loads a snapshot instead of replaying the log. */
+/**
+ * Computes the difference between two metadata images. A node needs this when it loads a snapshot instead of replaying
+ * the log.
+ */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
 import type { MetadataChange, TopicChange } from "../change.ts";

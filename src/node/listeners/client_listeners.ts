@@ -174,8 +174,8 @@ export class ClientListeners {
     }
     const others = [...wanted.values()].filter((one) => !isSame(this.#open.get(one.name), one));
     const moved = others.filter((one) => !isAtSamePlace(this.#open.get(one.name), one));
-    // First unbinds all listeners that change their address, because another listener may need the old port. Existing
-    // connections stay open.
+    // Releases the old ports of all moving listeners before it binds any new port, because one listener may move to the
+    // old port of another. Existing connections stay open.
     for (const { name } of moved) if (this.#open.has(name)) this.server.unbind(name, { ends: false });
     for (const listener of others) {
       if (this.#isStopped) break;
@@ -229,8 +229,9 @@ export class ClientListeners {
     const { name, advertised, protocol } = listener;
     const endpoint = endpointOf(listener, this.addresses.get(name)!, this.#context.hostName);
     this.#open.set(name, listener);
-    // Without an advertised address, a listener advertises the IP address that the client connected to. A TLS listener
-    // advertises a fixed host name instead, because clients verify the certificate against that name.
+    // A plaintext listener without a configured advertised address gets no entry here. It advertises the IP address
+    // that each client connected to. A TLS listener always needs a fixed host name, because clients check the
+    // certificate against that name.
     if (advertised !== null || protocol.endsWith("SSL")) this.advertised.set(name, endpoint);
     else this.advertised.delete(name);
   }

@@ -43,8 +43,8 @@ const OPTIONS: Readonly<Record<keyof ConsumeOptions, Rule>> = {
   signal: SIGNAL,
 };
 /**
- * How often the consumer commits and handles rebalances while the application is iterating over the records of one
- * fetch, in milliseconds. This matters when the application processes records slowly.
+ * How often the consumer commits and handles rebalances between two records, in milliseconds. Without this, a slow
+ * application would delay both until it had processed all records of a fetch.
  */
 const KEEP_UP_MS = 250;
 
@@ -93,8 +93,8 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     const { clock } = this.#cluster.options;
     const { signal } = this.#options;
     let isInBody = false;
-    // On abort, closes the consumer at once if the loop body is not running. A running body first finishes its record,
-    // so that the last commit includes that record.
+    // On abort, closes the consumer at once, unless the application is processing a record. In that case the consumer
+    // closes after that record, so that the last commit includes it.
     const stopListening = onAbort(signal, () => void (isInBody || this.close()));
     try {
       const reader = await this.#open();

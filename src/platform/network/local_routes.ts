@@ -25,11 +25,10 @@ export function localRoute({ host, port }: Address, bound: Address): LocalRoute 
 }
 
 /**
- * Wraps a platform so that its connections and datagrams follow the current `routes`.
+ * Wraps a platform so that connections and datagrams to an advertised address go to the local address in `routes`.
  *
- * On a local route, a TLS certificate is accepted if it contains any host name that this machine advertises. A strict
- * check would often fail: by default a controller advertises the machine's host name, which certificates rarely
- * contain.
+ * On such a connection, the TLS certificate may contain any host name that this machine advertises. Requiring the exact
+ * name would often fail: by default a controller advertises the machine's host name, which certificates rarely contain.
  */
 export function withLocalRoutes(platform: Platform, routes: () => readonly LocalRoute[]): Platform {
   const localOf = (address: Address) =>

@@ -50,8 +50,8 @@ export interface TlsClientSide {
   /** Whether the certificate must contain the name of the connected host. */
   readonly checksHost: boolean;
   /**
-   * Alternative host names, used when the connection does not go to the advertised address. The certificate must
-   * contain one of them.
+   * The host names to accept instead of the connected host's name. The certificate must contain one of them. Used when
+   * a connection goes to a local address instead of the advertised address.
    */
   readonly hosts?: readonly string[];
 }

@@ -9,7 +9,10 @@ import { reindexProgress } from "../state/progress.ts";
 import type { Replica } from "../state/replica.ts";
 import { becomeResigned } from "./transitions.ts";
 
-/** Requests the append of a proposal, if this replica leads the epoch for which the proposal was made. */
+/**
+ * Asks the log to append the proposed records. Rejects them unless this replica is the leader in the epoch that the
+ * proposal names.
+ */
 export function propose(replica: Replica, event: EventOf<"propose">): void {
   assert(event.recordCount > 0, "a proposal has records");
   if (replica.state.role !== "leader" || event.leaderEpoch !== replica.epoch) {

@@ -35,7 +35,10 @@ export class Replica {
   hasJoined = false;
   /** Elections in a row that this replica has lost. */
   lostElections = 0;
-  /** The newest epoch whose leader has resigned: a node that still reports this leader is out of date. */
+  /**
+   * The newest epoch whose leader has resigned. If another node still reports the leader of this epoch, that report is
+   * out of date.
+   */
   endedEpoch: LeaderEpoch = NO_EPOCH;
   /** How many times in a row this replica has given up on a leader. Any response from a leader resets the count. */
   lostLeaders = 0;
@@ -58,7 +61,8 @@ export class Replica {
   /** The time at which this process last resumed after a pause. */
   resumedMs = -Infinity;
   /**
-   * The earliest time at which this replica may start another pre-vote because its leader is silent and unreachable.
+   * A follower starts a pre-vote when its leader seems unreachable. This is the earliest time at which it may do so
+   * again.
    */
   nextDoubtMs = 0;
 
@@ -101,8 +105,9 @@ export class Replica {
   }
 
   /**
-   * Whether this replica can be a candidate. A voter that is being removed can still be a candidate while its removal
-   * may be uncommitted. A replica that has lost committed records cannot be a candidate.
+   * Whether this replica may be a candidate in an election.
+   * - A voter that is being removed may be a candidate until the removal is known to be committed.
+   * - A replica that has lost committed records may not be a candidate.
    */
   get canStand(): boolean {
     return this.config.canBeVoter && this.log.lostEnd === null && this.voters.mayNeed(this.localKey);
@@ -117,24 +122,25 @@ export class Replica {
   }
 
   /**
-   * Emits an effect that writes `quorum-state`. The write precedes all later effects, because a server may respond only
-   * after its term and vote are on stable storage (Raft section 5.1). Consecutive writes are merged into the last one,
-   * so that a single-node cluster syncs only once at startup.
+   * Asks the caller of this state machine to write the file `quorum-state`.
+   *
+   * The write happens before all later effects, because a server may respond only after its term and vote are durable
+   * (Raft section 5.1). Consecutive writes are merged, so that a single-node cluster syncs only once at startup.
    */
   persist(): void {
     const state = { leaderId: this.leaderId, leaderEpoch: this.epoch, votedKey: this.votedKey };
     const text = quorumStateText(state);
     if (text === this.#persisted) return;
-    // Skips the write if the only change is that the leader is now unknown. This is safe: after a restart, the replica
-    // would follow the old leader and notice its loss again.
+    // Skips the write if the replica has only lost its leader, while its epoch and vote are unchanged. This is safe:
+    // after a restart, the replica would try the old leader and find again that it is gone.
     if (state.leaderId === NO_NODE && voteText(state) === this.#persistedVote) return;
     this.#persisted = text;
     this.#persistedVote = voteText(state);
     let first = this.effects.length;
     while (first > 0 && isPrivate(this.effects[first - 1]!)) first--;
     const replaced = this.effects.splice(first);
-    // The merged `persist` effect replaces the earlier ones, and any `leaderChanged` effect between them is dropped
-    // too. The driver never sees a dropped effect, so `leaderChanged` must be emitted again.
+    // If a `leaderChanged` effect was removed together with the older writes, it will never be delivered. Resetting
+    // `#announced` makes `announceLeader` emit it again.
     if (replaced.some(({ type }) => type === "leaderChanged")) this.#announced = "";
     this.emit({ type: "persist", state });
   }
@@ -182,8 +188,8 @@ export class Replica {
     if (to <= this.highWatermark) return false;
     assert(to <= this.log.logEndOffset, () => `the high watermark ${to} is within the log`);
     this.highWatermark = to;
-    // Checks all voter sets in the range, because one step may commit both the addition and the removal of this
-    // replica.
+    // Checks every voter set up to the new high watermark, not only the latest. This replica may have been added and
+    // removed again since the last check.
     if (this.voters.hadBetween(this.#firstEndOffset, to, this.localKey)) this.hasJoined = true;
     this.voters.trimBelow(to);
     this.emit({ type: "highWatermark", offset: to });
@@ -220,8 +226,8 @@ export class Replica {
 }
 
 /**
- * Whether an effect is invisible to other nodes. Such an effect can be dropped if a later effect of the same step makes
- * it obsolete.
+ * Whether an effect (an action that raft asks its caller to perform) is invisible to other nodes. Such an effect may be
+ * dropped when a newer effect replaces it.
  */
 function isPrivate(effect: Effect): boolean {
   return effect.type === "persist" || effect.type === "leaderChanged";

@@ -1,7 +1,8 @@
 /**
- * Looks up the schemas that records refer to by id. Also decides whether an apparent id is real, because any data that
- * starts with a zero byte looks like a schema id prefix. For example, the 64-bit integer 17,000,000 looks like schema
- * id 1 followed by three bytes of data.
+ * Looks up the schemas that records refer to by id.
+ *
+ * Also decides whether data really starts with a schema id, because any data with a leading zero byte looks as if it
+ * does. For example, the 64-bit integer 17,000,000 looks like schema id 1 followed by three bytes of data.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -51,8 +52,9 @@ export interface Use<Found> {
   readonly found: Found;
   readonly isForeign: boolean;
   /**
-   * Set if the data may be a plain number that only looks like a schema id. Such data is decoded on trial. After one
-   * failure, `hasNumbers` is set, and all such data of the topic is treated as numbers.
+   * Set if the data may be a plain number whose first bytes only look like a schema id. The caller still tries to
+   * decode the data, and sets `hasNumbers` if that fails. From then on, all such doubtful data in the topic is treated
+   * as numbers.
    */
   readonly doubt?: { hasNumbers: boolean };
 }
@@ -86,8 +88,8 @@ interface Known<Found> {
   /** The time when this cache entry expires, in monotonic milliseconds. */
   readonly untilMs: number;
   /**
-   * Whether this schema id was seen in a key or value that cannot be a plain number, because of its size. The id is
-   * then trusted in the topic's other keys or values too.
+   * True once this schema id has appeared in a key or value whose size rules out a plain number. From then on, the id
+   * is trusted in data of any size in this topic.
    */
   isProven: boolean;
 }
@@ -116,8 +118,10 @@ export class FoundSchemas<Found extends FoundSchema> {
   }
 
   /**
-   * Looks up the schemas that the keys or values in `named` refer to. Returns a function to call with each key or value
-   * and its size. That function returns the schema to decode with, or the reason not to decode.
+   * Looks up the schemas for the keys or values in `named`.
+   *
+   * Returns a function that takes one of these keys or values, and its size. The function returns the schema to decode
+   * it with, or a message that says why it cannot be decoded.
    */
   async find(
     named: readonly (SchemaData | null)[],
@@ -183,14 +187,16 @@ export class FoundSchemas<Found extends FoundSchema> {
 }
 
 /**
- * Returns a function that decides whether a key or value really has a schema id, or is a plain number that looks like
- * one. A schema that is registered for this topic is always trusted.
+ * Returns a function that decides whether a key or value really starts with a schema id. The data could also be a plain
+ * number whose first bytes look like an id.
  *
- * Copied records and dead letters may use a schema of another topic. Such a schema is trusted once it appears in data
- * that does not have the size of a number.
+ * - A schema that is registered for this topic is always trusted.
+ * - A schema of another topic is possible too, for example in copied records. It is trusted once its id appears in data
+ *   whose size rules out a number.
+ * - Until then, the result is marked with `doubt`, and decoding is only attempted. This requires a schema that
+ *   describes a record. For a key, the schema's subject must also be named after the record type.
  *
- * Until then, data is decoded only on trial, and only with a record schema. For a key, the schema's subject must also
- * be named after the record type. The trial ends when some data fails to match its schema.
+ * The attempts stop after the first data that does not match its schema.
  */
 async function judgeOf<Found extends FoundSchema>(
   found: Found,

@@ -1,10 +1,11 @@
 /**
- * Shares the event loop fairly between connections. A "turn" is one iteration of the loop. If a turn takes too long,
- * the remaining connections are queued for later turns. This keeps hundreds of large requests from delaying one small
- * request.
+ * Shares the event loop fairly between connections, so that hundreds of large requests cannot delay one small request.
  *
- * A small request has high priority if its client has read all earlier responses. Large requests, new clients and slow
- * readers have low priority. Each turn serves at least one low-priority connection, to prevent starvation.
+ * When one iteration of the loop (a "turn") takes too long, the remaining connections wait in two queues:
+ * - High priority: small requests from clients that have read all their responses.
+ * - Low priority: large requests, new clients and slow readers.
+ *
+ * Each turn serves at least one low-priority connection, to prevent starvation.
  */
 
 import { Deque } from "../../core/collections/deque.ts";
@@ -20,8 +21,8 @@ const CHECK_INTERVAL_MS = 3;
 /** The minimum number of connections served per iteration of the event loop, even if that exceeds the time budget. */
 const MIN_CONNECTIONS_PER_TURN = 8;
 /**
- * Limits how many queued connections are woken per event loop iteration. The limit is the number of connections that
- * the overloaded iteration served, divided by this value.
+ * Limits how many queued connections are woken per event loop iteration. With the value 4: if an iteration served 100
+ * connections before it ran out of time, each following iteration wakes 25.
  */
 const TURN_FRACTION = 4;
 
@@ -41,9 +42,10 @@ export class FairTurns {
   }
 
   /**
-   * Whether a connection may be served at `nowMs`. If not, the connection is queued and `wake` is called later. Set
-   * `isFirst` to use the high-priority queue. That queue is for small requests from established clients that have read
-   * all their responses.
+   * Returns true if a connection may be served now. Otherwise queues the connection, and calls `wake` later.
+   *
+   * `isFirst` selects the high-priority queue. Set it for a small request from an established client that has read all
+   * its responses.
    */
   mayServe(nowMs: number, isFirst: boolean, wake: () => void): boolean {
     if (!this.#isCounting) {
@@ -59,7 +61,9 @@ export class FairTurns {
     return false;
   }
 
-  /** Wakes a share of the queued connections in each iteration of the event loop, until both queues are empty. */
+  /**
+   * Wakes a limited number of queued connections in each iteration of the event loop, until no connection is queued.
+   */
   async #countTurns(): Promise<void> {
     this.#isCounting = true;
     let share = 0;

@@ -1,14 +1,17 @@
 /**
- * Limits the memory that large requests use while they are being received (`queued.max.request.bytes`). When the limit
- * is reached, new requests wait in a queue and are not read from their sockets. Smaller requests leave the queue
- * sooner. While the queue is not empty, a client that stalls in the middle of a request is disconnected.
+ * Limits the memory for large requests that are being received (`queued.max.request.bytes`).
  *
- * Part of the memory is reserved for requests of up to about 1 MiB, so that they never wait for very large requests.
+ * - At the limit, new requests wait in a queue, and their sockets are not read. Smaller requests are admitted sooner.
+ * - While requests are waiting, a client that stalls in the middle of a request is disconnected.
+ * - Some memory is reserved for requests of up to about 1 MiB, so that very large requests cannot block them.
  */
 
 import type { Clock, Timer, Timers } from "../../platform/platform.ts";
 
-/** Requests up to this size, in bytes, are not limited: every connection has a buffer for them. */
+/**
+ * Requests up to this size, in bytes, do not count toward the memory limit. They fit into the buffer that every
+ * connection has.
+ */
 export const FREE_REQUEST_BYTES = 64 * 1024;
 /**
  * The size limit for an "ordinary" request: one batch of the default `max.message.bytes`, plus the rest of the request.
@@ -28,11 +31,13 @@ const BYTES_PER_MS = 10 * 1024;
 /** The connection on which a request is being received. */
 export interface Sender {
   /**
-   * The last time that the connection was active or that the server resumed reading from it, in monotonic milliseconds.
-   * Infinity while the server has paused reading, so that the client does not count as stalled.
+   * The time of the connection's last activity, in monotonic milliseconds. It is used to detect stalled clients.
+   *
+   * A pause by the server does not count as a stall: the value is Infinity during the pause, and is reset when reading
+   * resumes.
    */
   readonly lastActiveMs: number;
-  /** Closes the connection, because other requests are waiting for the memory that its request holds. */
+  /** Closes this stalled connection, so that waiting requests can use its memory. */
   giveUp(heldBytes: number): void;
 }
 
@@ -50,8 +55,8 @@ export interface MemoryClaim {
 }
 
 /**
- * The memory budget and the queue for one class of requests: ordinary or very large. A waiting request gets its memory
- * only while the class uses less than its budget.
+ * The memory budget and the queue for one size class of requests. There are two classes: up to about 1 MiB, and larger.
+ * A queued request is admitted when its class uses less than its budget.
  */
 class SizeClass {
   readonly granted = new Set<MemoryClaim>();

@@ -63,11 +63,11 @@ export class KTable<K, V> {
   }
 
   /**
-   * Like {@link mapValues}, but the transformer has its own stores and timers. The transformer is also called for
-   * removals, with a null value.
+   * Like {@link mapValues}, but the transformer has its own stores and timers. When a row is removed, the transformer
+   * is called with a null value.
    *
-   * Without the `store` option, results are not stored. The transformer then runs again whenever a later operator looks
-   * up a row, or subtracts the row's old value from an aggregate.
+   * The results are stored only if the `store` option is set. Otherwise the transformer runs again whenever a later
+   * operator needs a row's value, for a look-up or to update an aggregate.
    */
   transformValues<V2, S extends ProcessorStores = Record<never, never>>(
     transformer: ValueTransformer<K, V, V2, S>,
@@ -120,9 +120,10 @@ export class KTable<K, V> {
   }
 
   /**
-   * Delays changes and emits only the last change of each key. Pass `untilWindowCloses()` or `untilTimeLimit("1m")`.
-   * Delayed changes wait in a store with a changelog. They are emitted when the timestamp of a later record shows that
-   * the delay is over.
+   * Delays changes, and emits only the last change of each key. Pass `untilWindowCloses()` or `untilTimeLimit("1m")`.
+   *
+   * The delay is measured with record timestamps, so a change is emitted only when a later record arrives. Until then,
+   * the change waits in a store with a changelog.
    */
   suppress(suppressed: Suppressed | ((closesAfterMs: number | undefined) => Suppressed)): KTable<K, V> {
     const made = this[parts];
@@ -132,8 +133,8 @@ export class KTable<K, V> {
       );
     }
     const options = typeof suppressed === "function" ? suppressed(made.closesAfterMs) : suppressed;
-    // Makes the upstream table send the previous value with each change. While a change is suppressed, look-ups must
-    // still return that previous value.
+    // Asks the upstream table to include a row's previous value in each change. The previous value is needed because
+    // look-ups must return it for as long as the change is suppressed.
     made.sendPrevious(true);
     const state = {
       store: timeStore<unknown, readonly unknown[]>({
@@ -162,12 +163,13 @@ export class KTable<K, V> {
   }
 
   /**
-   * Joins the rows of two tables. By default, rows with the same key are joined. With `foreignKey`, each row of this
-   * table is joined with the row of `other` whose key `foreignKey` returns. A change in either table produces a new
-   * result.
+   * Joins the rows of this table with the rows of `other`. A change in either table produces a new result.
    *
-   * In a foreign-key join, the tables may have different numbers of partitions. Their tasks exchange requests and
-   * responses through two internal topics, which delays the results slightly.
+   * By default, rows with the same key are joined. If `foreignKey` is given, it takes a row of this table and returns
+   * the key to look up in `other`.
+   *
+   * A foreign-key join allows tables with different numbers of partitions. It sends its look-ups through two internal
+   * topics, which delays the results slightly.
    */
   join<V2, R>(
     other: KTable<K, V2>,
@@ -225,8 +227,8 @@ export class KTable<K, V> {
     const usual = derivation.isFilter ? former : { ...former, valueSerde: serdeAfter(former.valueSerde) };
     const serdes = chosenSerdes(options, usual);
     const state = this.#state(kind, serdes, options);
-    // A filter asks the upstream table for the previous value of each change, if that needs no new store. If the
-    // previous value was filtered out too, the filter does not need to emit a tombstone.
+    // A filter can skip the tombstone for a row whose previous value was filtered out too. So the filter asks the
+    // upstream table to send previous values, but only if that table can do so without a new store.
     const isFilter = derivation.isFilter && former.hasVersions !== true;
     if (isFilter) state.sendsPrevious = former.sendPrevious(false);
     const node = former.program.add([former.node], {
@@ -250,8 +252,8 @@ export class KTable<K, V> {
   }
 
   /**
-   * Creates the state of a derived table. It has a store only if the `store` option names one; otherwise its rows are
-   * computed again at each look-up.
+   * Creates the state of a table that is computed from another table. The new table gets a store only if the `store`
+   * option is set. Without a store, each look-up computes the row again.
    */
   #state(
     kind: string,

@@ -56,7 +56,8 @@ export interface VersionedStateStore<K, V> extends Pick<StateStore<K, V>, "put" 
 export interface WindowStateStore<K, V> {
   get(key: K, timeMs: number): V | null;
   /**
-   * Stores a row; a null value removes it. If `timeMs` is older than the retention, the current record counts as late.
+   * Stores a row; a null value removes it. If `timeMs` is older than the store's retention, the record that is being
+   * processed is reported as a late record.
    */
   put(key: K, timeMs: number, value: V | null): void;
   delete(key: K, timeMs: number): void;
@@ -147,8 +148,8 @@ export type ValueProcessor<K, V, V2, S extends ProcessorStores, R = void> = (
 ) => (record: ProcessorRecord<K, V>) => R;
 
 /**
- * Creates the function that computes the new value for each change of a table. It is called once for each task, and
- * again for each operator that looks up rows of the resulting table.
+ * A factory for the function that computes the new value when a table row changes. The factory is called once per task,
+ * and once more for each operator that looks up rows in the resulting table.
  */
 export type ValueTransformer<K, V, V2, S extends ProcessorStores> = (
   context: Omit<ProcessorContext<K, V, S>, "forward">,

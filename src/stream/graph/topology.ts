@@ -1,4 +1,7 @@
-/** The topology of a program, as seen by the code that runs it. Everything except `nodes` and `spec` is plain data. */
+/**
+ * The topology of a stream program, in the form that the runtime uses. All fields are plain data, except `nodes` and
+ * `spec`.
+ */
 
 import type { KeyForm } from "../serdes/key_form.ts";
 import type { Node, TopicName } from "./node.ts";
@@ -17,7 +20,10 @@ export interface Topology {
   readonly schemas: ProgramSchemas;
   /** How the application serializes keys that are objects. It is configured before the first task starts. */
   readonly keyForm: KeyForm;
-  /** The generated names, each paired with its base name (the name without the number). */
+  /**
+   * The names that were generated because the user chose none. Each is paired with the same name without its number,
+   * such as `["orders-count-2", "orders-count"]`.
+   */
   readonly families: readonly (readonly [name: string, family: string])[];
 }
 

@@ -27,7 +27,10 @@ import { Session, type StreamClusters } from "./session.ts";
 import { TopicLimits } from "./topics/topic_limits.ts";
 
 const BACKOFF = { firstMs: 100, maxMs: 5_000 };
-/** The instance fails after this many group timeouts or transaction timeouts that were caused by the same records. */
+/**
+ * The instance fails after slow processing of the same records has caused this many session timeouts or transaction
+ * timeouts.
+ */
 const MAX_STALLS = 3;
 /**
  * The interval of the upkeep, in milliseconds. The upkeep looks for new topics that match a pattern, and deletes the
@@ -36,8 +39,8 @@ const MAX_STALLS = 3;
 const UPKEEP_INTERVAL_MS = 5_000;
 
 /**
- * The error codes that a retry of the request cannot fix. The instance instead starts a new session: it rejoins the
- * group and continues from the last commit.
+ * The error codes from which the instance recovers by rejoining the group and continuing from the last commit. Retrying
+ * only the failed request would not help.
  */
 const passingCodes: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_PRODUCER_ID_MAPPING,
@@ -94,8 +97,8 @@ export class StreamInstance {
           this.#countStall(error);
           this.#options.onState?.("recovering");
           logger.warn("resuming from the last commit after an error", { reason: messageOf(error) });
-          // Each restart rejoins the group and causes a rebalance. So the back-off is reset only if the instance ran
-          // for a long time before it failed.
+          // Resets the back-off only if the instance ran for a long time before it failed. Quick restarts would be
+          // expensive, because each restart causes a rebalance.
           if (clock.monotonicMs() - startMs > BACKOFF.maxMs) attempt = 1;
         }
         await within(timers, backoffMs(attempt, BACKOFF, random), this.#stopped.promise);
@@ -124,7 +127,10 @@ export class StreamInstance {
     );
   }
 
-  /** Throws when the same records have repeatedly caused a group or transaction timeout. */
+  /**
+   * Counts how often slow processing of the same records has caused a session timeout or a transaction timeout. Throws
+   * when the count reaches `MAX_STALLS`.
+   */
   #countStall(error: unknown): void {
     const stall = this.#session?.stall ?? null;
     if (stall === null || !(error instanceof BrokerError)) return;
@@ -140,8 +146,8 @@ export class StreamInstance {
   }
 
   /**
-   * Runs one session: joins the group and processes records. Resolves when the instance is stopped, or when different
-   * topics match the program's topic patterns.
+   * Runs one session: joins the group and processes records. Resolves when the instance is stopped, or when the set of
+   * topics that match the program's patterns changes.
    */
   async #runSession(): Promise<void> {
     const cluster = this.#clusters.writes;
@@ -226,7 +232,7 @@ export class StreamInstance {
 /** Whether the instance may recover from this error by rejoining the group and continuing from the last commit. */
 function mayPass(error: unknown): boolean {
   if (isRetriable(error) || error instanceof RegistryOutage) return true;
-  // A corrupt database is removed and its stores are rebuilt, so a new session can succeed.
+  // The instance can recover from a corrupt database, by deleting it and rebuilding its stores.
   if (error instanceof DatabaseError) return error.isDamage;
   if (error instanceof NetworkError) return !(error instanceof NotServedError);
   return error instanceof BrokerError &&

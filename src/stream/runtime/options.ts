@@ -25,7 +25,10 @@ export interface StreamOptions {
   readonly lateTopic: string | null;
   /** After this many milliseconds without a record, stream time advances with the wall clock. Null disables this. */
   readonly idleTimeoutMs: number | null;
-  /** Whether a program may start even if a store would lose its state, or would receive the state of another store. */
+  /**
+   * Whether a changed program may start even if the change breaks its saved state. For example, a store may lose its
+   * data, or get the data of another store.
+   */
   readonly acceptsStateChanges: boolean;
   /** `auto.offset.reset`: where a new application begins to read. */
   readonly startAt: "start" | "end";
@@ -70,9 +73,10 @@ export const defaultStreamOptions: Omit<StreamOptions, "topology"> = {
   idleTimeoutMs: null,
   acceptsStateChanges: false,
   startAt: "start",
-  // The transaction timeout must be longer than a rebalance, because nothing is committed during a rebalance. A
-  // rebalance can last as long as a dead member's session timeout.
-  // The long timeout does not delay failover, because other instances abort a dead instance's transaction.
+  // Must be longer than a rebalance, because a transaction cannot commit during a rebalance. After a crash, a rebalance
+  // can take a whole session timeout.
+  //
+  // This long timeout does not delay failover: the other instances abort the transaction of a crashed instance.
   transactionTimeoutMs: 60_000,
   rebalanceTimeoutMs: 300_000,
   producer: {},

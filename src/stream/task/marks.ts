@@ -7,8 +7,8 @@ import type { Mark } from "./task_parts.ts";
 const MAX_TEXT_LENGTH = 4_096;
 
 /**
- * The record key under which a task's saved times (`Marks`) are written to a changelog. No row has this key, because it
- * is neither valid UTF-8 nor a windowed key.
+ * The key of the changelog record that holds a task's saved timestamps (`Marks`). It cannot collide with the key of a
+ * row, because it is neither valid UTF-8 nor a windowed key.
  */
 const KEY = new Uint8Array([0xff, ...encodeUtf8("sluice.marks")]);
 
@@ -34,19 +34,20 @@ function marksIn(text: string): [name: string, ms: number][] {
 }
 
 /**
- * The marks of a task: named times, such as its stream time, that must survive a restart. They are committed as offset
- * metadata. If they exceed the size limit of that metadata, each store's marks are written to the store's changelog
- * instead.
+ * The marks of a task: named timestamps, such as its stream time, that must survive a restart.
+ *
+ * They are normally saved in the metadata of the task's offset commits. If they are too large for that, they are
+ * written to the changelogs of the task's stores.
  */
 export class Marks {
   readonly #marks = new Map<string, Mark>();
   readonly #stores: ReadonlySet<string>;
   /**
-   * The names of the marks (saved times) that were loaded from offset metadata. These values are newer than those in
-   * the changelogs, so changelog records do not overwrite them.
+   * The names of the saved timestamps that were loaded from an offset commit. A changelog may hold older values for the
+   * same names, and these must not overwrite them.
    */
   readonly #committed = new Set<string>();
-  /** For each store, the marks (saved times) that were last written to its changelog. */
+  /** For each store, the text of the saved timestamps (marks) that were last written to the store's changelog. */
   readonly #logged = new Map<string, string>();
 
   constructor(stores: ReadonlySet<string>) {
@@ -78,8 +79,8 @@ export class Marks {
   }
 
   /**
-   * Yields a changelog record for each store whose marks (saved times) have changed since the last call. Yields nothing
-   * if all marks fit into the offset metadata.
+   * Yields changelog records that save the task's timestamps (marks), one record for each store whose marks have
+   * changed. This is a fallback: it yields nothing while all marks fit into the metadata of an offset commit.
    */
   *changes(): Generator<readonly [store: string, key: Uint8Array, value: Uint8Array]> {
     if (textOf(this.#marks).length <= MAX_TEXT_LENGTH) return;
@@ -96,7 +97,10 @@ export class Marks {
     return Object.fromEntries(this.#logged);
   }
 
-  /** Switches to standby mode: from now on, the marks in the changelogs override those from the last offset commit. */
+  /**
+   * Switches to standby mode. From now on, saved timestamps (marks) that are read from a changelog overwrite the
+   * timestamps from the last offset commit.
+   */
   follow(): void {
     this.#committed.clear();
   }
@@ -107,7 +111,10 @@ export class Marks {
     for (const [name, ms] of marksIn(text)) if (!this.#committed.has(name)) this.of(name).ms = ms;
   }
 
-  /** Applies a changelog record of a store if it holds marks. Returns false if the record is a row. */
+  /**
+   * Loads the task's saved timestamps (marks) from a changelog record. Returns false if the record is an ordinary row
+   * of the store instead.
+   */
   restore(store: string, key: Uint8Array, value: Uint8Array | null): boolean {
     if (key.length !== KEY.length || key.some((byte, index) => byte !== KEY[index])) return false;
     if (value !== null) this.takeLogged(store, decodeUtf8(value, 0, value.length));
@@ -115,7 +122,7 @@ export class Marks {
   }
 }
 
-/** Returns the saved time `name` from the metadata of a committed offset; -1 if it is missing. */
+/** Returns the timestamp called `name` from `text`, the metadata of a committed offset. Returns -1 if it is missing. */
 export function markIn(text: string, name: string): number {
   return marksIn(text).find(([found]) => found === name)?.[1] ?? -1;
 }

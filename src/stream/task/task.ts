@@ -177,8 +177,8 @@ export class Task implements TaskParts {
   }
 
   /**
-   * Raises the limit on this task's stream time to `limitMs`. The caller guarantees that all upstream records up to
-   * that time have arrived.
+   * Allows this task's stream time to advance up to `limitMs`. The caller guarantees that the upstream tasks have
+   * delivered all their records up to that time.
    */
   raiseTimeLimit(limitMs: number): void {
     if (limitMs <= this.#state.timeLimitMs) return;
@@ -231,7 +231,10 @@ export class Task implements TaskParts {
     return this.#state.marks.text;
   }
 
-  /** Ends the task with an error if an asynchronous step is running: {@link process} and {@link flush} reject. */
+  /**
+   * Ends the task with an error if an asynchronous step is still running. The promises from {@link process} and {@link
+   * flush} then reject.
+   */
   interrupt(): void {
     if (this.work.isIdle) return;
     this.#end ??= {
@@ -304,8 +307,9 @@ export class Task implements TaskParts {
     const joined = subtopologies.flatMap(({ copartitioned }) => copartitioned).find((one) =>
       one.includes(topic)
     );
-    // Normalizes keys only if this topic and all topics joined with it are internal. The keys of an external topic are
-    // not normalized, so a normalized key could go to a different partition than its match.
+    // Normalizes object keys, such as their property order, only if this topic and all topics joined with it are
+    // internal. An external topic has unnormalized keys, so two equal keys could otherwise end up in different
+    // partitions and miss their join.
     const isOwn = (joined ?? [topic]).every((one) => this.#internal.has(one));
     if (isOwn) return (key) => keyInForm(keyForm, serde, key);
     return isOfJson(serde) ? asJson : (key) => key;
@@ -359,8 +363,8 @@ export class Task implements TaskParts {
   }
 
   #failed(error: unknown): void {
-    // If an error has already ended the task, rethrows that error without reporting it again. Each upstream step
-    // catches the same error and calls this method.
+    // Does not report an error twice. An error that ends the task is rethrown through all upstream steps, and each of
+    // them calls this method.
     if (this.#end !== null) throw this.#end.error;
     try {
       if (endsTask(error)) throw error;
@@ -371,7 +375,10 @@ export class Task implements TaskParts {
     }
   }
 
-  /** Reports a failure to the host. If that ends the task, later calls throw the same error. */
+  /**
+   * Reports a failure to the code that runs this task, and never throws. If the failure ends the task, the next call
+   * into the task throws the error.
+   */
   #note(error: unknown): void {
     try {
       this.#failed(error);

@@ -124,8 +124,8 @@ export function decodeManifest(bytes: Uint8Array, key?: string): TieredSegment {
   if (lastOffset < baseOffset || epochs.length === 0) {
     throw new DecodeError("cannot read manifest: the segment is empty");
   }
-  // Accepts any integer as the timestamp, which retention needs. It is -1 for records without a timestamp, and huge if
-  // producers send nanoseconds.
+  // Accepts any integer, because unusual timestamps are valid: -1 if the records have none, or a huge number if
+  // producers send nanoseconds. Retention needs this value.
   const maxTimestampMs = Number(metadata.value("maxTimestampMs"));
   if (!Number.isInteger(maxTimestampMs)) {
     throw new DecodeError("cannot read manifest: missing maxTimestampMs");

@@ -1,7 +1,8 @@
 /**
- * The prefix of an object that is encrypted as a whole, such as a backup. After the prefix come a line with the
- * encrypted data key, and then the encrypted content. The object's name is authenticated too, so that one object cannot
- * be substituted for another.
+ * Encrypts and decrypts objects as a whole, such as backups.
+ *
+ * An encrypted object has three parts: a fixed prefix, a line with the encrypted data key, and the encrypted content.
+ * The object's name is authenticated too, so that one object cannot be substituted for another.
  */
 
 import { concatenate, encodeUtf8 } from "../../core/bytes/bytes.ts";

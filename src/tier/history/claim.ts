@@ -1,6 +1,8 @@
 /**
- * The claim is the object `clusters/CLUSTERID.writer`. It is a lease on the right to write to the store. The lease is
- * needed because a restored or rebuilt cluster has the same id as the original, and both may be running.
+ * Reads and encodes a cluster's claim: a lease on the right to write to remote storage. The claim is stored in the
+ * object `clusters/CLUSTERID.writer`.
+ *
+ * The lease is needed because a restored or rebuilt cluster has the same id as the original, and both may be running.
  */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -15,21 +17,26 @@ import { History } from "./history.ts";
 export const MAX_RENEWAL_MS = 10_000;
 
 /**
- * The states of a claim. With a "tentative" claim, a cluster may store objects but not remove any, because the former
- * writer may still be alive. A "firm" claim allows both. A claim is "released" when the last broker has stopped.
+ * The states of a cluster's claim (its lease on remote storage):
+ * - "tentative": the cluster may store objects. It may not remove any, because the previous holder may still be alive.
+ * - "firm": the cluster may store and remove objects.
+ * - "released": the cluster's last broker has stopped.
  */
 const STATES = ["tentative", "firm", "released"] as const;
 
 export interface Claim {
-  /** The controller terms of the cluster that holds the claim, oldest first. They identify that cluster. */
+  /**
+   * The random ids of the controller terms in the cluster that holds this claim, oldest first. They distinguish that
+   * cluster from a restored copy with the same cluster id.
+   */
   readonly terms: readonly string[];
   readonly state: (typeof STATES)[number];
   /** A random value that changes with each renewal of the claim. */
   readonly renewal: string;
   readonly renewalMs: number;
   /**
-   * The time and the controller term at which this cluster took the store over from another cluster with the same id.
-   * Null if that never happened.
+   * When this cluster took over the store from another cluster with the same id: the wall-clock time, and the id of the
+   * controller term. Null if there was no takeover.
    */
   readonly takeover: { readonly wallMs: number; readonly term: string } | null;
 }
@@ -57,8 +64,8 @@ export async function readClaim(store: ObjectStore, clusterId: string): Promise<
 }
 
 /**
- * Reads the controller terms of the cluster that writes to the store, from the object `clusters/CLUSTERID.writer`. This
- * is for callers that have no cluster metadata. Throws StoreError.
+ * Reads the ids of a cluster's controller terms from the object `clusters/CLUSTERID.writer`. The ids tell which stored
+ * objects belong to that cluster. Use this if the cluster's metadata is not available. Throws StoreError.
  */
 export async function readHistory(store: ObjectStore, clusterId: string): Promise<History> {
   try {
@@ -73,7 +80,10 @@ export async function readHistory(store: ObjectStore, clusterId: string): Promis
   }
 }
 
-/** Returns the controller terms of all clusters that share a store, merged into one history. Throws StoreError. */
+/**
+ * Returns one `History` for all clusters that share a store. A `History` lists the ids of controller terms, and is used
+ * to tell which stored objects belong to these clusters. Throws StoreError.
+ */
 export async function readHistories(store: ObjectStore): Promise<History> {
   const marks = await clustersIn(store);
   const histories = await Promise.all(marks.map((clusterId) => readHistory(store, clusterId)));

@@ -10,7 +10,10 @@ import type { History } from "./history.ts";
 export class NotWriterError extends StoreError {}
 
 export interface StoreRights {
-  /** This cluster's list of controller terms. Objects that were stored in any other term are ignored. */
+  /**
+   * The random ids of this cluster's controller terms. Each stored object names the term in which it was written.
+   * Objects with an unlisted term belong to another cluster, and are ignored.
+   */
   readonly history: History;
   /**
    * Resolves if this cluster may write to the store. Otherwise throws {@link NotWriterError}, or StoreError if the

@@ -58,9 +58,8 @@ export async function repairSegment(parts: RepairParts, damaged: SegmentToRepair
     ...segment,
     ...{ indexes: ranges, hasAborted: ranges.transaction !== null },
   };
-  // Orders the writes so that a reader never combines an old manifest with new indexes, or a new manifest with old
-  // indexes. If a valid manifest exists, the index object is first emptied, then the manifest is written, and then the
-  // new indexes.
+  // A reader must never see a manifest together with indexes that do not belong to it. So if a valid manifest exists,
+  // there are three writes: empty indexes, then the new manifest, then the new indexes.
   await store.put(key + INDEXES, stored === undefined ? indexes : contentOf(new Uint8Array(0)));
   await store.put(key + MANIFEST, contentOf(encodeManifest(partition, repaired)));
   if (stored !== undefined) await store.put(key + INDEXES, indexes);
@@ -81,7 +80,8 @@ async function readManifest(
 }
 
 /**
- * Continues reading from `offset`, in the store and on the disk, until all open transactions of the segment have ended.
+ * Finds the commit or abort markers of the transactions that are still open at the end of the segment. Reads the log
+ * from `offset` on, first from remote storage and then from the local disk.
  */
 async function findMarkers({ log, loader }: RepairParts, survey: BatchSurvey, offset: number): Promise<void> {
   let stretch: Stretch | undefined;

@@ -26,8 +26,10 @@ export interface StoreSettings extends BucketSettings {
 }
 
 /**
- * Opens the configured store. A node that writes to the store passes a `logger`. This enables the cleanup of unfinished
- * uploads, and failures of that cleanup are logged there. Other callers pass null.
+ * Opens the configured store.
+ *
+ * If `logger` is given, the store also cleans up unfinished uploads, and logs failures of that cleanup. Only a node
+ * that writes to the store should pass a logger.
  */
 export async function openStore(
   settings: StoreSettings,

@@ -38,8 +38,8 @@ export async function rebuildCluster(
   try {
     checkEmpty(context, directory);
     const positions = await rebuildDirectory(cluster, platform, { directory, nodeId });
-    // Saves the URL of the remote storage in the data directory. At startup, the node compares the saved URL with its
-    // config. Without this check, a node with a mistyped URL would start with empty remote storage.
+    // Saves the URL of the remote storage in the data directory, so that the node can detect a mistyped URL in its
+    // config. With a wrong URL, the node would otherwise start with empty remote storage.
     if (await hasObject(store, CLUSTERS + cluster.clusterId)) {
       await new StoreNote(platform.disk, directory).write(from);
     }
@@ -53,8 +53,8 @@ export async function rebuildCluster(
 }
 
 /**
- * Throws if a segment at the end of a partition has an unreadable manifest. If the rebuild continued, new records would
- * reuse the offsets of that segment and replace its records.
+ * Throws if the last segment of a partition has an unreadable manifest. The rebuilt partition would end before that
+ * segment, so new records would reuse the segment's offsets and replace its records.
  */
 function checkEnds({ partitions }: StoredCluster): void {
   for (const { faults, inForce, deletedTo } of partitions) {

@@ -90,8 +90,8 @@ function extentOf(batch: BatchView): Extent {
 }
 
 /**
- * Decodes a record, or returns the reason why that failed. A failure does not count as corruption, because another
- * program may have written the record to the internal topic.
+ * Decodes a record of an internal topic, or returns the reason why that failed. A failure is not reported as
+ * corruption, because another program may have written the record in its own format.
  */
 function meaningOf({ key, value }: KafkaRecord, decode: Decoder): Decoded | string {
   try {

@@ -1,7 +1,9 @@
 /**
- * The assignor "cooperative-sticky" (KIP-429). Its first priority is balance, and its second is to move few partitions.
- * Moving a partition takes two rebalances. The first rebalance only revokes the partition from its owner, which then
- * joins again. The second rebalance assigns the partition to its new owner. Racks (KIP-881) are ignored.
+ * The assignor "cooperative-sticky" (KIP-429). It balances the partitions, and moves as few as the balance allows.
+ * Racks (KIP-881) are ignored.
+ *
+ * Moving a partition takes two rebalances. In the first, the old owner revokes the partition and rejoins. In the
+ * second, the new owner gets the partition.
  */
 
 import { addTo } from "../../../core/collections/lists.ts";
@@ -14,7 +16,8 @@ export const cooperativeStickyAssignor: Assignor = {
   name: "cooperative-sticky",
   cooperative: true,
   /**
-   * Encodes the generation as an int32, for group leaders that are too old to read the subscription's generation field.
+   * Puts the generation into the user data as an int32. Group leaders with an older client version read it from there,
+   * because they do not know the subscription's generation field.
    */
   userData(generationId) {
     const writer = new ByteWriter(4);
@@ -40,8 +43,8 @@ export const cooperativeStickyAssignor: Assignor = {
 };
 
 /**
- * Whether a partition still belongs to another member. That member must revoke the partition before the member with
- * index `rank` can get it.
+ * Whether the partition's previous owner must revoke it before the new owner can get it. `previous` and `rank` are the
+ * member indexes of the previous and the new owner.
  */
 function isStillHeld(previous: number, rank: number): boolean {
   return previous === CONTESTED || (previous !== NOBODY && previous !== rank);

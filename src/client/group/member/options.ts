@@ -34,8 +34,10 @@ export const defaultMembershipOptions: Omit<MembershipOptions, "groupId"> = {
  */
 export interface RebalanceListener {
   /**
-   * Called before the member joins the group again. The member still owns its partitions. However, commits may be
-   * rejected until {@link onAssigned} or {@link onRevoked} is called, because the generation can end at any time.
+   * Called before the member rejoins the group, while it still owns its partitions.
+   *
+   * From this call until {@link onAssigned} or {@link onRevoked}, commits may be rejected, because the group can move
+   * to its next generation at any moment.
    */
   onJoining?(): void | Promise<void>;
   /** Called with the partitions that were newly assigned to the member. */
@@ -58,8 +60,8 @@ export interface GroupConsumerOptions extends MembershipOptions {
    */
   readonly protocol: "classic" | "consumer";
   /**
-   * The start position for partitions without a committed offset. Partitions that are created after the first join are
-   * read from their start instead.
+   * Where to start reading a partition that has no committed offset. A partition that is created after this consumer
+   * first joined is always read from its beginning.
    */
   readonly startAt: Position;
   /** The interval of automatic commits, in milliseconds. With null, the caller must commit. */

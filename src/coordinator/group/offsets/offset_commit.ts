@@ -1,12 +1,16 @@
 /**
  * Handles OffsetCommit and TxnOffsetCommit (KIP-98, KIP-345, KIP-447).
  *
- * A commit by a member must have the current generation, and counts as a heartbeat. Administrators and consumers with
- * manual assignment commit without a member id. Such a commit is allowed only if the group has no members.
+ * OffsetCommit:
+ * - A member must send the current generation. Its commit also counts as a heartbeat.
+ * - Admin clients and consumers with manual assignment send no member id. They may commit only if the group has no
+ *   members.
  *
- * Transactional offsets take effect when the transaction commits. Producers from before KIP-447 send no member id. A
- * producer that does send a member id may commit during a rebalance. That is safe, because the partition's next owner
- * waits for the transaction to end before it gets the offset.
+ * TxnOffsetCommit:
+ * - The offsets take effect when the transaction commits.
+ * - Producers from before KIP-447 send no member id.
+ * - A producer that sends a member id may commit during a rebalance. That is safe, because the partition's next owner
+ *   gets the offset only after the transaction has ended.
  */
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";
@@ -75,7 +79,10 @@ function validateCommit(shard: GroupShardState, commit: Commit): number {
     : errorCode;
 }
 
-/** The records of a commit, and the response to send once they are committed. */
+/**
+ * Converts an offset commit request to log records. Also returns the response to send once these records are
+ * replicated.
+ */
 function readCommit(
   shard: GroupShardState,
   request: Commit["request"],

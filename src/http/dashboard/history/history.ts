@@ -1,9 +1,9 @@
 /**
- * Stores the time series of the last hour for the dashboard's charts. Each node records these series, so that a newly
- * opened page can show the past. An open page then adds its own samples.
+ * Stores the time series of the last hour for the dashboard's charts.
  *
- * Record rates are computed from the change of offsets between two samples. The rates therefore cover the whole
- * cluster, no matter which broker serves the page.
+ * Each node records these series, so that a newly opened page can show the past. The page then adds its own samples.
+ *
+ * Record rates are computed from partition offsets, so they cover the whole cluster, whichever broker serves the page.
  */
 
 import { totalLag } from "../../../core/lag.ts";
@@ -75,7 +75,7 @@ export class History {
     if (ends.size > 0) this.#written.add(pulse.offsetsAtMs, ends);
     if (pulse.groups === null) this.#keep("lag:", sample);
     else this.#read.add(pulse.atMs, readsOf(pulse.groups));
-    // Computing a rate needs two samples. Until the second sample arrives, each rate series repeats its last value.
+    // A rate needs two samples. Until the second sample arrives, the chart repeats the last known rates.
     if (ends.size > 0 && this.#written.rates.size === 0) this.#keep("in", sample);
     if (ends.size > 0 && this.#read.rates.size === 0) this.#keep("out", sample);
     const moving = ends.size > 0 ? [...this.#written.rates, ...this.#read.rates] : [];
@@ -116,8 +116,8 @@ export class History {
   }
 
   /**
-   * The longest time between two samples that a chart still connects with a line. The limit follows the recent sampling
-   * interval, because the server samples less often than the page.
+   * If two samples are further apart than this, the chart shows a gap. The limit adapts to the interval between the
+   * last two samples, because samples recorded by the server are further apart than the page's own.
    */
   get #maxGapMs(): number {
     const [before, last] = this.times.slice(-2);
@@ -163,8 +163,10 @@ export class History {
   }
 
   /**
-   * Reduces the time resolution of old data. Looks at the newest sample at or before `oldSeconds`, and drops it if it
-   * is close in time to the previous sample. A sample with only null values is kept, because it marks a gap.
+   * Drops at most one old sample, to lower the time resolution of old data. The candidate is the newest sample at or
+   * before `oldSeconds`. It is dropped if it is close in time to the previous sample.
+   *
+   * A sample with only null values is kept, because it marks a gap.
    */
   #thin(oldSeconds: number): void {
     const old = this.times.findLastIndex((time) => time <= oldSeconds);

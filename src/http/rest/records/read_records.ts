@@ -59,9 +59,10 @@ export function recordsOf(
 }
 
 /**
- * Rejects writes to the topic that stores stream programs. A stream program runs with the permissions of the principal
- * that wrote it to this topic. Records sent over HTTP are written as the node's own principal, so such a program would
- * get all of the node's permissions.
+ * Rejects writes to the topic that stores stream programs, to prevent privilege escalation.
+ *
+ * A stream program runs with the permissions of the principal that wrote it. The node writes HTTP records as its own
+ * principal, so a program sent over HTTP would get all of the node's permissions.
  */
 function refusePrograms({ topic }: Destination): void {
   if (topic !== PROGRAMS_TOPIC) return;

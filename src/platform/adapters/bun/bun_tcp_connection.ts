@@ -12,8 +12,10 @@ import { cork, receive, sendBefore, sendFile, sendUnpaced } from "../linux_calls
 import { networkError, systemError } from "../network/network_errors.ts";
 
 /**
- * When sendfile stops early, this many bytes are written with Bun's own `write`. Bun signals that a full socket is
- * writable again (`drain`) only after its own `write` was incomplete.
+ * The number of bytes to send with Bun's `write` after sendfile has filled the socket.
+ *
+ * This extra write is needed to learn when the socket has space again: Bun emits `drain` only after an incomplete
+ * `write`, and does not know about sendfile.
  */
 const PROBE_BYTES = 16384;
 
@@ -31,9 +33,10 @@ export class BunTcpConnection extends BunConnection {
   #isPaced = false;
 
   /**
-   * Pauses the socket until {@link take} is called. Bun accepts all pending connections in one iteration of the event
-   * loop, and there may be hundreds. Without the pause, Bun would read the data of all these connections in the next
-   * iteration and delay other work.
+   * Pauses a newly accepted socket until {@link take} is called.
+   *
+   * Bun may accept hundreds of connections in one iteration of the event loop. Without the pause, it would read from
+   * all of them in the next iteration, and delay other work.
    */
   wait(): void {
     this.socket.pause();
@@ -81,8 +84,8 @@ export class BunTcpConnection extends BunConnection {
    * Sends as much of the file range as the socket accepts, skipping the first `done` bytes. Returns the number of bytes
    * sent.
    *
-   * If the socket is full, this method writes a few more bytes with Bun's own `write`, and waits for Bun's `drain`
-   * event. Bun emits that event only after its own `write` was incomplete.
+   * If the socket is full, waits for Bun's `drain` event. Bun emits that event only after an incomplete `write`, so
+   * this method first sends a few more bytes with `write`.
    */
   async #sendSome(descriptor: number, range: FileRange, done: number): Promise<number> {
     if (!range.isIntact()) throw this.#changed();
@@ -120,12 +123,13 @@ function readPart(
 }
 
 /**
- * Returns `before` followed by the first bytes of the file range, up to the next page boundary. Returns null if these
- * bytes cannot be read. The caller sends the result first, so that sendfile starts at a page boundary.
+ * Returns `before` plus the bytes of the file range up to the next page boundary; null if they cannot be read. The
+ * caller sends these bytes first, so that sendfile starts at a page boundary.
  *
- * The alignment avoids a stall of 40 ms on loopback. Linux sends at most 16 pages of a file at once. If the first page
- * is partial, the TCP segment is not full. The receive buffer of a Kafka consumer holds only two segments. After a
- * short segment, the next segment does not fit, and Linux is slow to tell the sender that the buffer has space again.
+ * Without this alignment, a loopback connection can stall for 40 ms:
+ * - Linux sends at most 16 pages of a file at once. If the first page is partial, the TCP segment is short.
+ * - A Kafka consumer's receive buffer holds only two segments. After a short segment, the next one does not fit.
+ * - Linux is then slow to tell the sender that the buffer has space again.
  */
 function withFirstBytes(descriptor: number, range: FileRange, before: Uint8Array): Uint8Array | null {
   const missing = Math.min((PAGE_BYTES - range.position % PAGE_BYTES) % PAGE_BYTES, range.byteLength);

@@ -25,8 +25,8 @@ class BunTlsConnection extends BunConnection {
 
   onHandshake(socket: BunTlsSocket<SocketData>, isDone: boolean, error: Error | null): void {
     const isOtherHost = (error as { code?: unknown } | null)?.code === "ERR_TLS_CERT_ALTNAME_INVALID";
-    // A host name mismatch does not fail the handshake here. Bun always reports a mismatch, but Sluice checks the host
-    // name itself later.
+    // Ignores Bun's host name check, which always reports a mismatch here. Sluice checks the host name itself after the
+    // handshake.
     if (!isDone && !isOtherHost) return this.#agreement.reject(handshakeError(this.remote, error));
     const peer = socket.getPeerCertificate()?.raw ?? null;
     this.#agreement.resolve({

@@ -1,6 +1,8 @@
 /**
- * Serves plain HTTP with Deno.serve. Sluice's own HTTP server would need 1.8 times as much CPU on Deno for a small REST
- * produce request. On Deno, that server is therefore used only for TLS. On Bun and Node, it is always used.
+ * Serves plaintext HTTP on Deno with Deno.serve.
+ *
+ * Bun, Node, and TLS on Deno use Sluice's own HTTP server instead. On Deno, that server needs 1.8 times as much CPU as
+ * Deno.serve for a small REST produce request.
  */
 
 import type { Http, HttpHandler, HttpRequestInfo, HttpServer, HttpTls } from "../../http.ts";

@@ -1,6 +1,7 @@
 /**
- * Sends two kinds of requests that `fetch` cannot send on any runtime: requests with their own TLS keys and trusted
- * certificates, and requests that bypass the proxy configured in the environment.
+ * Sends HTTP requests without `fetch`. This is needed for two things that `fetch` does not support:
+ * - using a client certificate or trusted certificates for a single request
+ * - bypassing the proxy that is configured in the environment
  */
 
 import { Agent, type IncomingMessage, request as httpRequest } from "node:http";

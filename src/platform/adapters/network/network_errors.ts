@@ -71,8 +71,8 @@ export function networkError(action: string, address: Address, cause: unknown): 
 }
 
 /**
- * Creates the error for an HTTP request that got no response. Runtimes put the real reason in `cause`, or wrap it in a
- * message that also gives advice.
+ * Creates the error for an HTTP request that got no response. Extracts the real reason, which the runtime puts either
+ * in `cause` or inside a longer message.
  */
 export function fetchError(thrown: unknown): Error {
   const cause = (Object(thrown) as { cause?: unknown }).cause ?? thrown;

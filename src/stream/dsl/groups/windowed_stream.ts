@@ -95,9 +95,13 @@ function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<W
 }
 
 /**
- * The records of a stream, grouped by key and window. Aggregates skip records without a key. They also skip a late
- * record if the `grace` period of its window is over. Sliding windows also skip records without a value. Results stay
- * in a store with a changelog until the grace period of their window is over.
+ * The records of a stream, grouped by key and window. A window's result stays in a store with a changelog until the
+ * window's `grace` period is over.
+ *
+ * Aggregates skip:
+ * - records without a key
+ * - records that arrive after the grace period of their window
+ * - records without a value, in sliding windows only
  */
 export class WindowedStream<K, V> {
   readonly #made: StreamParts;
@@ -166,12 +170,12 @@ export class WindowedStream<K, V> {
 }
 
 /**
- * The records of a stream, grouped by key and session window. A record can fill the gap between two sessions. The two
- * sessions are then merged into one, so aggregates need a merge function.
+ * The records of a stream, grouped by key and session window.
  *
- * Aggregates skip records without a key, and late records whose session has closed. A session closes when the
- * inactivity gap plus `grace` has passed since its last record. Until then, the session's result stays in a store with
- * a changelog.
+ * A new record can connect two sessions, which then become one session. Aggregates therefore need a merge function.
+ *
+ * A session closes when the inactivity gap plus `grace` has passed since its last record. Until then, its result stays
+ * in a store with a changelog. Aggregates skip records for closed sessions, and records without a key.
  */
 export class SessionWindowedStream<K, V> {
   readonly #made: StreamParts;

@@ -50,7 +50,10 @@ export function storeFor(
 interface KeyedAggregate {
   readonly kind: string;
   readonly options: AnyOptions;
-  /** Whether the results have the same type as the input values. If so, they use the same serde. */
+  /**
+   * Whether the aggregate has the same type as the input values. If so, the aggregate uses the serde of the input
+   * values by default.
+   */
   readonly isOfValues: boolean;
   readonly code: object;
   readonly make: (state: TableState) => MakeStep;
@@ -77,7 +80,10 @@ export function aggregateOf(
 export interface TableOptions extends AnyOptions {
   /** The name suffix of the table's store. */
   readonly kind: string;
-  /** Whether the table always has a store. If false, it has one only when an operator looks up rows. */
+  /**
+   * Whether the table always has a state store. If false, the store is created only if an operator needs to look up
+   * rows.
+   */
   readonly isKept: boolean;
   /** The source topic. Set only if its records have exactly the same bytes as the rows of this table. */
   readonly source?: TopicName;
@@ -86,8 +92,8 @@ export interface TableOptions extends AnyOptions {
 /** Builds a table that holds the last value of each key of a stream. */
 export function tableOf(made: Parts, { kind, isKept, ...options }: TableOptions): TableParts {
   const serdes = chosenSerdes(options, made);
-  // Reserves the store's name even if no store is needed. Default store names are numbered in order. Without the
-  // reservation, a later program version that needs this store would rename other stores.
+  // Reserves the store's name even if no store is needed, to keep the names of other stores stable. Default names are
+  // numbered in order, so adding this store in a later program version would otherwise renumber the stores after it.
   const store = storeFor({ ...made, ...serdes }, kind, options);
   const state: TableState = { store: null, sendsPrevious: false };
   const hasVersions = options.history !== undefined;
@@ -115,7 +121,10 @@ export function tableOf(made: Parts, { kind, isKept, ...options }: TableOptions)
 
 interface TableJoinOptions {
   readonly isLeft: boolean;
-  /** The user's functions: `[joiner]`, or `[keySelector, joiner]` for a global table. */
+  /**
+   * The functions that the user passed to the join. A join with a global table has `[keySelector, joiner]`; any other
+   * join has `[joiner]`.
+   */
   readonly how: readonly Joiner[];
 }
 

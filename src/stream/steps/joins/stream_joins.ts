@@ -62,10 +62,10 @@ function* unmatchedRecords(join: StreamJoin, task: TaskParts): Generator<Unmatch
 }
 
 /**
- * Returns a function that emits the unmatched records whose join window has closed.
+ * Returns a function that emits the records that found no match before their join window closed.
  *
- * The function scans each side in time order, and stops at the first record whose window is still open. As in Kafka
- * Streams, it does not scan again until that window closes. This saves work, but some records are emitted slightly
+ * The function scans each of the two streams in time order, up to the first window that is still open. The next scan
+ * happens only after that window has closed, as in Kafka Streams. This saves work, but emits some records slightly
  * late.
  */
 function releasing(join: StreamJoin, task: TaskParts, next: Step) {

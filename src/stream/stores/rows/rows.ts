@@ -19,13 +19,14 @@ interface Entry {
   held: Held | null;
   timestamp: number;
   /**
-   * Whether the row's last change has yet to be written to the changelog. `isUnsaved` says the same for the disk table.
+   * Whether the row's last change must still be written to the changelog (`isUnlogged`) or to the table on disk
+   * (`isUnsaved`).
    */
   isUnlogged: boolean;
   isUnsaved: boolean;
   /**
-   * Whether the changelog may hold an earlier value of the row. If false, removing the row needs no tombstone.
-   * `wasSaved` says the same for the disk table.
+   * Whether an earlier value of the row may exist in the changelog (`wasLogged`) or in the table on disk (`wasSaved`).
+   * If the changelog has none, removing the row needs no tombstone.
    */
   wasLogged: boolean;
   wasSaved: boolean;
@@ -85,8 +86,9 @@ export class Rows {
    */
   #missingId: string | null = null;
   /**
-   * The number that identifies this table in the shared Bloom filter of evicted ids. Null if the filter cannot be used,
-   * because the disk has rows whose ids were never added to the filter.
+   * This table's number in the Bloom filter that all tables share. The filter records the ids of rows that were evicted
+   * from the cache. Null if this table cannot use the filter, because it has rows on disk that the filter does not
+   * know.
    */
   #owner: number | null = null;
   usedBytes = 0;
@@ -127,7 +129,10 @@ export class Rows {
     return cell;
   }
 
-  /** Sets a row and queues the change for the changelog. A null `held` removes the row. */
+  /**
+   * Sets a row to the serialized value `held`, or removes the row if `held` is null. Queues the change for the
+   * changelog.
+   */
   put(id: string, held: Held | null, timestamp: number): void {
     const entry = this.#change(id, held, timestamp);
     if (!entry.isUnlogged) this.#unlogged.push(entry);

@@ -35,8 +35,8 @@ export interface StoredCluster {
   /** The time of the most recent backup, in Unix milliseconds. Segment uploads are not considered. */
   readonly copiedMs: number;
   /**
-   * The controller terms of the cluster that last wrote to the store. Objects from other terms are ignored, because
-   * another cluster with the same id wrote them.
+   * Identifies the cluster that last wrote to the store, by the random ids of its controller terms. Each stored object
+   * names a term. An object with an unlisted term is ignored, because another cluster with the same id wrote it.
    */
   readonly history: History;
   readonly partitions: readonly RecoveredPartition[];
@@ -63,9 +63,11 @@ export function partitionKey(topicId: Uuid, index: number): string {
 const TOPICS = 8;
 
 /**
- * Reads the state of a cluster from remote storage. The records of complete segments are not read. If several clusters
- * share the store, `wanted` selects one by id. Throws {@link UsageError} if there is no such cluster, and `DecodeError`
- * for corrupt objects. Also throws `StoreError`.
+ * Reads the state of a cluster from remote storage, without downloading the records of complete segments. If several
+ * clusters share the store, `wanted` selects one by id.
+ *
+ * Throws {@link UsageError} if there is no such cluster, `DecodeError` for a corrupt object, and `StoreError` if the
+ * store fails.
  */
 export async function findCluster(
   store: ObjectStore,
@@ -122,8 +124,8 @@ async function readSnapshot(store: ObjectStore, key: string) {
 }
 
 /**
- * Collects the controller terms from the object names, for a store that has no recorded list of terms. With the
- * resulting history, all objects are accepted.
+ * Builds a `History` (a list of controller term ids) that accepts all the given objects, by collecting the term id from
+ * each object's name. Used if the store does not record such a list.
  */
 function historyOfObjects(
   backups: readonly StoredObject[],

@@ -50,8 +50,8 @@ export async function stayAfterAll(
 /** The retry delay when the other brokers cannot take this broker's replicas. */
 const RETRY_MS = 10_000;
 /**
- * The interval between checks for whether the logs of moved partitions have been deleted, and the maximum number of
- * these checks.
+ * After its replicas have moved, the broker waits until its local logs are deleted. It checks at this interval, at most
+ * `MAX_CHECKS` times.
  */
 const CHECK_INTERVAL_MS = 100;
 const MAX_CHECKS = 300;
@@ -68,8 +68,8 @@ export async function leaveForGood(
   const { platform: { disk, timers } } = context;
   let isStopping = false;
   void run.stopped.then(() => isStopping = true);
-  // `takeOut` gets a `Process` on which signal handlers have no effect. Otherwise Ctrl-C would print a hint that is
-  // meant for users of the CLI commands. The replica moves continue even if this process exits.
+  // Disables the signal handlers of `takeOut`. On Ctrl-C, they would print a hint that makes sense only when a user
+  // runs it as a CLI command. The replica moves continue even if this process exits.
   const process = { ...context.process, onSignal: () => () => {} };
   const options = { node: node.id, fewerReplicas: true, throttle: undefined, yes: false };
   const cluster = node.openClient("sluice-broker");
@@ -87,8 +87,8 @@ export async function leaveForGood(
   try {
     await disk.writeFileAtomic(`${run.directories[0]}/${LEAVING}`, new Uint8Array(0));
   } catch (error) {
-    // The broker can leave without the marker file, so a warning is enough. The file is needed only to uncordon the
-    // broker if the removal is cancelled.
+    // This failure does not stop the broker from leaving. The file is needed only if the user cancels the removal: it
+    // then shows that the broker must be uncordoned.
     run.logger.warn("failed to record that this broker is leaving", { reason: messageOf(error) });
   }
   run.logger.info("moving all replicas to other brokers before leaving the cluster");

@@ -1,8 +1,8 @@
 /**
- * Runs several brokers on one machine, so that they look like one node from outside. Each broker is a separate process
- * and has some of the partitions. Clients discover the brokers through Metadata requests. The first broker acts like a
- * single node: it has the configured ports, the HTTP server and, if configured, the controller. The other brokers join
- * it.
+ * Runs several broker processes on one machine and manages them like a single node.
+ *
+ * The first broker has the configured ports, the HTTP server and, if configured, the controller. The other brokers join
+ * its cluster. Clients discover them through Metadata requests.
  */
 
 import type { BrokerConfig } from "../../../../config/broker_config.ts";
@@ -86,8 +86,8 @@ export class Machine {
   /**
    * Chooses the ports of all brokers before any broker starts. Throws `UsageError` if that fails.
    *
-   * A deployed stream program receives the brokers' local addresses only once, when it starts. The first broker starts
-   * its programs before the other brokers are running, so their ports must already be known.
+   * The ports are needed this early for deployed stream programs. A program gets the brokers' addresses only when it
+   * starts, and the first broker starts programs before the other brokers are running.
    */
   #planRoutes(): void {
     const hostName = this.#context.process.hostName();
@@ -98,8 +98,8 @@ export class Machine {
   }
 
   /**
-   * Starts the brokers that are not running yet. This includes brokers beyond `broker.cores` if they still have data
-   * from an earlier run.
+   * Starts the brokers that are not running yet. If `broker.cores` was lowered, also starts the surplus brokers that
+   * still have data on disk.
    */
   async #grow(): Promise<void> {
     if (this.#isStopping) return;
@@ -231,8 +231,8 @@ export class Machine {
   }
 
   /**
-   * Adds local routes for one broker, and then sends all routes to every broker. An old route of that broker is kept
-   * unless a new route has the same advertised address.
+   * Updates the routes to one broker, and then sends the full list of routes to every broker. A route maps an
+   * advertised address to a local address. A new route replaces only the old route for the same advertised address.
    */
   #route(core: number, routes: readonly LocalRoute[]): void {
     const isReplaced = (old: LocalRoute) =>

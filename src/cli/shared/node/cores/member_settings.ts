@@ -42,9 +42,9 @@ export function withSettings(config: BrokerConfig, settings: MemberSettings): Br
 }
 
 /**
- * Returns the config overrides of the machine's first broker. If the operating system chose the broker's ports, the
- * overrides keep these ports across restarts. For an ephemeral node, the overrides also name the temporary data
- * directory.
+ * Returns the config overrides of the machine's first broker. They keep two things the same when the broker restarts:
+ * - the ports that the operating system chose
+ * - the temporary data directory of an ephemeral node
  */
 export function firstSettings(config: BrokerConfig, ports: Ports): MemberSettings {
   const settings: Record<string, string | null> = {};
@@ -70,9 +70,9 @@ export function listenerSettings(config: BrokerConfig, core: number, ports: Port
     port: ports.of(core, one),
   }));
   const advertised = listeners.flatMap(({ name, address, advertised, port }) =>
-    // If this broker listens N ports above the configured port, its advertised port is also raised by N. This suits
-    // users who forward a range of consecutive ports. A listener with port 0 gets no advertised address, because a
-    // random port cannot be forwarded.
+    // Raises the advertised port by the same amount as the listening port, so that users can forward one range of
+    // consecutive ports. A listener with port 0 gets no advertised address, because its random port cannot be
+    // forwarded.
     advertised === null || address.port === 0
       ? []
       : [`${name}://${formatAddress({ ...advertised, port: advertised.port + port - address.port })}`]

@@ -1,9 +1,10 @@
 /**
- * Converts groups between the classic and the consumer protocol during a rolling upgrade or downgrade of their members
- * (KIP-848).
+ * Converts a group between the classic protocol and the consumer protocol (KIP-848), so that its members can be
+ * upgraded or downgraded one at a time.
  *
- * A classic group becomes a consumer group when the first consumer-protocol member joins. The other members continue
- * unchanged. The group becomes classic again when the last consumer-protocol member leaves.
+ * - A classic group is converted when the first member joins with the consumer protocol. The classic members keep
+ *   working.
+ * - The group is converted back when the last member with the consumer protocol leaves.
  */
 
 import { sum } from "../../../../core/collections/lists.ts";
@@ -83,9 +84,10 @@ export function upgraded(shard: GroupShardState, classic: ClassicGroup): FoundGr
 }
 
 /**
- * Finds the partitions that a member still owns but that are no longer assigned to anybody, and marks them as pending
- * revocation. A cooperative member (KIP-429) keeps reading such partitions until it has revoked them. They become free
- * when the member rejoins and no longer reports them as owned.
+ * Marks a member's partitions as pending revocation if the member still owns them but they are assigned to nobody.
+ *
+ * A cooperative member (KIP-429) may still be reading these partitions. Other members can get them only after this
+ * member rejoins without them.
  */
 function awaitRevocation(group: ConsumerGroup, member: ConsumerMember, held: NamedPartitions): void {
   const unassigned = held.map(({ topicId, partitions }) => ({
@@ -138,11 +140,11 @@ export function downgrade(
   const assignments = new Map(
     Array.from(classic.members.values(), (member) => [member.memberId, member.assignment]),
   );
-  // Skips the downgrade if the members do not fit into the single record of a classic group. A consumer group has no
-  // such limit, because each member has its own records.
+  // A classic group stores all its members in one record, so the downgrade is skipped if that record would be too
+  // large. (A consumer group has separate records for each member.)
   if (sum(Array.from(classic.members.values(), mostBytesOf)) > shard.config.maxRecordBytes) return false;
-  // The group needs a rebalance, because these assignments may omit partitions. So the record is written without a
-  // leader: a coordinator that loads such a record after a failover also starts a rebalance.
+  // The converted group must rebalance, because its assignments may omit partitions. The record therefore names no
+  // group leader. After a failover, the missing leader tells the new coordinator to start that rebalance.
   const records = [...group.tombstones(), groupMetadataRecord(classic, assignments, null)];
   shard.write(groupId, records, onSettled, () => {
     // If the consumer group still exists, the append has failed and the downgrade is abandoned.

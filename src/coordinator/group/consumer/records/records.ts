@@ -46,8 +46,8 @@ export function patternRecord(
   return {
     type: "pattern",
     key: { groupId, regularExpression: pattern },
-    // Kafka uses `version` for the version of the metadata that the pattern was matched against. Sluice writes 0, so a
-    // Kafka broker that loads this record matches the pattern again.
+    // In Kafka, `version` says which metadata version was used to resolve the pattern to topics. Sluice writes 0, so
+    // that a Kafka broker resolves the pattern again when it loads this record.
     value: { topics: [...topics], version: 0, timestamp: timestampMs },
   };
 }
@@ -170,8 +170,8 @@ function applyCurrent(
 }
 
 /**
- * Reads a member's partitions from its record, each with the epoch in which it was assigned. Records from before Kafka
- * 4.3 lack these epochs, so the member epoch is used as an upper bound.
+ * Reads a member's partitions from its record, each with the epoch in which it was assigned. Kafka before 4.3 did not
+ * store these epochs. For such records the member epoch is used, which is never lower than the real value.
  */
 function readPartitions(
   topics: ConsumerGroupCurrentMemberAssignmentValue["assignedPartitions"],

@@ -38,8 +38,8 @@ function inWords({ name, value }: Pick<Config, "name" | "value">): string | null
 interface Owner {
   readonly address: string;
   /**
-   * The value of a config's `source` field if the config is set directly on this resource. `words` is the label that
-   * the table shows for such a config.
+   * Describes configs that are set directly on this resource. `source` is the config source that the API reports for
+   * them, and `words` is their label in the table.
    */
   readonly source: string;
   readonly words: string;

@@ -74,7 +74,7 @@ export const topicShapes = computed(() => topicsOf(layout.value, null, null));
 /** The partitions of {@link topicShapes}. */
 export const partitionShapes = computed(() => topicShapes.value.flatMap(({ partitions }) => partitions));
 
-/** Whether the cluster runs deployed programs, and the user may see their topic. */
+/** Whether the user can see the topic that stores deployed stream programs. False if the cluster has no such topic. */
 export const runsPrograms = computed(() =>
   layout.value?.topics.some(({ name }) => name === PROGRAMS_TOPIC) === true
 );
