@@ -58,9 +58,11 @@ export interface OperationDefinition<Fields extends Shape, Output> {
   readonly summary: string;
   readonly description?: string;
   /**
-   * The rights that the caller needs. Each right is checked on the resource that is named in the input field `topic`,
-   * `group` or `transactionalId`. If the input names no resource, topic rights are checked on all topics, and cluster
-   * rights on the cluster.
+   * The rights that the caller needs. A right is checked on the resource that the input names in its field `topic`,
+   * `group` or `transactionalId`.
+   *
+   * If the input names no topic, the caller needs each topic right on all topics. Cluster rights are checked on the
+   * cluster.
    */
   readonly needs: readonly Right[];
   readonly input: Fields;
@@ -89,8 +91,10 @@ export interface OperationDefinition<Fields extends Shape, Output> {
   isDryRun?(input: ShapeOf<Fields>): boolean;
   /**
    * The slowest kind of server that the operation waits for. The default is "broker" for GET, and "controller" for
-   * other methods. The REST API uses this value to choose a connection, because a slow request delays all later
-   * requests on the same connection.
+   * other methods.
+   *
+   * The REST API chooses a Kafka connection by this value. Slow and fast requests should not share a connection,
+   * because a slow request delays all requests behind it.
    */
   readonly waitsFor?: "broker" | "coordinator" | "controller";
   run(cluster: Cluster, input: ShapeOf<Fields>, caller: Caller): Promise<NoInfer<Output>>;

@@ -1,11 +1,15 @@
 /**
- * Schemas for the inputs and outputs of operations. Each schema parses and validates a value, describes the value in
- * the OpenAPI document (JSON Schema 2020-12), and provides its TypeScript type. Reading a valid value allocates only
- * the result. The path of a field is built only for an error.
+ * Schemas for the inputs and outputs of operations. A schema does three things:
+ * - It parses and validates a value.
+ * - It describes the value in the OpenAPI document (JSON Schema 2020-12).
+ * - It provides the value's TypeScript type.
  *
- * We tried @hono/zod-openapi 1.6 on the route that creates topics, and decided against it. The library would save about
- * 200 of the 600 lines here and in openapi.ts. But it adds 400 kB to the executable, and loading it takes 47 ms of
- * processor time instead of 4 ms. It also has three problems that would each need a workaround:
+ * Parsing a valid value allocates only the result. The path of a field is built only for an error.
+ *
+ * We decided against the library @hono/zod-openapi 1.6, after trying it on the route that creates topics. It would save
+ * about 200 of the 600 lines here and in openapi.ts, but it has these problems:
+ * - It adds 400 kB to the executable.
+ * - Loading it takes 47 ms of processor time, compared with 4 ms for this code.
  * - It rounds 64-bit integers.
  * - It rejects other spellings of a field, such as `num_partitions`.
  * - Its error messages omit the value and the allowed range.

@@ -1,7 +1,10 @@
 /**
- * The configs of a broker or controller. A value comes from the dynamic configs of this broker or of the whole cluster
- * (KIP-226), from the static configs, or from the defaults. After each change, all values are computed and stored in a
- * frozen object, so reading a config is just a property access.
+ * The configs of a broker or controller. A value comes from one of these sources:
+ * - the dynamic configs of this broker, or of the whole cluster (KIP-226);
+ * - the static configs;
+ * - the defaults.
+ *
+ * All values are computed again after each change, so reading a config is just a property access.
  */
 
 import { assert } from "../core/assert.ts";
@@ -160,8 +163,8 @@ export class BrokerConfig {
   }
 
   /**
-   * Recomputes all config values, and passes the names of the changed configs to the `onChange` callbacks.
-   * `ofListeners` adds the configs whose value changed only for one network listener.
+   * Recomputes all config values, and calls the `onChange` callbacks with the names of the changed configs. The names
+   * in `ofListeners` also count as changed: these configs have a new value for a single network listener.
    */
   #refresh(ofListeners: ReadonlySet<string> = new Set()): void {
     const before = this.#values;

@@ -10,9 +10,9 @@ import type { ControllerContext } from "./context.ts";
 type Report = Pick<BrokerHeartbeatRequest, "brokerId" | "storeTerms">;
 
 /**
- * Returns whether a heartbeat changes the metadata about remote storage. That metadata lists the brokers that use the
- * storage. It also lists the cluster's terms: unique ids, of which each active controller adds one (see
- * core/store_terms.ts). Always false without remote storage.
+ * Returns whether a heartbeat changes the metadata about remote storage. Always false without remote storage.
+ *
+ * That metadata has two lists: the brokers that use the storage, and the cluster's terms (see core/store_terms.ts).
  */
 export function changesStoreUse(
   controller: ControllerContext,
@@ -26,9 +26,10 @@ export function changesStoreUse(
 /**
  * Returns the records that update the remote storage metadata after a heartbeat.
  *
- * At its first heartbeat, each active controller adds a new term to that metadata. A term is a unique id that
- * distinguishes this cluster from a cluster restored from a copy of its disks. The term is written before the
- * controller unfences any broker, so an unfenced broker always knows it.
+ * When a new active controller receives its first heartbeat, it adds a term to that metadata. A term is a random id
+ * that distinguishes this cluster from its restored copies.
+ *
+ * The controller writes the term before it unfences any broker, so an unfenced broker always knows the term.
  */
 export function storeUseChanges(
   controller: ControllerContext,
@@ -49,9 +50,8 @@ export function storeUseChanges(
 function compare({ quorum }: ControllerContext, image: MetadataImage, { brokerId, storeTerms }: Report) {
   const use = storeUseOf(image);
   const { terms } = use;
-  // Finds the terms (ids of periods in the cluster's history) that the broker reports but the metadata lacks. The
-  // metadata can lose terms when most controllers are lost. These terms must be added back, because the brokers' logs
-  // still refer to them.
+  // Finds the terms (see core/store_terms.ts) that the broker knows but the metadata has lost. This can happen when
+  // most controllers are lost. The terms must be restored, because the brokers' logs still refer to them.
   const lost = [...new Set(storeTerms?.slice(0, MAX_TERMS))]
     .filter((term) => isTerm(term) && !terms.includes(term) && !isForgotten(term, terms));
   const hasStore = storeTerms !== null || terms.length > 0;

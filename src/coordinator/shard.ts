@@ -1,6 +1,8 @@
 /**
- * The shared types of all coordinators' step functions. A shard holds the state of one partition of its log. It takes
- * events and a time, and returns responses, records to append and the next deadline.
+ * The types that all coordinators share.
+ *
+ * A coordinator is divided into shards, one for each partition of its internal topic. A shard runs in steps. Each step
+ * takes an event and the current time, and returns responses, records to append and the next deadline.
  */
 
 import type { Long } from "../core/bytes/long.ts";
@@ -37,7 +39,7 @@ export interface ShardReply<Response> {
   readonly response: Response;
 }
 
-/** Records to append, in the order given. `appendId` counts up; appends go to the log in that order. */
+/** A list of records to append. Appends must be written to the log in the order of their increasing `appendId`. */
 export interface ShardAppend<Record> {
   readonly appendId: number;
   readonly records: readonly Record[];
@@ -52,8 +54,8 @@ export interface ShardTransaction {
   readonly producerId: Long;
   readonly producerEpoch: number;
   /**
-   * The token that shows that the transaction was verified with its coordinator (KIP-890). It is passed to the log with
-   * the records. Null if the transaction was already open in that log, and so needed no verification.
+   * Proof that the transaction coordinator has verified this transaction (KIP-890). The log receives it with the
+   * records. Null if no verification was needed, because the transaction was already open in that log.
    */
   readonly guard: object | null;
 }

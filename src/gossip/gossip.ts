@@ -1,15 +1,17 @@
 /**
- * Detects which nodes of a cluster are reachable, using SWIM (Das, Gupta, Motivala 2002). It includes the Lifeguard
- * additions (Dadgar, Phillips, Currey 2017) for nodes that are slow themselves. It is a pure step function: an event
- * and the time go in, effects come out.
+ * Detects which nodes of a cluster are reachable. The only purpose is to notice dead nodes sooner: membership comes
+ * from the metadata log, and gossip makes no decisions about records.
  *
- * Each node pings one other node at a time, round-robin, so the cost per node does not grow with the cluster. A node
- * that does not respond is also pinged through other nodes. If that fails too, the node is suspected, and all nodes are
- * notified. Only the suspected node can refute the suspicion, with a higher incarnation number. The node is declared
- * dead if it sends no refutation and enough other nodes also fail to reach it. It stays dead until it comes back.
+ * The protocol is SWIM (Das, Gupta, Motivala 2002):
+ * 1. Each node pings one other node at a time, round-robin, so the cost per node does not grow with the cluster.
+ * 2. If the target does not respond, other nodes are asked to ping it.
+ * 3. If that fails too, the target becomes a suspect, and all nodes are notified.
+ * 4. Only the suspect itself can refute the suspicion, by sending a higher incarnation number.
+ * 5. If it does not, and enough other nodes also fail to reach it, it counts as dead until it comes back.
  *
- * Membership comes from the metadata log, and gossip makes no decisions about records. The only effect of gossip is
- * that dead nodes are detected sooner.
+ * The Lifeguard additions (Dadgar, Phillips, Currey 2017) handle the case that the pinging node is slow itself.
+ *
+ * The code is a pure step function: it takes an event and the time, and returns effects.
  */
 
 import { assert } from "../core/assert.ts";
@@ -112,9 +114,11 @@ export class Gossip {
     let deadlineMs = circle.nextPingMs;
     for (const probe of circle.probes.values()) deadlineMs = Math.min(deadlineMs, probe.deadlineMs);
     for (const member of circle.members) deadlineMs = Math.min(deadlineMs, deathMs(circle, member));
-    // Never returns a time in the past, because the next step would then appear late and assume that the process was
-    // paused. A past deadline can occur when a node dies. The cluster is then smaller, so an older suspicion may
-    // suddenly have enough confirmations.
+    // Never returns a time in the past. The next step would appear to be late, and would wrongly assume that the
+    // process was paused.
+    //
+    // A deadline can move into the past when a node dies: a smaller cluster needs fewer confirmations to declare
+    // another suspect dead.
     return Math.max(circle.nowMs, deadlineMs);
   }
 }

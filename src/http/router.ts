@@ -1,7 +1,7 @@
 /**
- * The router of all HTTP servers: nodes, the schema registry, `sluice dashboard` and `sluice demo`. The permission
- * check uses the same matching code and route declarations as the router. Both therefore always select the same route
- * for a request.
+ * The router of all HTTP servers: nodes, the schema registry, `sluice dashboard` and `sluice demo`.
+ *
+ * The permission check finds a request's route with this same code, so it always checks the route that will run.
  */
 
 import { Problem } from "../admin/problem.ts";

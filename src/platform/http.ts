@@ -20,9 +20,10 @@ export interface HttpServer {
   /** The real address, with the assigned port instead of 0. */
   readonly address: Address;
   /**
-   * Stops accepting requests. Resolves when the running requests have their responses, or after `graceMs` milliseconds
-   * at the latest. The remaining requests are aborted, or end with the process. Handlers must end their own streaming
-   * responses.
+   * Stops accepting requests. Resolves when all running requests are answered, or after at most `graceMs` milliseconds.
+   *
+   * Requests that are still running then are aborted, or end when the process exits. Each handler is responsible for
+   * ending its streaming responses.
    */
   stop(graceMs: number): Promise<void>;
   /** Closes idle connections, where the runtime can. Returns whether it closed any. */
@@ -47,8 +48,8 @@ export function isEventStream(response: Response): boolean {
 export type HttpCredentials = Pick<TlsMaterial, "key" | "chain" | "trusted">;
 
 /**
- * PEM certificates that an HTTPS request trusts in addition to the runtime's authorities. The request still uses the
- * runtime's proxy.
+ * CA certificates in PEM format that an HTTPS request trusts, in addition to the runtime's default CAs. The runtime's
+ * proxy settings still apply to the request.
  */
 export interface ExtraAuthorities {
   readonly authorities: string;
@@ -65,22 +66,24 @@ export interface ReceivedAnswer {
 /** An HTTP server and client. */
 export interface Http {
   /**
-   * Starts a server. Rejects with `NetworkError` when the address is unavailable. A handler may take any time, and
-   * responses of the type {@link EVENT_STREAM} may stream without limit. Other connections are closed after two
-   * minutes without traffic.
+   * Starts a server. Rejects with `NetworkError` when the address is unavailable.
+   *
+   * A connection is closed after two minutes without traffic. This timeout does not apply while a handler is running,
+   * or to a response of the type {@link EVENT_STREAM}.
    */
   serve(address: Address, handler: HttpHandler, tls?: HttpTls): Promise<HttpServer>;
   /**
-   * Sends a request and resolves when the head of the response has arrived. Rejects when the server is unreachable.
-   * HTTPS uses the runtime's authorities unless `credentials` are given.
+   * Sends a request and resolves when the response headers have arrived. Rejects when the server is unreachable.
+   * Without `credentials`, HTTPS trusts the runtime's default CAs.
    */
   fetch(request: Request, credentials?: HttpCredentials | ExtraAuthorities | null): Promise<Response>;
   /** Like {@link fetch}, for plain HTTP to another process of this machine: it ignores HTTP_PROXY. */
   fetchDirect(request: Request): Promise<Response>;
   /**
-   * Sends a request without a body, and writes a large response to the start of `target` without blocking the event
-   * loop. Rejects with DecodeError if the response is longer than `target`. Implementations that serve responses from
-   * memory omit this method.
+   * Downloads a large response into `target`, from index 0, without blocking the event loop. The request must have no
+   * body. Rejects with DecodeError if the response does not fit into `target`.
+   *
+   * In-memory implementations omit this method.
    */
   receive?(request: Request, target: Uint8Array<SharedArrayBuffer>): Promise<ReceivedAnswer>;
 }

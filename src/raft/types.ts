@@ -14,9 +14,10 @@ export interface Endpoint {
 }
 
 /**
- * Identifies a replica by its node and its log directory (KIP-853). A node that lost its disk comes back with another
- * directory id. It then counts as a different replica, so it cannot vote as if it still had its log. The zero uuid
- * means that the directory is unknown.
+ * Identifies a replica by its node id and directory id (KIP-853). The zero uuid means that the directory is unknown.
+ *
+ * A node that lost its disk gets a new directory id, and so counts as a different replica. This prevents it from voting
+ * as if it still had its log.
  */
 export interface ReplicaKey {
   readonly id: NodeId;
@@ -87,14 +88,14 @@ export interface LogSummary {
   readonly logEndOffset: Offset;
   /** The start offset of each epoch in the log, in ascending order. Epochs before `logStartOffset` may be left out. */
   readonly epochStarts: readonly EpochStart[];
-  /** The newest snapshot. Its records below `logStartOffset` are no longer in the log. */
+  /** The newest snapshot. It replaces the records below `logStartOffset`, which the log no longer has. */
   readonly latestSnapshot: OffsetAndEpoch | null;
-  /** Voter sets of the newest snapshot (offset -1) and of the log, ascending by offset. */
+  /** The voter sets in ascending order of offset: the set in the newest snapshot (offset -1), then those in the log. */
   readonly voterSets: readonly VotersAt[];
   readonly kraftVersions: readonly KRaftVersionAt[];
   /**
-   * The end offset and epoch of the committed records, as this node saved them before its restart. If the log has lost
-   * records, this offset may be beyond the log's end.
+   * The offset and epoch at which the committed records ended, as saved before this node restarted. The offset may be
+   * beyond the log's end if the log has lost records.
    */
   readonly committed?: OffsetAndEpoch | null;
 }
@@ -108,8 +109,8 @@ export interface RaftConfig {
   /** This node's own endpoints. When it is the leader, it announces them to the other nodes. */
   readonly localEndpoints: readonly Endpoint[];
   /**
-   * False for a node that is only a broker: it observes, and is never a candidate, even if its key is in the voter
-   * set.
+   * False if the node is only a broker. Such a node is an observer. It never becomes a candidate, even if the voter set
+   * lists it.
    */
   readonly canBeVoter: boolean;
   /**
@@ -117,12 +118,13 @@ export interface RaftConfig {
    * format step. The list may be empty.
    */
   readonly bootstrapVoters: readonly Voter[];
-  /** The kraft.version that goes with `bootstrapVoters`: 1 when voters can change (KIP-853), 0 when static. */
+  /** The initial kraft.version: 1 if the voter set can change (KIP-853), or 0 if it is static. */
   readonly bootstrapKRaftVersion: number;
   /**
-   * If true, the first leader of a static voter list writes the voters' directory ids into the log before any metadata.
-   * A voter that later loses its disk gets a new directory id, and so cannot vote with its empty log. All voters must
-   * support kraft.version 1.
+   * If true, the first leader of a static quorum writes the voters' directory ids to the log, before any metadata. This
+   * requires all voters to support kraft.version 1.
+   *
+   * The ids prevent a voter that has lost its disk from voting with an empty log, because its directory id has changed.
    */
   readonly namesVoters?: boolean;
   /**
@@ -162,8 +164,9 @@ export interface RaftConfig {
 }
 
 /**
- * The role of a replica (KIP-595, KIP-996). A replica that has voted in the epoch and knows no leader is `unattached`
- * with a voted key. An observer is only ever unattached or a follower.
+ * The role of a replica (KIP-595, KIP-996). An observer is always `unattached` or a `follower`.
+ *
+ * There is no "voted" role: a replica that has voted but knows no leader is `unattached`, and remembers its vote.
  */
 export type Role = "unattached" | "prospective" | "candidate" | "leader" | "follower" | "resigned";
 

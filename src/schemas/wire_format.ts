@@ -33,8 +33,8 @@ const GUID_BYTES = 17;
 export const SCHEMA_HEADERS = { key: "__key_schema_id", value: "__value_schema_id" } as const;
 
 /**
- * Splits a key or value into its schema id and its data. The id is in a header or before the data. Returns null if
- * there is no id. False positives are possible, because any data that starts with the byte 0 or 1 can look like an id.
+ * Splits a key or value into its schema id and its data, or returns null if it has no id. The id is in a record header,
+ * or is a prefix of the bytes. Plain data that starts with the byte 0 or 1 may be mistaken for an id.
  */
 export function schemaDataOf(
   part: RecordPart,

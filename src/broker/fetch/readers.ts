@@ -22,8 +22,8 @@ const READ_COMMITTED = 1;
 const FIRST_RACK_VERSION = 11;
 
 /**
- * The maximum size of a fetch response to a consumer, even if the client allows more (Kafka's default is 50 MB). Other
- * requests must wait while a response is handed to the operating system.
+ * The maximum size of a fetch response to a consumer, even if the client allows more (Kafka's default is 50 MB). A
+ * larger response would delay other requests, because they must wait while the broker writes it to the socket.
  */
 const RESPONSE_BYTES = 16 * 1024 * 1024;
 /**
@@ -62,7 +62,7 @@ export interface FetchReader {
   mayRead(topic: string): boolean;
   /** Returns the offset up to which this reader may read the partition. */
   endOf(partition: Partition): number;
-  /** Returns the wait list that this reader joins when it waits for the partition's records at `fetchOffset`. */
+  /** Returns the wait list for a fetch at `fetchOffset`. The fetch joins this list while it waits for new records. */
   placeAt(partition: Partition, fetchOffset: number): FetchPlace;
   /**
    * Validates the fetch of one partition, and records the progress that a follower reports in it. Returns an error
@@ -70,16 +70,16 @@ export interface FetchReader {
    */
   onFetch(partition: Partition, wanted: FetchedPartition): number;
   /**
-   * Called when the reader's log has records that the local log lacks. Returns true if the reader must retry the fetch
-   * instead of truncating its log.
+   * Called when the sender of the Fetch has records that this broker's log lacks. Returns true if the sender must keep
+   * its records and retry the fetch, rather than truncate its log.
    */
   onAhead(partition: Partition): boolean;
   /**
-   * Returns a {@link Detour} if the reader must not get records of this partition now, otherwise null. `isFirst` is
-   * false when the request is read again after waiting.
+   * Returns the reason why the fetch gets no records of this partition now, or null if it may read them. `isFirst` is
+   * true for the first read of a request, and false when the fetch has waited and reads again.
    */
   detour(partition: Partition, wanted: FetchedPartition, isFirst: boolean): Detour | null;
-  /** Returns whether a later fetch might redirect this reader to a follower in its rack (KIP-392). */
+  /** Returns whether the broker might later redirect this consumer to a follower in the consumer's rack (KIP-392). */
   mayComeToPrefer(partition: Partition): boolean;
   /** Called with the number of record bytes that the reader receives. */
   onGiven(partition: Partition, bytes: number): void;

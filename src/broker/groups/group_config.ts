@@ -71,7 +71,7 @@ interface ShardSettings {
   readonly maxRecordBytes?: () => number;
 }
 
-/** Builds the configuration for the groups of one shard from the broker's configs and from `settings`. */
+/** Builds the group coordinator's configuration for one shard (one partition of `__consumer_offsets`). */
 export function groupConfigOf(config: BrokerConfig, settings: ShardSettings = {}): GroupConfig {
   const { overridesOf = () => undefined, maxRecordBytes = () => config.get("message.max.bytes") } = settings;
   const timesOf = (type: "consumer" | "share"): GroupTimes => {

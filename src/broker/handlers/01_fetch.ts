@@ -1,11 +1,14 @@
 /**
  * Fetch (1): reads record batches. Waits until `minBytes` bytes can be read or `maxWaitMs` has passed.
  *
- * v7+: incremental sessions (KIP-227). v9+: leader epochs are checked (KIP-320). v12+: divergence of a client's log is
- * reported (KIP-595). v13+: topics by id (KIP-516).
- *
  * The first batch is returned even if it exceeds the byte limits; otherwise a consumer could never get past a large
  * batch. If the fetch offset is inside a batch, the whole batch is returned.
+ *
+ * Versions:
+ * - v7+ has incremental sessions (KIP-227).
+ * - v9+ checks leader epochs (KIP-320).
+ * - v12+ reports where the client's log diverges from this log (KIP-595).
+ * - v13+ identifies topics by id (KIP-516).
  */
 
 import { runSteps } from "../../core/work/runner.ts";
@@ -65,8 +68,8 @@ function answer(
 ): Answer | Steps<Answer> {
   if (request.isRepair) return answerRepair(broker, request, context);
   const session = broker.fetchSessions.find(request.sessionId);
-  // Ends the wait of the session's previous request. Responses are sent in request order, so the waiting request would
-  // delay the response to the new request.
+  // If the session's previous request is still waiting for records, answers it now. Responses are sent in request
+  // order, so the previous request would otherwise delay this one.
   if (session?.nextEpoch === request.sessionEpoch) session.links.waiting?.finish();
   const reading = session?.reading ?? null;
   if (reading !== null) return answerAfter(reading, () => answer(broker, request, context));
@@ -183,8 +186,8 @@ function respond(broker: BrokerContext, fetch: Fetch, round: Round): FetchRespon
     if (read.isThrottled) session?.links.change(wanted);
     if (plan.incremental && !hasNews(wanted, read)) continue;
     countRead(broker, fetch.reader, wanted, read);
-    // A follower ignores the high watermark and log start offset in a response that reports a diverging epoch; it only
-    // truncates its log. So in that case, the session records both offsets as not sent.
+    // Remembers which high watermark and log start offset the follower knows. If the response has a diverging epoch,
+    // the follower only truncates its log and ignores both offsets. They are then stored as -1, meaning "not sent".
     const isTaken = read.divergingEpoch === undefined;
     wanted.toldHighWatermark = isTaken ? read.highWatermark : -1;
     wanted.toldLogStartOffset = isTaken ? read.logStartOffset : -1;

@@ -1,8 +1,10 @@
 /**
- * InitProducerId (22): gives an idempotent producer a new producer id. A transactional producer gets the producer id
- * and epoch that belong to its transactional id. This fences the previous producer (KIP-98). v3+: a client that
- * continues after an error sends its previous id and epoch (KIP-360). Version 6 (two-phase commit, KIP-939) is not
- * supported; Kafka itself marks it as unstable.
+ * InitProducerId (22): returns a producer id and epoch (KIP-98).
+ * - An idempotent producer gets a new producer id.
+ * - A transactional producer gets the producer id and epoch of its transactional id. This fences the previous producer.
+ * - Since v3, a client that recovers from an error sends its previous id and epoch (KIP-360).
+ *
+ * Version 6 (two-phase commit, KIP-939) is not supported; Kafka itself marks it as unstable.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";

@@ -1,7 +1,9 @@
 /**
- * Config checks that must run on this broker and not on a controller. They check that files are readable, that
- * addresses are free, and that logger levels are valid. As in Kafka, each resource is rejected separately. A client
- * sees the reason for a rejection only if it has permission to change the resource.
+ * Checks the parts of a config change that only this broker can check, not a controller: that files are readable, that
+ * addresses are free, and that logger levels are valid.
+ *
+ * As in Kafka, each resource of a request is accepted or rejected separately. The reason for a rejection is shown only
+ * to a client that may change the resource.
  */
 
 import { applyChanges } from "../../config/changes/alter.ts";
@@ -31,8 +33,8 @@ export function configsRequest(api: Api, request: unknown): AlterRequest | null 
 }
 
 /**
- * Checks a config change on this broker before it goes to the controller. Logger changes and rejected resources are
- * answered locally; `ask` forwards the rest.
+ * Checks a config change on this broker, and then calls `ask` to forward it to the controller. This broker answers two
+ * kinds of resources itself and does not forward them: loggers, and resources that fail the check.
  */
 export async function checkedConfigs(
   broker: BrokerContext,

@@ -105,7 +105,7 @@ function tryAppend(
   return answer;
 }
 
-/** Runs the admission steps of the topic on a batch. Returns null if the batch may be appended. */
+/** Runs the topic's checks on a produced batch. Returns null if the batch may be appended. */
 function admit(offer: Offer, prepared: Prepared | undefined): Verdict {
   const { steps, rechecks } = offer.partition.settings.admission;
   if (prepared !== undefined) {
@@ -122,8 +122,9 @@ function admit(offer: Offer, prepared: Prepared | undefined): Verdict {
 }
 
 function refusalOfLog({ broker, partition, data }: Offer, refused: AppendRefused): PartitionResult {
-  // Does not return OUT_OF_ORDER_SEQUENCE_NUMBER if this broker may have lost leadership. The batches that seem to be
-  // missing may be on the new leader. Producers treat this error as data loss, and librdkafka treats it as fatal.
+  // If this broker may no longer be the leader, returns NOT_LEADER_OR_FOLLOWER instead of OUT_OF_ORDER_SEQUENCE_NUMBER.
+  // The sequence gap may not be real, because the missing batches may be on the new leader. A false sequence error is
+  // harmful: producers treat it as data loss, and librdkafka treats it as fatal.
   const isDoubtful = refused.error === "out-of-order-sequence" && !broker.isInTouch();
   const errorCode = isDoubtful ? ErrorCode.NOT_LEADER_OR_FOLLOWER : appendErrorCode[refused.error];
   const refusal = { ...refuse(data.index, errorCode, refused.message), recordErrors: errorsOf(refused) };

@@ -1,4 +1,4 @@
-/** The dependencies of a partition: its name, the settings of its topic, and its listeners. */
+/** The dependencies of a partition: its name, the settings of its topic, and the callbacks for its events. */
 
 import type { Uuid } from "../../core/ids.ts";
 import type { Clock } from "../../platform/platform.ts";
@@ -34,8 +34,8 @@ export interface PartitionContext extends LeaderContext {
   /** Called when the leader wants to change the ISR. {@link Partition.proposeIsr} returns the new ISR. */
   readonly onIsrWish: (partition: Partition) => void;
   /**
-   * Called when the partition starts or suspends its work as leader or follower without a metadata change, for example
-   * around a log repair.
+   * Called when this replica starts or stops acting as leader or follower although the metadata has not changed. This
+   * happens, for example, before and after a log repair.
    */
   readonly onLateRole: (partition: Partition) => void;
   /** Called when the partition's log is damaged or has gone offline. */

@@ -1,10 +1,11 @@
 /**
- * Fetches all partitions whose leader is one particular broker, using one connection and one incremental fetch session.
- * The next request is sent as soon as the records are appended, because its fetch offsets acknowledge the records to
- * the leader.
+ * Replicates all partitions that one leader broker leads, using one connection and one incremental fetch session.
  *
- * A partition may be added while a request is waiting at the leader. A second request is then sent at once, so that the
- * new partition is not delayed.
+ * After appending the fetched records, the follower sends the next request at once. The leader needs that request,
+ * because its fetch offsets acknowledge the records.
+ *
+ * A partition may be added while a request is waiting at the leader. The follower then sends a second request at once,
+ * so that the new partition is not delayed.
  */
 
 import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";
@@ -48,8 +49,8 @@ export interface FetcherSettings {
 }
 
 /**
- * The maximum number of Fetch requests in flight. The first request may be waiting at the leader for records. A second
- * request makes the leader answer the first one at once.
+ * The maximum number of Fetch requests in flight. The leader may hold a request while it waits for new records. The
+ * follower can end that wait by sending a second request.
  */
 const MAX_IN_FLIGHT = 2;
 /** How long to wait for a log that is still being truncated. */
@@ -121,8 +122,8 @@ export class LeaderFetcher {
   }
 
   /**
-   * Includes the partition in the next fetch request even without new records, so that the leader learns this replica's
-   * current offsets.
+   * Lists the partition in the next fetch request, so that the leader learns this replica's current offsets. Use it
+   * when the partition has received no new records, and so would not be listed.
    */
   tell(partition: Partition): void {
     const known = this.#find(partition.topicId, partition.index);
@@ -193,8 +194,8 @@ export class LeaderFetcher {
     this.#inFlight++;
     const { settings, self } = this.#parts;
     const { id, epoch } = self();
-    // Restarts the session after this broker has registered again. All partitions must be reported again, because the
-    // leader checks the broker epoch (KIP-903).
+    // Starts a new fetch session if this broker has registered again and so has a new broker epoch. The leader checks
+    // that epoch (KIP-903), so it needs a new request that lists all partitions.
     if (epoch !== this.#sessionOf && this.#inFlight === 1) {
       this.#requests.restart(this.#ready());
       this.#sessionOf = epoch;
@@ -286,8 +287,8 @@ export class LeaderFetcher {
       case ErrorCode.FETCH_SESSION_ID_NOT_FOUND:
       case ErrorCode.INVALID_FETCH_SESSION_EPOCH:
       case ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR:
-        // If a second request is still in flight, waits for it. The leader will reject that request too, and the new
-        // session starts after that rejection.
+        // Starts a new session only when no other request is in flight. The leader will reject the other request too,
+        // so this code will run again.
         if (this.#inFlight > 0) return;
         this.#requests.restart(this.#ready());
         return this.#pump();

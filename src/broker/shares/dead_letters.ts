@@ -1,7 +1,8 @@
 /**
- * Writes the dead letters of one share partition (KIP-1191). A record gets one entry in the group's dead-letter topic
- * if it was rejected, or if it reached the delivery limit. A new leader resumes the old leader's unfinished writes, so
- * a record may get two entries.
+ * Writes the dead letters of one share partition (KIP-1191). A dead letter is an entry in the group's dead-letter topic
+ * for a record that was rejected or has reached the delivery limit.
+ *
+ * After a leader change, a record may get two dead letters, because the new leader repeats unfinished writes.
  */
 
 import { DeadLetterConfig, deadLetterTopicProblem } from "../../core/dead_letters.ts";

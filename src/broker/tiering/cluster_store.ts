@@ -1,9 +1,9 @@
 /**
- * Controls a broker's access to remote storage. Remote storage holds a marker object that names the cluster. The broker
- * uses remote storage only while its own cluster is the allowed writer.
+ * Controls a broker's access to remote storage. The broker uses the storage only while the broker's cluster is allowed
+ * to write there. A marker object in the storage names the cluster.
  *
- * For this check, a cluster is identified by its list of terms. Each new active controller adds a term, so a restored
- * copy of a cluster has a different list than the original.
+ * A cluster that was restored from a copy has the same cluster id as the original. The two are told apart by their
+ * lists of terms. A term is a random id that each new active controller adds to the metadata (see core/store_terms.ts).
  */
 
 import { isAlive } from "../../metadata/image.ts";
@@ -66,8 +66,10 @@ export class ClusterStore {
   }
 
   /**
-   * True if this broker has a valid controller session and is unfenced in its local metadata. The local metadata then
-   * also has the controller's current term, because the controller writes the term before it unfences the broker.
+   * True if this broker has a valid controller session, and its local metadata shows it as unfenced.
+   *
+   * The broker then also knows the current term (see core/store_terms.ts), because the controller writes the term to
+   * the metadata before it unfences the broker.
    */
   get isInTouch(): boolean {
     const { isInTouch, metadata, nodeId } = this.#parts;
@@ -75,8 +77,8 @@ export class ClusterStore {
   }
 
   /**
-   * The controller terms to report in heartbeats. These are the terms that this node has saved locally and that are
-   * missing from the metadata. Null until the node has found the cluster's marker in remote storage.
+   * The terms (see core/store_terms.ts) that this node has on its disk but that the metadata lacks. Heartbeats report
+   * them to the controller. Null until the node has found the cluster's marker object in remote storage.
    */
   get reportedTerms(): string[] | null {
     const { note } = this.#parts;
@@ -121,9 +123,11 @@ export class ClusterStore {
   }
 
   /**
-   * Returns the reason why this node must not write the cluster's marker object to remote storage yet, or null if it
-   * may. The node with the lowest id writes the marker first. Otherwise, nodes that start together with different
-   * storage locations could each mark their own location as the cluster's storage.
+   * Returns null if this node may write the marker object, which marks remote storage as belonging to this cluster.
+   * Otherwise returns the reason why it must wait.
+   *
+   * The node with the lowest id writes first. Without this rule, nodes that are configured with different storage
+   * locations could each mark their own location.
    */
   #whyNotMark(): string | null {
     const { metadata: { image }, nodeId, platform, times = TIER_TIMES } = this.#parts;

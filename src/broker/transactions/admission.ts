@@ -1,6 +1,6 @@
 /**
- * Checks with a transaction's coordinator whether a partition may be written to. The check is synchronized with the
- * appends to that partition.
+ * Asks a transaction's coordinator whether the producer may write to a partition. Asks again if a transaction marker is
+ * appended to the partition in the meantime.
  */
 
 import type { VerificationGuard } from "../../log/producers/producer_state.ts";
@@ -10,12 +10,13 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 const MAX_ATTEMPTS = 5;
 
 /**
- * Asks the transaction coordinator, through `ask`, to verify a write. Resolves with the verification guard for the
- * append, or with the coordinator's error code.
+ * Calls `ask` to verify a write with the transaction coordinator. Resolves with the coordinator's error code, or with
+ * the verification guard: a token that the append must present to the log.
  *
- * If a transaction marker is written while the request is in flight, the response may refer to the previous
- * transaction, so the request is repeated. `start` detects this case: it returns the partition's current guard, which
- * changes after each marker. `start` returns null once the transaction is open in the partition.
+ * `start` returns the partition's current guard, or null if the transaction is already open in the partition.
+ *
+ * The guard changes with each transaction marker. If it changes during a request, the response may refer to the
+ * previous transaction, so the request is repeated.
  */
 export async function admission(
   first: VerificationGuard,

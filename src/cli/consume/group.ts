@@ -1,4 +1,4 @@
-/** Reads topics as a member of a group and prints the records. Printed records are committed. */
+/** Reads topics as a member of a group, prints the records, and commits the offsets of the printed records. */
 
 import type { Cluster } from "../../client/cluster.ts";
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
@@ -42,7 +42,7 @@ export async function runGroupConsume(
   const interrupts = listenForInterrupts(context);
   try {
     return await withCluster(options, context, async (cluster) => {
-      // With --exit, a missing topic is an error, although a consumer group could wait until the topic is created.
+      // A group member can wait for a missing topic to be created. With --exit, a missing topic is an error instead.
       const mayCome = { mayCome: !options.exit };
       const topics = [...new Set(await matchingTopics(cluster, options.topics, mayCome))];
       for (const topic of topics) await interrupts.orAsked(cluster.topic(topic));
@@ -93,8 +93,8 @@ class GroupReader {
         mayVanish: (topic) => !options.exit && !options.topics.includes(topic),
         onReset: (place, from, to) => {
           tellReset(context, place, { from, to });
-          // The offset reset may have skipped to the end of the last partition that was still being read. In that case
-          // the consumer is closed here, because it could wait forever for another record.
+          // Closes the consumer if the offset reset has skipped all the records that were left to read. An open
+          // consumer could wait forever for another record.
           if (this.#endAt(place, to) && this.#isDone) void this.#consumer.close();
         },
       },
@@ -118,8 +118,8 @@ class GroupReader {
         if (fetched === undefined) return ExitCode.INTERRUPTED;
         if (fetched === null) break;
         const upTo = await interrupts.orAsked(this.#take(fetched));
-        // `upTo` is undefined if the user interrupted the command. The output is then closed at once, because decoding
-        // the remaining records may be slow. Only the records printed so far count as processed.
+        // `upTo` is undefined if the user interrupted the command. Closing the output skips the records that are not
+        // printed yet, because decoding them may be slow. The skipped records do not count as processed.
         if (upTo === undefined) this.#output.close();
         await this.#output.flush();
         this.#consumer.processed(fetched, upTo ?? this.#output.printedUpTo);

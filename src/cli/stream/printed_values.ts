@@ -1,7 +1,8 @@
 /**
- * Converts the records that `sluice consume --format json` prints to the values that a running program would get. This
- * needs the schema, because Protobuf's JSON writes 64-bit integers as strings. Only the schema can distinguish them
- * from real strings of digits.
+ * Converts the output of `sluice consume --format json` to the values that a running stream program would get.
+ *
+ * The conversion needs the record's schema. Protobuf's JSON prints a 64-bit integer as a string, so only the schema
+ * tells whether "123" is a number or a string.
  */
 
 import { decodeText } from "../../schemas/json_output.ts";
@@ -33,8 +34,8 @@ export class PrintedValues {
   }
 
   /**
-   * Returns the bytes of the key or value of an input line. `found` is that key or value as {@link jsonRecord} parsed
-   * it.
+   * Returns the bytes of a record's key or value. `line` is the record as one line of JSON, and `part` selects the key
+   * or the value. `found` is the result of {@link jsonRecord} for that part.
    */
   async bytesOf(
     found: Uint8Array | JsonPart | null,

@@ -32,8 +32,9 @@ export interface ClientConnectionOptions {
   /** The timeout for connecting, and for each request of the version negotiation and login, in milliseconds. */
   readonly connectTimeoutMs?: number;
   /**
-   * If true, a timeout fails only the request that timed out. Pending requests keep waiting, but the connection accepts
-   * no new requests. If false, a timeout closes the connection and fails all its requests.
+   * Decides what happens when a request times out:
+   * - true: only that request fails. The other pending requests keep waiting, but new requests are refused.
+   * - false: the connection is closed, and all its requests fail.
    */
   readonly timesOutAlone?: boolean;
   /** The SASL login; null or omitted if the broker requires none. */

@@ -2,9 +2,11 @@
  * Fences brokers that have vanished without closing their connections, because of a power loss, a network failure or a
  * frozen process.
  *
- * Kafka waits for the session timeout, nine seconds by default. Sluice fences a broker as soon as most other nodes
- * report it as unreachable and the active controller receives nothing from it either. Every live broker fetches
- * metadata at least twice a second, so the controller notices silence quickly.
+ * Kafka waits for the session timeout, nine seconds by default. Sluice fences a broker as soon as both of these are
+ * true:
+ * - Most other nodes report the broker as unreachable.
+ * - The active controller receives no requests from the broker. The controller notices this quickly, because a live
+ *   broker fetches metadata at least twice a second.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -60,8 +62,8 @@ export class VanishedBrokers {
       if (broker === undefined) continue;
       const dueMs = this.#dueMs(broker);
       if (nowMs >= dueMs && !broker.fenced) void this.#fence(broker);
-      // Also schedules a check for a broker that is already fenced. The broker may come back, be unfenced and fail
-      // again, while the other nodes report it as unreachable the whole time.
+      // Keeps checking a broker even after it is fenced. The broker could be unfenced and then fail again. If the other
+      // nodes report it as unreachable the whole time, no new report would trigger a check.
       nextMs = Math.min(nextMs, nowMs >= dueMs ? nowMs + this.#silenceMs : dueMs);
     }
     if (nextMs < Infinity) this.#timer = timers.after(nextMs - nowMs, () => this.#check());
@@ -76,9 +78,9 @@ export class VanishedBrokers {
       if (id === broker.id) heardMs = Math.max(heardMs, lastFetchMs);
     }
     if (heardMs >= 0) return heardMs + this.#silenceMs;
-    // This controller has received no request from the broker yet. If the broker is the previous quorum leader, which
-    // was replaced because it was unreachable, it is fenced at once. Any other broker gets twice the usual timeout,
-    // because it may still be trying to reach the previous leader.
+    // The broker has sent no request to this controller yet. There are two cases:
+    // - The broker is the previous quorum leader, and was replaced for being unreachable. It is fenced at once.
+    // - Any other broker gets twice the usual timeout, because it may still be trying to reach the previous leader.
     return broker.id === this.#formerLeader ? -Infinity : this.#activeMs + 2 * this.#silenceMs;
   }
 

@@ -1,8 +1,9 @@
 /**
- * Upgrades a quorum that was started with a fixed list of voters (`controller.quorum.voters`) to kraft.version 1, so
- * that its voters can change (KIP-853). In Kafka, an administrator must request the upgrade, and until then no
- * controller can be added or replaced. In Sluice, the active controller upgrades as soon as every voter supports the
- * new version.
+ * Upgrades a static quorum (`controller.quorum.voters`) to kraft.version 1, so that controllers can be added or
+ * replaced (KIP-853).
+ *
+ * In Kafka, an administrator must request this upgrade. In Sluice, the active controller starts it as soon as every
+ * voter supports the new version.
  */
 
 import { KRAFT_VERSION } from "../../metadata/features.ts";

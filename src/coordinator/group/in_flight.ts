@@ -1,7 +1,8 @@
 /**
- * Tracks the appends that are not yet committed or rejected, in log order. Also tracks the responses that wait for
- * these appends. A response that waits too long gets an error (`offsets.commit.timeout.ms`). The records of that append
- * may still be committed later, and then take effect as usual.
+ * Tracks the log appends that are not yet committed or rejected, and the responses that wait for them.
+ *
+ * After `offsets.commit.timeout.ms`, a waiting response gets an error. Its append is not cancelled: the records may
+ * still be committed later, and then take effect as usual.
  */
 
 import { assert } from "../../core/assert.ts";

@@ -11,7 +11,10 @@ export interface Blocked {
 
 export class KeyOrder {
   readonly offsets = new OffsetSet();
-  /** For each key with an unfinished record, the records queued behind it; null while there are none. */
+  /**
+   * Has an entry for each key with an unfinished record. The value lists the later records of that key, which must
+   * wait. It is null until a record has to wait.
+   */
   readonly #queues = new Map<number, Deque<Blocked> | null>();
 
   /** Adds a record; returns whether it is the first of its key, and so may be delivered. */
@@ -31,7 +34,7 @@ export class KeyOrder {
   finish(key: number): Blocked | undefined {
     const queue = this.#queues.get(key);
     for (let next = queue?.takeFirst(); next !== undefined; next = queue?.takeFirst()) {
-      // Skips a queued record that is no longer in `offsets`, because retention has deleted it.
+      // A record that retention has deleted is still in the queue, but no longer in `offsets`. It is skipped.
       if (this.offsets.delete(next.offset)) return next;
     }
     this.#queues.delete(key);

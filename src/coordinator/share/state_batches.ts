@@ -1,4 +1,7 @@
-/** The stored ranges of a share partition: sorted, without overlaps, and with equal neighbours joined. */
+/**
+ * The stored delivery state of a share partition, as offset ranges. The ranges are sorted and do not overlap. Adjacent
+ * ranges with the same state and delivery count are merged.
+ */
 
 import { partitionPoint } from "../../core/collections/lists.ts";
 import type { StateBatch } from "./types.ts";
@@ -61,7 +64,7 @@ function isLater(one: StateBatch, other: StateBatch): boolean {
   return (one.deliveryCount - other.deliveryCount || one.deliveryState - other.deliveryState) > 0;
 }
 
-/** Appends offsets with the state and count of `like`, unless the range is empty. */
+/** Appends an offset range to `list`, unless the range is empty. Copies the delivery state and count from `like`. */
 function append(list: StateBatch[], like: StateBatch, firstOffset: number, lastOffset: number): void {
   if (firstOffset > lastOffset) return;
   const { deliveryState, deliveryCount } = like;

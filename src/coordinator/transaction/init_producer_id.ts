@@ -1,7 +1,9 @@
 /**
  * Handles InitProducerId with a transactional id. Aborts the open transaction of that id, and returns a producer id and
- * epoch that fence all earlier producers. With KIP-360, a client that continues after an error sends its previous id
- * and epoch. That client is accepted if no other producer has taken over in the meantime.
+ * epoch that fence all earlier producers.
+ *
+ * A client that recovers from an error sends its previous producer id and epoch (KIP-360). Its request succeeds only if
+ * no other producer has taken over the transactional id in the meantime.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -51,11 +53,12 @@ function create(
 }
 
 /**
- * Returns whether `expected` has the current producer id of the transactional id. The previous producer id is also
- * accepted if its epochs were exhausted.
+ * Checks the producer id that the client sent (`expected`). It must be one of these:
+ * - the current producer id of the transactional id;
+ * - the previous producer id, if that id has used up its epochs.
  *
  * While a transaction is open, the epoch must match too, because only the current producer may abort the transaction.
- * Without an open transaction, `successor` checks the epoch later.
+ * Otherwise `successor` checks the epoch later.
  */
 function isKnown(expected: Producer, current: TransactionState): boolean {
   if (current.status === "Ongoing" && expected.producerEpoch !== current.producerEpoch) return false;

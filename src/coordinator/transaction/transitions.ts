@@ -54,8 +54,8 @@ export function created(producerId: number, timeoutMs: number, nowMs: number): T
 }
 
 /**
- * Returns the state after a client has started, has restarted, or continues after an error. The new epoch fences the
- * process that used the id before.
+ * Returns the state after a producer has called InitProducerId, at its start or after an error. The new epoch fences
+ * the producer that used the transactional id before.
  */
 export function renewed(
   state: TransactionState,
@@ -130,8 +130,8 @@ export function fenced(
   nowMs: number,
 ): TransactionState {
   const aborted = decided(state, { isCommit: false, transactionVersion, nextProducerId }, nowMs);
-  // Before transaction version 2, the epoch must be bumped here. `lastProducerEpoch` is cleared, so that the fenced
-  // producer cannot resume with its old epoch.
+  // With transaction version 2, `decided` has already bumped the epoch. With older versions, it is bumped here.
+  // Clearing `lastProducerEpoch` prevents the fenced producer from resuming with its old epoch.
   return hasOwnEpoch(transactionVersion)
     ? aborted
     : { ...aborted, ...nextEpoch(state), lastProducerEpoch: -1 };

@@ -3,9 +3,10 @@
 import { assert } from "../assert.ts";
 
 /**
- * Entries are kept in two generations, young and old. A lookup moves its entry to the young generation. After each
- * period, the next `set` drops the old generation and starts a new young one. So an entry is kept for at least one
- * period after its last use.
+ * A map that keeps each entry for at least one period after its last use.
+ *
+ * It consists of two maps, young and old. A lookup moves the entry to the young map. Once per period, `set` drops the
+ * old map, and the young map becomes the old one.
  */
 export class RecentMap<Key, Value> {
   readonly #periodMs: number;

@@ -134,7 +134,7 @@ export interface Pulse {
   readonly atMs: number;
   /** The version of the `Layout` that this update refers to. `offsets` lists the topics in the order of that layout. */
   readonly version: number;
-  /** The metadata log offset that the node serving this page has applied; -1 for `sluice dashboard`. */
+  /** The last applied metadata offset of the node that serves the page; -1 if `sluice dashboard` serves the page. */
   readonly metadataOffset: number;
   /** The offsets of each topic, in the layout's order; null until the leaders have responded. */
   readonly offsets: readonly TopicOffsets[] | null;

@@ -15,14 +15,18 @@ const MAX_SESSIONS = 10_000;
 /** A user who has logged in with the correct password. */
 export interface LoggedIn {
   readonly principal: Principal;
-  /** The digest of the user's password ({@link DigestOf}). It is read before the password is checked. */
+  /**
+   * The digest of the user's password ({@link DigestOf}). The login reads the digest before it checks the password, so
+   * a password change between the two steps invalidates the session.
+   */
   readonly digest: string | null;
 }
 
 /**
- * Returns a digest that changes when the user's password changes, or null for an unknown user. During a login, the
- * caller also passes the entered password. `sluice dashboard` computes the digest from that password, because it has no
- * access to the stored credentials.
+ * Returns a digest that changes when the user's password changes, or null for an unknown user.
+ *
+ * `password` is the entered password, and is given only during a login. `sluice dashboard` needs it to compute the
+ * digest, because that command cannot read the stored credentials.
  */
 export type DigestOf = (name: string, password?: string) => string | null;
 

@@ -19,8 +19,8 @@ export interface OriginOptions {
   /** Other origins whose pages have full access, such as `https://console.example`. */
   readonly origins: readonly string[];
   /**
-   * The command-line flag with which a user can allow a host name, for use in the error message. Servers without the
-   * `http.allowed.hosts` config set this option.
+   * The command-line flag that allows a host name, such as `--allow-host`. The error for a rejected host suggests this
+   * flag. If omitted, the error suggests the config `http.allowed.hosts`.
    */
   readonly hostFlag?: string;
 }
@@ -101,8 +101,9 @@ export class OriginCheck {
     if (origin !== null && (isOurOrigin(origin, headers, host) || this.#options.origins.includes(origin))) {
       return;
     }
-    // Two kinds of cross-origin requests pass. One is a user following a link. The other is a CORS preflight: its
-    // response has no CORS headers, so the browser blocks the actual request.
+    // Allows two kinds of cross-origin requests:
+    // - A user follows a link.
+    // - A CORS preflight. Its response has no CORS headers, so the browser will not send the actual request.
     if (method === "OPTIONS" || (method === "GET" && isLink(headers))) return;
     throw new Problem(
       403,

@@ -41,8 +41,8 @@ export function isDue(plan: CompactionPlan, config: LogConfig): boolean {
 export async function planCompaction(log: PartitionLog, nowMs: number): Promise<CompactionPlan> {
   const { minCompactionLagMs, maxCompactionLagMs } = log.config;
   const firstDirtyOffset = Math.max(log.firstDirtyOffset, log.logStartOffset);
-  // Compacts only segments below the recovery point. Crash recovery scans the later segments, and must not find one of
-  // them half replaced by its compacted copy.
+  // Compacts only segments below the recovery point. After a crash, recovery scans the segments above that point, and
+  // it cannot handle a segment that compaction has only partly replaced.
   const bound = Math.min(log.lastStableOffset, log.recoveryPoint, log.active.baseOffset);
   let firstUncleanableOffset = log.segments.first.baseOffset;
   let cleanBytes = 0;
@@ -73,8 +73,8 @@ function beganBefore(segment: Segment, limitMs: number): boolean {
 }
 
 /**
- * The maximum bytes that are merged into one segment. It leaves a margin below the 32-bit limit of file positions,
- * because batches can grow when they are rewritten.
+ * The maximum total size of the segments that are merged into one. File positions have 32 bits. The value is well below
+ * that limit, because batches can grow when compaction rewrites them.
  */
 const MAX_GROUP_BYTES = 1_500_000_000;
 
@@ -84,8 +84,8 @@ const MAX_GROUP_BYTES = 1_500_000_000;
  */
 export function groupSegments(log: PartitionLog, endOffset: number): Segment[][] {
   const { segmentBytes, segmentIndexBytes, indexIntervalBytes } = log.config;
-  // Estimates the segment size at which an index becomes full. An index gets one entry per `index.interval.bytes`, but
-  // at most one entry per batch. The smallest batch has 61 bytes.
+  // Estimates the segment size at which an index becomes full. Index entries are at least `index.interval.bytes` apart.
+  // They are also at least one batch apart, and the smallest batch has 61 bytes.
   const bytesOfFullIndex = segmentIndexBytes / TIME_INDEX_ENTRY_BYTES * Math.max(indexIntervalBytes, 61);
   const maxBytes = Math.min(segmentBytes, log.segmentBytesLimit, bytesOfFullIndex, MAX_GROUP_BYTES);
   const groups: Segment[][] = [];

@@ -1,6 +1,8 @@
 /**
- * The entries of a data directory. It may also contain files of other programs (a `lost+found`, a backup), even with
- * names that look like partitions. Only the node's own files are opened, renamed or removed.
+ * Recognizes which entries of a data directory belong to the node. Only these entries are opened, renamed or removed.
+ *
+ * The directory may also contain files of other programs, such as `lost+found` or a backup. Their names may even look
+ * like partition names.
  */
 
 import { toHex } from "../../core/bytes/hex.ts";
@@ -49,9 +51,10 @@ export function isMarked(name: string, mark: DirectoryMark): boolean {
 }
 
 /**
- * Returns the names that a `-delete` or `-stray` directory may have had before it was renamed. Usually there is one
- * such name. But the rename may have shortened a long topic name; the result is then all entries of `names` that match
- * the shortened name.
+ * Returns the possible original names of a directory that was renamed to `-delete` or `-stray`.
+ *
+ * Usually there is exactly one. But the rename truncates a very long topic name. In that case, returns every entry of
+ * `names` that matches the truncated name.
  */
 export function namesMarkedAs(marked: string, names: ReadonlySet<string>): string[] {
   if (!isMarked(marked, DELETE_DIRECTORY_SUFFIX) && !isMarked(marked, STRAY_DIRECTORY_SUFFIX)) return [];
@@ -68,8 +71,9 @@ function isFileOfLog(name: string): boolean {
 }
 
 /**
- * Returns the partition whose log is in the directory `name`, or null if the directory is not a log. An empty directory
- * counts as a log if `isKnown` returns true, because a crash may have lost its files.
+ * Returns the partition whose log is in the directory `name`, or null if the directory is not a log.
+ *
+ * An empty directory may be a log that lost its files in a crash. It counts as a log if `isKnown(name)` is true.
  */
 export function partitionIn(
   disk: Disk,

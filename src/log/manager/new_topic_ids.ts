@@ -1,7 +1,9 @@
 /**
- * Writes the topic ids of new logs to disk. Thousands of logs may be created together. The writes start only after all
- * these logs exist, because the syncs of the writes would block the creation of further files. The ids are then written
- * a few at a time, so that the event loop can serve the network in between.
+ * Writes the topic ids of new logs to disk.
+ *
+ * Thousands of logs may be created together. The writes wait until all these logs exist, because each write needs a
+ * sync, and syncs block the creation of files. The ids are then written a few at a time, so that the event loop can
+ * also serve the network.
  */
 
 import type { Timers } from "../../platform/platform.ts";

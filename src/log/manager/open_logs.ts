@@ -164,8 +164,8 @@ export class OpenLogs {
   }
 
   /**
-   * Frees `name` for a new log. If a failed deletion left segments under that name, renames their directory as stray.
-   * Throws DiskError.
+   * Makes the directory name `name` available for a new log. A failed deletion may have left a directory with this name
+   * that still has segments. Such a directory is renamed to `-stray`. Throws DiskError.
    */
   freeName({ path }: LogDirectory, name: string): void {
     const { disk, random } = this.#context;
@@ -205,8 +205,8 @@ export class OpenLogs {
   }
 
   /**
-   * Syncs the files of a stray log, because nothing else flushes it. A killed process may have left its data only in
-   * the page cache.
+   * Syncs the segments of a log that was renamed to `-stray`, because no later flush covers that log. If an earlier
+   * process was killed, the data may still be only in the page cache.
    */
   async #keepFiles({ path }: LogDirectory, target: string): Promise<void> {
     const { disk } = this.#context;
@@ -218,7 +218,7 @@ export class OpenLogs {
     await disk.syncDirectory(path);
   }
 
-  /** Queues the files of a deleted log for removal. Logs that were due earlier are removed first. */
+  /** Queues the files of a deleted log for removal. The queue is processed in order, in the background. */
   #removeInTurn(deleted: DeletedLog): void {
     this.#due.push(deleted);
     if (!this.#isRemoving) this.#scheduler.inBackground(this.#removeDue());
@@ -253,7 +253,7 @@ export class OpenLogs {
    */
   onFailed(directory: LogDirectory, error: DiskError): void {
     directory.removeRunningMarker();
-    // During shutdown, the other logs stay online, so that each is closed as cleanly as possible.
+    // During shutdown, an error does not take the other logs offline, so that they can still be closed cleanly.
     if (error.code !== "io" || this.#scheduler.stopped || this.failed.has(directory)) return;
     this.failed.add(directory);
     for (const log of directory.logs.values()) log.takeOffline(error);
@@ -263,7 +263,10 @@ export class OpenLogs {
   }
 }
 
-/** Awaits a step of removing a log, and returns false on a DiskError. The next start removes the files that remain. */
+/**
+ * Awaits one step of removing a log. Returns false if the step fails with a DiskError. The remaining files are then
+ * removed when the node next starts.
+ */
 async function isDone(work: Promise<void>): Promise<boolean> {
   try {
     await work;

@@ -1,8 +1,10 @@
 /**
- * Saves removed bytes in `.cut` files, so that an operator can inspect what recovery or repair has cut from a log.
- * These bytes are nearly always a batch whose write was interrupted by a crash. Each file is named after the segment
- * and the time, such as `00000000000000000042.log.1700000000000.cut`. Kafka ignores these files. If there are too many
- * files or bytes, the oldest files are removed.
+ * Saves the bytes that recovery or repair cuts from a log, so that an operator can inspect them. They are nearly always
+ * a batch whose write was interrupted by a crash.
+ *
+ * The bytes go to a `.cut` file that is named after the segment and the time, such as
+ * `00000000000000000042.log.1700000000000.cut`. Kafka ignores these files. The oldest files are removed when their
+ * number or total size exceeds a limit.
  */
 
 import { DiskError } from "../../platform/disk.ts";

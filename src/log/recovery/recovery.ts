@@ -1,15 +1,18 @@
 /**
- * Recovery after an unclean stop. Data after the recovery point may be lost, torn or out of order, so every batch after
- * that point is verified. The log is truncated at the first batch that is torn or has a wrong checksum. It is also
- * truncated where a power cut lost the end of a segment. The indexes, leader epochs and producer state for this part of
- * the log are rebuilt from the batches, because their files may be wrong too.
+ * Recovers a log after an unclean stop.
+ *
+ * Data after the recovery point may be lost, partly written or out of order. For that part of the log, recovery:
+ * - verifies every batch;
+ * - truncates the log at the first batch that is incomplete or has a wrong checksum;
+ * - truncates the log where a power cut lost the end of a segment;
+ * - rebuilds the indexes, leader epochs and producer state, because their files may be wrong too.
  *
  * If only the process was killed, the operating system still has all written data. Recovery then reads only the batch
  * headers, to build the indexes and to find an incomplete last batch. It skips most checksums and does not wait for a
  * sync.
  *
- * Some faults cannot be the result of a crash, such as an invalid batch that was already synced. Recovery does not
- * truncate the log at such a fault. It keeps the later batches, and marks the segment for repair.
+ * A crash cannot explain every fault, for example an invalid batch that was already synced. In that case, recovery
+ * marks the segment for repair and does not truncate the log.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -44,7 +47,10 @@ export interface RecoveryOptions {
   readonly directory: string;
   readonly recoveryPoint: number;
   readonly epochs: LeaderEpochCache;
-  /** Whether all written data is present, synced or not; only the last write may be incomplete. */
+  /**
+   * True if the process was killed but the machine kept running. Even unsynced data is then still present, and only the
+   * last write may be incomplete.
+   */
   readonly isAllWritten: boolean;
   /**
    * An invalid batch below this offset cannot be the result of a crash. Recovery marks its segment for repair instead
@@ -73,7 +79,7 @@ export interface RecoveredSegments {
    * True if only an incomplete last batch was truncated. A process that is killed during a write leaves such a batch.
    */
   readonly isTorn: boolean;
-  /** Segments that were kept with damaged bytes, or with a batch whose offset or leader epoch does not fit. */
+  /** The segments that need a repair. They contain damaged bytes, or a batch with a wrong offset or leader epoch. */
   readonly suspects: readonly SuspectSegment[];
   /** Whether a whole batch with a wrong checksum was cut off the end. */
   readonly isEndDamaged: boolean;
@@ -113,8 +119,8 @@ export function* recoverSegments(
   for (const [index, segment] of segments.entries()) {
     const next = segments[index + 1];
     kept.push(segment);
-    // Skips a segment only if the recovery point is beyond its end. If the recovery point is exactly at the end, the
-    // segment's index files may not be saved yet.
+    // Skips a segment that ends before the recovery point. A segment that ends exactly at the recovery point is still
+    // scanned, because its index files may not have been saved.
     if (next !== undefined && next.baseOffset < recoveryPoint) {
       nextOffset = next.baseOffset;
       continue;
@@ -202,7 +208,7 @@ function lostBetween(
   { context, isAllWritten }: RecoveryOptions,
 ): string | null {
   const lostCount = (following[0]?.baseOffset ?? 0) - found.nextOffset;
-  // A gap above MAX_RELATIVE_OFFSET is not a loss, because no segment can hold that many offsets.
+  // The lost offsets would all have been in one segment. A gap that is larger than any segment is therefore no loss.
   if (isAllWritten || !found.isDense || lostCount <= 0 || lostCount > MAX_RELATIVE_OFFSET) return null;
   if (following.some((segment) => context.disk.exists(segment.path(OFFSET_INDEX_SUFFIX)))) return null;
   return `offsets ${found.nextOffset} to ${found.nextOffset + lostCount - 1} are missing`;
@@ -230,8 +236,10 @@ function* recoverSegment(segment: Segment, options: SegmentRecovery): Steps<Reco
 }
 
 /**
- * Verifies the batches of a segment that ends before `endOffset`, and rebuilds its indexes and leader epochs. A batch
- * with a valid checksum is kept even if its offset or epoch is wrong; the checksum does not cover those fields.
+ * Verifies the batches of a segment, and rebuilds its indexes and leader epochs. The segment ends before `endOffset`.
+ *
+ * The checksum of a batch does not cover its offset and epoch. A batch is kept if its checksum is valid, even if these
+ * two fields are wrong.
  */
 function* scanAndIndex(
   segment: Segment,
@@ -297,8 +305,8 @@ function* scanAndIndex(
   });
   epochs.finish();
   noteGap(fault === null ? endOffset : Infinity);
-  // If the segment has markers, its aborted-transaction index is built later. Only the producer state knows where those
-  // transactions began.
+  // If the segment has transaction markers, its index of aborted transactions is built later. The index needs the first
+  // offset of each transaction, which only the producer state knows.
   segment.abortedTxns = hasMarkers ? null : new TxnIndex();
   return { nextOffset, end, unflushedFrom, isDense, fault, oddity, lastAt };
 }
@@ -306,9 +314,10 @@ function* scanAndIndex(
 /**
  * Returns true if a power cut explains the batch's wrong base offset. `expected` is the correct offset.
  *
- * A batch may start in the last few bytes of a disk sector. A power cut can lose the write to that sector, while the
- * rest of the batch survives. The first bytes of the batch then read as 0. If these bytes held only the base offset and
- * the leading zeros of the length field, the batch's checksum is still valid.
+ * Suppose that a batch starts in the last few bytes of a disk sector, and a power cut loses only that sector. The first
+ * bytes of the batch then read as 0.
+ *
+ * The checksum does not detect this loss if these bytes held only the base offset and the leading zeros of the length.
  */
 function hasTornOffset({ baseOffset }: BatchView, position: number, expected: number): boolean {
   const lostBytes = SECTOR_BYTES - position % SECTOR_BYTES;
@@ -317,8 +326,8 @@ function hasTornOffset({ baseOffset }: BatchView, position: number, expected: nu
 }
 
 /**
- * Truncates a segment to its valid batches and makes it durable, so that the recovery point may move past it. A segment
- * that stays active is synced by the next flush instead.
+ * Truncates a segment after its last valid batch. Then syncs the segment, so that the recovery point can advance past
+ * it. The active segment is synced only if `isDurable` is set; otherwise the next flush syncs it.
  */
 function* finishSegment(
   segment: Segment,
@@ -344,9 +353,10 @@ function* finishSegment(
 }
 
 /**
- * Rewrites bytes in place, so that the next sync includes them. After a failed sync in an earlier process, the
- * operating system may treat the cached bytes as already on disk. Without the rewrite, the next sync would skip these
- * bytes, and a power cut would lose them.
+ * Reads a range of a file and writes it back unchanged, so that the next sync writes it to disk.
+ *
+ * A sync may have failed in an earlier process. The operating system may then wrongly treat the cached bytes as
+ * written, and skip them in later syncs. A power cut would lose them.
  */
 function* rewrite(
   file: DiskFile,
@@ -364,9 +374,10 @@ function* rewrite(
 }
 
 /**
- * Changes the file size and then restores it, so that the next sync writes the size to disk again. An earlier process
- * may have truncated the file and failed to sync the new size. The truncated bytes could then come back after a power
- * cut.
+ * Grows the file by one byte and shrinks it again, so that the next sync writes the file size to disk.
+ *
+ * An earlier process may have truncated the file without syncing the new size. A power cut could then bring the
+ * truncated bytes back.
  */
 function renewSize(file: DiskFile, size: number): void {
   file.truncate(size + 1);

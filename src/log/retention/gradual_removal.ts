@@ -1,18 +1,19 @@
 /**
- * Deletes large files piece by piece, in other threads. While the operating system frees a file's cached pages and
- * blocks, all other users of the disk wait.
+ * Deletes large files piece by piece, in other threads. Deleting a large file at once would block all other users of
+ * the disk, while the operating system frees the file's cached pages and blocks.
  *
- * Measured: 72 ms for 128 MiB and 114 ms for 512 MiB, but only 1 to 4 ms for 4 MiB. Even small pieces take up to 25 ms
- * if the file system reports freed blocks to its device.
+ * The measured delay is 72 ms for 128 MiB and 114 ms for 512 MiB, but only 1 to 4 ms for 4 MiB. If the file system
+ * reports freed blocks to the device, even a small piece can take 25 ms.
  */
 
 import type { LogContext } from "../log_context.ts";
 import { join } from "../files/paths.ts";
 
 /**
- * A file is shrunk only to multiples of this size, which is the largest page size in Linux's page cache. A truncation
- * in the middle of a page would fill the rest of that page with zeros. If sendfile had already queued that page on a
- * socket, the client would receive the zeros instead of records.
+ * A file is shrunk only to multiples of this size, which is the largest page size in Linux's page cache.
+ *
+ * Truncating in the middle of a page fills the rest of the page with zeros. That page may still be queued on a socket
+ * by sendfile, so a client would receive zeros instead of records.
  */
 export const PIECE_BYTES = 2 * 1024 * 1024;
 /** The pause after each piece, so that other work can use the disk and the event loop. */

@@ -92,15 +92,15 @@ async function closeOld(log: PartitionLog, clock: Pick<RetentionClock, "limitMs"
 }
 
 /**
- * Returns the offset up to which the log has expired by time. Starting with the oldest, each segment expires if all its
- * records are older than `limitMs`.
+ * Returns the offset up to which time-based retention may delete the log. A segment has expired if all its records are
+ * older than the timestamp `limitMs`. The search stops at the first segment that has not expired.
  */
 function* endOfOld(log: PartitionLog, limitMs: number): Steps<number> {
   let end = 0;
   for (const segment of [...log.segments.list]) {
     if (!mayGo(log, segment)) break;
-    // Skips a damaged segment, so that it expires only together with a later segment. The age of its missing records is
-    // unknown, and a backup may still restore them.
+    // A damaged segment does not expire by its own age, because the age of its missing records is unknown and a backup
+    // may still restore them. It is deleted when a later segment expires.
     const span = { from: segment.baseOffset, to: log.endOf(segment) };
     if (log.integrity.ranges.some((range) => isReported(range) && overlaps(range, span))) continue;
     if ((yield* waitFor((isTiered(log) ? writtenMs : newestMs)(log, segment))) >= limitMs) break;
@@ -111,8 +111,8 @@ function* endOfOld(log: PartitionLog, limitMs: number): Steps<number> {
 }
 
 /**
- * Returns the offset up to which the oldest segments can be removed without freeing more than `surplusBytes`. As in
- * Kafka, at least `retention.bytes` remain.
+ * Returns the offset up to which size-based retention may delete the log. The deleted segments total at most
+ * `surplusBytes`, so the log never shrinks below `retention.bytes`, as in Kafka.
  */
 function endOfSurplus(log: PartitionLog, surplusBytes: number): number {
   let end = 0;
@@ -138,8 +138,9 @@ function endOfExcess(log: PartitionLog, excessBytes: number): number {
 }
 
 /**
- * Returns the timestamp of a segment's newest record. If compaction has removed all records, uses the timestamp in the
- * first batch header. If there are no timestamps, uses the file's modification time.
+ * Returns the timestamp of a segment's newest record. There are two fallbacks:
+ * - If compaction has removed all records: the timestamp in the first batch header.
+ * - If there are no timestamps: the file's modification time.
  */
 export async function newestMs(log: PartitionLog, segment: Segment): Promise<number> {
   let largestMs = await largestTimestamp(log, segment);
@@ -168,9 +169,10 @@ async function checkedTimestamp(log: PartitionLog, segment: Segment): Promise<Lo
 }
 
 /**
- * Returns the earlier of two times: the segment's newest timestamp ({@link newestMs}) and its file's modification time.
- * Local retention uses this value for a log with tiered storage. Otherwise records with timestamps in the future would
- * stay on the local disk, although remote storage has them.
+ * Returns the segment's newest timestamp ({@link newestMs}) or its file's modification time, whichever is earlier.
+ *
+ * Local retention of a tiered log uses this time. With the timestamp alone, records dated in the future would stay on
+ * the local disk, although remote storage has them.
  */
 export async function writtenMs(log: PartitionLog, segment: Segment): Promise<number> {
   const timestampMs = await newestMs(log, segment);

@@ -53,8 +53,8 @@ export class ImageLoader {
   }
 
   /**
-   * Sets the current image to `update.image`, instead of loading a batch. The caller must have built `update` by
-   * applying the next batch of the log to {@link image}.
+   * Takes over an image that the caller has already computed, so that the batch need not be loaded again. `update` must
+   * be the result of applying the log's next batch to {@link image}.
    */
   accept(update: ImageUpdate): void {
     assert(this.#transaction === null, "an image is not taken over inside a metadata transaction");
@@ -62,8 +62,10 @@ export class ImageLoader {
   }
 
   /**
-   * Applies a batch, and returns the resulting image updates. Usually there is one update. There is none while a
-   * metadata transaction is open, and there may be several if a transaction starts or ends in this batch.
+   * Applies a batch, and returns the resulting image updates:
+   * - usually one;
+   * - none while a metadata transaction is open;
+   * - possibly several if a transaction starts or ends in this batch.
    */
   load(batch: MetadataBatch): ImageUpdate[] {
     return finish(this.steps(batch));
@@ -108,8 +110,8 @@ export class ImageLoader {
           pending++;
       }
     }
-    // Publishes an image even for a control batch or an aborted transaction. The image's offset must advance, because
-    // snapshots are named after it.
+    // Publishes an image even if nothing has changed, as after a control batch or an aborted transaction. The image's
+    // offset must still advance, because that offset is used in the names of snapshots.
     if (this.#transaction === null) publish(batch.lastOffset);
     this.#image = image;
     return updates;

@@ -1,6 +1,8 @@
 /**
- * The HTTP server of a node. It starts listening first during startup. An address that is in use is therefore reported
- * at once, and health probes get responses during log recovery. The routes are loaded on the first request.
+ * The HTTP server of a node. Its routes are loaded on the first request.
+ *
+ * The server starts listening before the rest of the node starts. So an "address in use" error appears at once, and
+ * health probes get responses during log recovery.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -34,9 +36,10 @@ import { RemoteEnds } from "./remote_ends.ts";
 
 const LOOK_INTERVAL_MS = 1_000;
 /**
- * The maximum number of HTTP requests that start in one iteration of the event loop. That many requests take 1 to 2 ms.
- * Without a limit, HTTP could starve all other work: fast clients reconnect immediately, and the runtime accepts their
- * connections in the same iteration.
+ * The maximum number of HTTP requests that start in one iteration of the event loop. Together they take 1 to 2 ms.
+ *
+ * Without a limit, HTTP could starve all other work. Fast clients reconnect immediately, and the runtime would keep
+ * accepting their connections without ending the iteration.
  */
 const REQUESTS_PER_TURN = 8;
 /** How long a stopping node waits for unfinished HTTP responses, in milliseconds. */
@@ -241,7 +244,7 @@ export class NodeHttp {
   }
 }
 
-/** The HTTP context without `live` and `history`, the two components that sample the node's state periodically. */
+/** The HTTP context without `live` and `past`, which are added later and provide periodic samples of the node. */
 type NodePart = Omit<HttpContext, "live" | "past">;
 
 async function withLive(context: NodePart, loopDelay: LoopDelay): Promise<HttpContext> {

@@ -73,9 +73,11 @@ export class PeerRequests {
   }
 
   /**
-   * Returns the endpoints of a peer. Configured addresses take precedence over the addresses in the metadata log, which
-   * may be outdated. For example, if all controllers get new addresses, they must elect a leader before the log can be
-   * updated. With the addresses from the log, they could not reach each other for that election.
+   * Returns the endpoints of a peer. Prefers the configured addresses, because the addresses in the metadata log may be
+   * outdated.
+   *
+   * For example, all controllers may get new addresses at once. Only a leader can write the new addresses to the log,
+   * and no leader could be elected with the old addresses.
    */
   #targets(to: NodeId, endpoints: readonly Endpoint[]): readonly Endpoint[] {
     const bootstrap = this.#found.get(to) ??

@@ -36,8 +36,8 @@ export class LogState {
   }
 
   /**
-   * The end offset and epoch of the committed records that this log once had but has lost, for example through disk
-   * damage. Null if no records are missing, or once they have been fetched again.
+   * Set if this log has lost committed records, for example through disk damage. It is the offset and epoch at which
+   * those records ended. Null if no records are missing, or once they have been fetched again.
    */
   get lostEnd(): OffsetAndEpoch | null {
     return this.#committed !== null && this.#committed.offset > this.logEndOffset ? this.#committed : null;
@@ -168,9 +168,10 @@ export class LogState {
   }
 
   /**
-   * Whether a candidate's log is at least as up to date as this log (Raft section 5.4.1). The candidate's last epoch
-   * must be later, or the epochs must be equal and the candidate's log at least as long. If this log has lost committed
-   * records, the candidate must also have those records.
+   * Whether a candidate's log is at least as up to date as this log (Raft section 5.4.1). The last epochs are compared
+   * first, and then the end offsets.
+   *
+   * If this log has lost committed records, it is compared as if it still had them.
    */
   isUpToDate(candidate: OffsetAndEpoch): boolean {
     const { epoch, offset } = this.lostEnd ?? this.end;

@@ -1,6 +1,9 @@
 /**
- * Zstandard (RFC 8878) with node:zlib. That library does not reject truncated frames. In Deno, it also stops after the
- * first frame. So this module first finds the frames, and then decompresses each one separately.
+ * Zstandard compression (RFC 8878) with node:zlib.
+ *
+ * This module splits the input into frames itself and decompresses each frame separately, for two reasons:
+ * - node:zlib does not reject truncated frames.
+ * - In Deno, node:zlib stops after the first frame.
  */
 
 import * as zlib from "node:zlib";

@@ -18,9 +18,12 @@ export interface ComingVersion {
 }
 
 /**
- * Returns the effective metadata and rules of a schema. A schema that has no metadata or rules inherits them from the
- * previous version. The subject's overrides have the highest precedence, and the subject's defaults have the lowest.
- * `version` is null when a schema is only looked up.
+ * Returns the effective metadata and rules of a schema. They are merged from three sources, and later ones win:
+ * 1. The subject's defaults.
+ * 2. The schema's own metadata and rules. If the schema has none, those of the previous version.
+ * 3. The subject's overrides.
+ *
+ * `version` is null when the schema is only looked up, not registered.
  */
 export function contractOf(
   own: Contract,
@@ -56,14 +59,14 @@ export function ruleSetOf(fields: RuleSet): RuleSet {
   );
 }
 
-/** Whether `one`, a stored version, has the same metadata and rules as the schema that the client sent. */
+/** Whether the client's schema (`sent`) has the same metadata and rules as a stored version (`one`). */
 export function isSameContract(sent: Contract, one: Contract): boolean {
   return textOf(sent.ruleSet) === textOf(one.ruleSet) && textOf(sent.metadata) === textOf(one.metadata);
 }
 
 /**
- * Like {@link isSameContract}, but with a special rule for the version number in the metadata. If the client sent a
- * version number, it must equal `one.version`. Otherwise the version number is not compared.
+ * Like {@link isSameContract}, but leaves the metadata property `confluent:version` out of the comparison. If the
+ * client sent that property, it must equal `one.version` instead.
  */
 export function isSameButForNumber(sent: Contract, one: Contract & Pick<StoredSchema, "version">): boolean {
   const number = sent.metadata?.properties?.[VERSION];

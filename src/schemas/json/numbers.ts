@@ -16,9 +16,9 @@ function magnitudeOf(token: string): bigint | undefined {
 }
 
 /**
- * Creates substitutes for large numbers that doubles cannot tell apart. Returns null if no substitutes are needed.
- * `put` replaces the large numbers in a JSON text with distinct doubles that sort in the same order. `takeBack`
- * restores the original numbers in an error message.
+ * Works around large numbers that would round to the same double. Returns null if there are none. Otherwise returns:
+ * - `put`, which replaces the large numbers in a JSON text with distinct doubles in the same sort order;
+ * - `takeBack`, which restores the original numbers in an error message.
  */
 export function standInsFor(json: string, ofSchema: readonly bigint[]) {
   if (!/\d{16}/.test(json)) return null;
@@ -33,7 +33,7 @@ export function standInsFor(json: string, ofSchema: readonly bigint[]) {
   };
 }
 
-/** Returns an error if an integer is required, but a number only rounds to one, such as 1.00000000000000000001. */
+/** Detects fractions that parsing rounds away, as in 1.00000000000000000001. They are errors in integer fields. */
 export function lostFractionIn(json: string, check: (value: unknown) => string | null): string | null {
   if (!/[\d.]{17}|\d[eE]-/.test(json)) return null;
   const isLost = (token: string) => Number.isInteger(Number(token)) && splitNumber(token).hasFraction;

@@ -26,7 +26,7 @@ const BASE64 = /^[A-Za-z\d+/]{4}[A-Za-z\d+/\s]*(?:=+\s*)?$/;
 
 export interface LinkedFile {
   readonly canonical: string;
-  /** The linked descriptor, with fully qualified type names. It holds options in both text and interpreted form. */
+  /** The descriptor, with fully qualified type names. Each option is stored twice: as text, and as a parsed value. */
   readonly descriptor: DescFile;
   readonly flaw: string | null;
 }

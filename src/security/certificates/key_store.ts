@@ -15,9 +15,11 @@ export interface StoreContent {
   readonly keys: readonly string[];
   readonly certificates: readonly string[];
   /**
-   * The certificates that Java would trust in this store: the entries marked as trusted, and the first certificate in
-   * the chain of each private key. Omitted if no entry is marked as trusted; all certificates of the store are then
-   * trusted.
+   * The certificates that Java would trust in this store:
+   * - the entries that are marked as trusted;
+   * - the first certificate in the chain of each private key.
+   *
+   * Omitted if no entry is marked as trusted. In that case, all certificates of the store are trusted.
    */
   readonly trusted?: readonly string[];
 }

@@ -9,8 +9,8 @@ export class PrintedLines {
   #leftOut = 0;
 
   /**
-   * Returns the lines to store when the program prints `line`. This is normally just `line`, or nothing if the rate
-   * limit is exceeded. If earlier lines were dropped, a note that says so may come first.
+   * Applies the rate limit to a `line` that the program has printed, and returns the lines to store. The result omits
+   * `line` if the limit is exceeded. It may begin with a note that says how many earlier lines were dropped.
    */
   take(line: string, nowMs: number): string[] {
     const second = Math.floor(nowMs / 1_000);

@@ -167,8 +167,8 @@ export class KStream<K, V> {
       ...one,
       node: one.program.add([one.node, two.node], { kind: "merge", make: passing }),
       topics: [...one.topics, ...two.topics],
-      // Marks the merged stream for repartitioning if the two streams serialize keys differently. Equal keys may then
-      // be in different partitions.
+      // If the two streams serialize keys differently, equal keys may be in different partitions. The merged stream
+      // then needs repartitioning.
       isRekeyed: one.isRekeyed || two.isRekeyed || !hasSameKeys,
       hasSourceKey: hasSame && one.hasSourceKey && two.hasSourceKey,
       hasSourceValue: hasSame && one.hasSourceValue && two.hasSourceValue,
@@ -224,14 +224,13 @@ export class KStream<K, V> {
   }
 
   /**
-   * Joins each record with matching data of the same key. In a join with a stream, a record matches the other stream's
-   * records within the join window. In a join with a table, a record matches the table's current row. Records without a
-   * key, a value or a match are dropped.
+   * Joins each record with the data that has the same key in another stream or in a table. Drops records that have no
+   * key, no value or no match.
    *
-   * A join of two streams keeps their records in stores with a changelog, for the join window plus its grace period. A
-   * record that arrives later finds no match.
+   * With a stream: a record matches the other stream's records within the join window. Both streams keep their records
+   * in stores with a changelog, for the join window plus its grace period. A record that arrives later finds no match.
    *
-   * In a join with a table, a change of a row does not update earlier results.
+   * With a table: a record matches the table's current row. A later change of the row does not update the result.
    */
   join<V2, R>(
     other: KStream<K, V2>,
@@ -250,9 +249,10 @@ export class KStream<K, V> {
   }
 
   /**
-   * Like {@link join}, but also emits records that have no match or no key, with null as the other value. In a join of
-   * two streams, an unmatched record is emitted once stream time has passed its join window. A record that arrives
-   * after its window has closed is emitted immediately.
+   * Like {@link join}, but also emits records that have no match or no key. The other value is then null.
+   *
+   * In a join of two streams, an unmatched record is emitted when stream time passes the end of its join window. If the
+   * window has already closed when the record arrives, the record is emitted immediately.
    */
   leftJoin<V2, R>(
     other: KStream<K, V2>,
@@ -285,8 +285,8 @@ export class KStream<K, V> {
   /**
    * Runs a custom processor with its own stores and timers. Each store has a changelog.
    *
-   * The function that handles a record may be a generator. The records that the generator yields are forwarded, and
-   * their types become the key and value types of the resulting stream.
+   * The processor's record handler may be a generator. Each record that it yields goes to the resulting stream, and
+   * TypeScript infers the stream's key and value types from these records.
    */
   process<K2 = K, V2 = V, S extends ProcessorStores = Record<never, never>, R = void>(
     processor: Processor<K, V, K2, V2, S, R>,
@@ -354,8 +354,9 @@ export class KStream<K, V> {
   }
 
   /**
-   * Adds an operator. `changed` says whether the operator replaces a record's "key" or "value". It includes "content"
-   * if the operator may modify the key or value object in place.
+   * Adds an operator. `changed` lists what the operator changes in a record:
+   * - "key" or "value": it replaces the key or the value.
+   * - "content": it may modify the key or value object in place.
    */
   #then<K2, V2>(
     operator: { readonly kind: string; readonly code: unknown; readonly make: MakeStep },

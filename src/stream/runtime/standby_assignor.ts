@@ -1,7 +1,8 @@
 /**
- * Assigns tasks when stores have standby copies (`num.standby.replicas`). As in Kafka Streams (KIP-441), a task goes to
- * an instance whose copy is up to date. Balancing the load may require moving a task. The task then stays on its
- * current instance until the target instance has an up-to-date copy.
+ * Assigns tasks to instances when stores have standby copies (`num.standby.replicas`).
+ *
+ * As in Kafka Streams (KIP-441), a task goes to an instance with an up-to-date copy of the task's stores. If a task
+ * must move to balance the load, the move waits until the target instance has such a copy.
  */
 
 import {
@@ -112,8 +113,8 @@ function tasksOf({ subtopologies }: Topology, counts: PartitionCounts): TaskToPl
 }
 
 /**
- * Converts a member's subscription so that each task that it owns looks like a topic with one partition. The balancer
- * accepts a list of candidate members per topic, so each task can then have its own candidates.
+ * Rewrites the tasks that a member owns as topics with one partition each. The balancer supports a list of candidate
+ * members only per topic, and this conversion gives each task its own list.
  */
 function withNames(member: AssignorMember): AssignorMember {
   const owned = new Map<string, readonly number[]>();
@@ -148,9 +149,10 @@ function placeTasks(tasks: readonly TaskToPlace[], world: World): Placed[] {
   for (const { name, hasStores } of tasks) {
     const { former, next } = now.get(name)!;
     const isFree = former === NOBODY || former === next;
-    // Assigns a task only if no other member still owns it. Otherwise the old owner must release the task first, and a
-    // later rebalance assigns it. Until then, the old owner keeps a standby copy, and the task's existing standby
-    // copies stay where they are.
+    // A task that another member still owns is not assigned now. That member must release it first, and a later
+    // rebalance assigns it.
+    //
+    // Until then, the old owner keeps a standby copy of the task, and the other standby copies do not move.
     if (isFree) placed[next]!.tasks.push(name);
     if (!hasStores) continue;
     const target = later.get(name)!.next;

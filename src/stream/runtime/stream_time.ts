@@ -1,14 +1,16 @@
 /**
- * Advances the stream time of tasks in cases where their own records do not advance it.
+ * Advances the stream time of a task when the task's own records do not advance it. There are two cases.
  *
- * A task that reads a repartition topic must not advance its time past the slowest upstream task that is not idle. That
- * limit is found in three steps:
+ * A task receives no records, and an idle timeout is set. The task's time then follows the wall clock.
+ *
+ * A task reads a repartition topic. Its time is then limited by the slowest upstream task that is not idle. The limit
+ * is updated in three steps:
  * 1. Read the stream times that the upstream tasks have committed with their offsets.
- * 2. Read the end offsets of the repartition topics. A task commits only after its output is stored, so all output from
- * before the committed times is below these offsets.
- * 3. Apply the limit once the downstream task has read up to these offsets.
+ * 2. Read the end offsets of the repartition topics.
+ * 3. Once the task has read up to these end offsets, raise its limit to the committed times.
  *
- * If an idle timeout is set and a task's topics receive no records, the task's time follows the wall clock.
+ * After step 3, the task has seen all upstream output from before the committed times, because an upstream task commits
+ * only after its output is stored.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -22,13 +24,15 @@ import type { RunningTask } from "./running_task.ts";
 import { heldSubtopologies, upstreamOf, usesTime } from "./topics/upstream.ts";
 
 /**
- * An idle upstream task (one that has read all its records) must not block stream time. It is assumed to have the
- * largest timestamp that any upstream task had this many milliseconds ago.
+ * How far the assumed time of an idle upstream task lags behind, in milliseconds.
+ *
+ * An upstream task is idle when it has read all its records. It must not hold back the stream time of later tasks. So
+ * its time is taken to be the largest timestamp of all upstream tasks, as it was `IDLE_MS` ago.
  */
 const IDLE_MS = 1_000;
 /**
- * The maximum number of pending updates to a task's limit on stream time. An update is pending until the task has read
- * up to the end offsets that belong to the update.
+ * The maximum number of queued limits for a task's stream time. A new limit waits in the queue until the task has read
+ * all records that were written before the limit was computed.
  */
 const MAX_WAITING = 1_000;
 
@@ -68,8 +72,8 @@ interface Followed {
    */
   readonly waiting: { readonly limitMs: number; readonly ends: ReadonlyMap<string, number> }[];
   /**
-   * The start of the current quiet period, in which neither the task nor its upstream tasks have had a record. Null
-   * while any of these tasks has records.
+   * Set while neither this task nor its upstream tasks have records to process. Holds the time at which this pause
+   * began, and the task's offsets and stream time at that moment.
    */
   quiet: { readonly sinceMs: number; readonly offsets: string; readonly timeMs: number } | null;
   /** The stream time that the task should advance to because it is idle; -1 if the idle timeout has not passed. */
@@ -81,10 +85,7 @@ export class StreamTime {
   readonly #held: ReadonlySet<Subtopology>;
   readonly #internal: ReadonlySet<string>;
   readonly #followed = new WeakMap<RunningTask, Followed>();
-  /**
-   * For each subtopology, the results of recent checks, oldest first. Each result is the largest timestamp of the
-   * upstream tasks.
-   */
+  /** For each subtopology, recent samples of the largest timestamp of its upstream tasks, oldest first. */
   readonly #latest = new Map<Subtopology, { readonly atMs: number; readonly ms: number }[]>();
 
   constructor(parts: StreamTimeParts) {
@@ -121,7 +122,7 @@ export class StreamTime {
     }
   }
 
-  /** Advances a task's stream time as far as the results of {@link look} allow. */
+  /** Advances a task's stream time, using the progress that {@link look} has fetched from the cluster. */
   apply(running: RunningTask): void {
     const followed = this.#followed.get(running);
     if (followed === undefined) return;
@@ -160,8 +161,8 @@ export class StreamTime {
     const timeMs = running.task.streamTimeMs;
     const isBehind = before.some((one) => one.isBehind) || timeMs < 0 ||
       running.inputs.some(({ topic, offset }) => offset < ends.get(topic)!);
-    // Progress of upstream tasks also restarts the idle timeout. They may be processing a backlog, and only happen to
-    // send no records to this task's partition at the moment.
+    // The idle timeout also restarts when an upstream task makes progress. That task may be working through a backlog
+    // that currently has no records for this task's partition.
     const stamp = before.map(({ latestMs }) => latestMs).join();
     if (isBehind || followed.quiet?.offsets !== offsets || this.#stamps.get(running) !== stamp) {
       followed.quiet = isBehind ? null : { sinceMs: nowMs, offsets, timeMs };

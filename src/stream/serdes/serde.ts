@@ -146,9 +146,10 @@ export const textSerde: Serde<string> = {
 };
 
 /**
- * The default serde for an operator's results if its input is not JSON. It writes strings and bytes unchanged, and
- * other types as JSON. The original type cannot be recovered from these bytes, so stores and internal topics use JSON
- * for all types instead.
+ * The default serde for the results of an operator whose input is not JSON. It writes strings and bytes unchanged, and
+ * other types as JSON.
+ *
+ * The original type cannot be recovered from this output. So stores and internal topics write all types as JSON.
  */
 export const plainSerde: Serde<unknown> = {
   serialize(value, topic) {
@@ -165,7 +166,7 @@ export const plainSerde: Serde<unknown> = {
   inner: jsonSerde,
 };
 
-/** A serde that writes keys or values with a schema of the registry, and reads data that were written with a schema. */
+/** Returns a serde that uses schemas from the schema registry to write and read keys or values. */
 export function schema<T = unknown>(choice: SchemaChoice = {}): Serde<T> {
   return { ...jsonSerde as Serde<T>, schema: checked("schema", choice, ["subject", "message"]) };
 }
@@ -220,8 +221,8 @@ export function innerOf(serde: AnySerde): AnySerde {
 }
 
 /**
- * Returns the variant of `serde` that writes keys to internal topics. A key goes to the same partition in internal and
- * external topics, so that the two kinds of topic can be joined.
+ * Returns the variant of `serde` that writes keys to internal topics. The variant assigns each key to the same
+ * partition as `serde` does, so that an internal topic can be joined with an external topic.
  */
 export function innerKeyOf(serde: AnySerde): AnySerde {
   if (serde === jsonSerde) return storedSerde;

@@ -14,8 +14,8 @@ export interface AsyncOptions {
   /** The maximum number of calls in progress at a time; 16 by default. */
   readonly concurrency?: number;
   /**
-   * How long a call may take before its record fails. The default is 3/4 of the transaction timeout, which is also the
-   * maximum.
+   * How long a call may take before its record fails. Both the default and the maximum are 3/4 of the transaction
+   * timeout.
    */
   readonly timeout?: Duration;
 }

@@ -26,11 +26,11 @@ export interface StateOptions {
   readonly keyForm?: KeyForm;
   /** Whether the task's stream time is limited by the progress of the tasks that write its repartition topics. */
   readonly isTimeHeld?: boolean;
-  /** The maximum size of a key and a value that a changelog accepts, in bytes. */
+  /** Returns the maximum size of a row (key plus value) that the changelog `topic` accepts, in bytes. */
   readonly maxRowBytes?: (topic: string) => number;
 }
 
-/** The state of a task that is saved in its database in addition to the rows. */
+/** The data that a task saves in its database besides the rows of its stores. */
 export interface StateSummary {
   readonly totals: Readonly<Record<string, object>>;
   readonly marks: Readonly<Record<string, string>>;
@@ -92,11 +92,11 @@ export class TaskState {
   }
 
   /**
-   * Applies a record from a table's topic. The task has already processed this record, but the changelog does not
-   * contain it.
+   * Restores a row of a table from the table's source topic. Used for a record that the task processed earlier, but
+   * that is missing from the changelog.
    */
   takeOver(store: string, { key, value, timestamp }: Row): void {
-    // Skips a record without a key or a valid timestamp. The task did not apply it to the table either.
+    // Skips a record without a key or a valid timestamp, as the task did when it first processed the record.
     if (key === null || Number(timestamp) < 0) return;
     try {
       (this.#stores.get(store) as KeyValueStore<unknown, unknown>).takeOver(key, value, Number(timestamp));
@@ -106,8 +106,8 @@ export class TaskState {
   }
 
   /**
-   * Writes the changed rows to the changelogs. Also writes the task's saved times (`Marks`) if they do not fit into the
-   * offset metadata.
+   * Writes the changed rows to the changelogs. The task's named times (`Marks`), such as stream time, are normally
+   * committed in the offset metadata. If they do not fit there, they are written to a changelog too.
    */
   log(nowMs: number): void {
     for (const rows of this.#rows.values()) rows.log();
@@ -116,7 +116,7 @@ export class TaskState {
     }
   }
 
-  /** Writes the changed rows to the database, and returns the other state that the database must hold. */
+  /** Writes the changed rows to the database. Returns the rest of the task's state, for the caller to save. */
   save(): StateSummary {
     for (const rows of this.#rows.values()) rows.save();
     return { totals: this.#totals, marks: this.marks.logged };

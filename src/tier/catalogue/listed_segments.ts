@@ -31,8 +31,8 @@ export interface ListedSegmentsOptions {
   readonly store: ObjectStore;
   readonly logger: Logger;
   /**
-   * The partition's start offset. Segments that end at or before this offset are being deleted. If their objects are
-   * missing, that does not count as damage.
+   * The partition's start offset. Segments that end at or before it are being deleted, so their missing objects do not
+   * count as damage.
    */
   readonly start: number;
   /** The keys of the manifests and indexes that a read has found damaged. */

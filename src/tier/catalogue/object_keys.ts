@@ -14,7 +14,9 @@ export const INDEXES = ".indexes";
 export const MANIFEST = ".rsm-manifest";
 
 // The following objects exist only in Sluice, not in Aiven's plugin. Their names begin with a letter, so a listing
-// returns them after all segments. Earlier releases of Sluice began the name of a start marker with its offset instead.
+// returns them after all segments.
+//
+// Exception: a start marker from an earlier release of Sluice has a name that begins with its offset.
 
 /** The suffix of a start marker: an empty object whose name contains the partition's start offset. */
 const START = ".log-start";

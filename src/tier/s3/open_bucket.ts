@@ -13,8 +13,8 @@ export interface BucketSettings {
   /** The location of the store, in the form `s3://BUCKET/PREFIX`. */
   readonly url: string;
   /**
-   * The bucket's region. If it is null, the profile's region is used. If the profile has none, Amazon's default is
-   * used. A null `endpoint` falls back in the same way.
+   * The bucket's region. Null means the region of the AWS profile, or Amazon's default if the profile has none. The
+   * same rule applies to `endpoint`.
    */
   readonly region: string | null;
   readonly endpoint: string | null;

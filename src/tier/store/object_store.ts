@@ -30,7 +30,7 @@ export interface ObjectContent {
   readonly byteLength: number;
   /** Fills `target` with the content from `position` on. Rejects if the bytes are no longer available. */
   read(target: Uint8Array, position: number): Promise<void>;
-  /** The lengths of the content's parts, if the parts will later be read separately. */
+  /** Set if the content consists of parts that will later be read separately. Lists the length of each part. */
   readonly parts?: readonly number[];
 }
 
@@ -72,9 +72,11 @@ export interface ObjectStore {
   /** Removes all objects whose keys begin with `prefix`, which ends with a slash. */
   removeFolder(prefix: string): Promise<void>;
   /**
-   * Makes the batches of a compressed or encrypted segment readable without its manifest. `key` has no suffix. Resolves
-   * with the decoded size of the batches, or with null if the segment appears to be neither compressed nor encrypted.
-   * Only stores that can encode segments need this method.
+   * Opens a compressed or encrypted segment without using its manifest, so that its batches can be read. `key` is the
+   * segment's object key without a suffix.
+   *
+   * Resolves with the decoded size of the batches, or with null if the segment seems neither compressed nor encrypted.
+   * Stores that never compress or encrypt omit this method.
    */
   openWithoutManifest?(key: string): Promise<number | null>;
 }

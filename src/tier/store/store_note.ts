@@ -1,6 +1,7 @@
 /**
- * Saves in a node's data directory which remote storage the node uses, and the cluster's controller terms. The node can
- * then detect that the configured storage URL was changed or removed.
+ * Saves two facts about remote storage in a node's data directory:
+ * - The storage URL, so that the node can detect when the configured URL is changed or removed.
+ * - The cluster's terms, which distinguish the cluster from its restored copies (see core/store_terms.ts).
  */
 
 import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
@@ -37,24 +38,26 @@ export class StoreNote {
   }
 
   /**
-   * The cluster's controller terms, as last saved. This node's logs depend on the objects that were stored in these
-   * terms.
+   * The cluster's terms (see core/store_terms.ts), as last saved. This node's logs rely on the objects that were
+   * written to remote storage during these terms.
    */
   get terms(): readonly string[] {
     return this.#terms;
   }
 
   /**
-   * Whether the node used a different data directory when it last wrote to its store. If so, this directory may be a
-   * copy.
+   * True if the data directory had a different path when the node last wrote to remote storage. This directory may then
+   * be a copy.
    */
   get isElsewhere(): boolean {
     return this.#writtenFrom !== this.#directory;
   }
 
   /**
-   * Saves the cluster's controller terms. If `hasWritten` is true, also saves the path of this data directory, so that
-   * {@link isElsewhere} can detect a copy of the directory. Throws `DiskError`.
+   * Saves the cluster's terms (see core/store_terms.ts). Throws `DiskError`.
+   *
+   * `hasWritten` means that the node has written to remote storage. The path of the data directory is then saved too,
+   * so that {@link isElsewhere} can detect a copy of the directory.
    */
   async writeTerms(
     terms: readonly string[],

@@ -1,6 +1,8 @@
 /**
- * Wraps a process that another Sluice process has started and supervises. The child ignores Ctrl-C and a closed
- * terminal, and stops when its parent exits. It takes no configs from the parent's environment variables.
+ * Adapts `Process` for a child process that another Sluice process supervises. The child:
+ * - ignores Ctrl-C and a closed terminal;
+ * - stops when its parent exits;
+ * - takes no configs from the parent's environment variables.
  */
 
 import type { Process, Signal } from "../../../platform/process.ts";

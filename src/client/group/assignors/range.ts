@@ -1,7 +1,8 @@
 /**
- * The assignor "range": for each topic separately, every member gets a range of consecutive partitions. If topics are
- * partitioned alike, a member gets the same partition numbers in each of them. Stream joins need this. Racks (KIP-881)
- * are ignored.
+ * The "range" assignor gives each member a range of consecutive partitions of each topic. If two topics have the same
+ * number of partitions, a member gets the same partition numbers in both, as stream joins require.
+ *
+ * Racks (KIP-881) are ignored.
  */
 
 import { type Assignments, type Assignor, emptyAssignments, inOrder, subscribedTopics } from "./assignor.ts";

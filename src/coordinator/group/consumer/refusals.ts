@@ -12,7 +12,7 @@ export interface Refusal {
 
 export interface FoundGroup {
   readonly group: ConsumerGroup;
-  /** The records that must be written first if the group is being converted from another type; otherwise empty. */
+  /** The records that convert the group from another type. They must be written first. Empty without a conversion. */
   readonly begins: readonly GroupRecord[];
 }
 

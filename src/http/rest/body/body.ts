@@ -111,8 +111,8 @@ export class BodyReader {
   }
 
   /**
-   * Makes room for a new request body by rejecting the oldest incomplete body. If even the oldest body has been
-   * arriving only for a short time, rejects the new request instead by throwing a {@link Problem}.
+   * Called when too many request bodies are arriving at once. Rejects the oldest request to make room for the new one.
+   * If the oldest request started less than `SLOW_MS` ago, throws a {@link Problem} to reject the new one instead.
    */
   #makePlace(places: number): void {
     const [oldest] = this.#waiting;

@@ -1,7 +1,9 @@
 /**
- * `GET /topics/{topic}/stream`: sends new records as server-sent events, until the client disconnects. A slow client
- * slows down the fetching. The last event of each fetch has an id that contains the next offset of every partition.
- * Browsers send this id when they reconnect.
+ * `GET /topics/{topic}/stream`: sends new records as server-sent events, until the client disconnects. Records are
+ * fetched only as fast as the client reads.
+ *
+ * A browser resumes after a reconnect by sending the last event id. That id holds the next offset of every partition,
+ * and is set on the last event of each fetch.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -32,7 +34,7 @@ const HEARTBEAT_MS = 15_000;
 /** The maximum bytes of fetched records that one stream keeps in memory. */
 const MAX_BUFFERED_BYTES = 524_288;
 const PIECE_BYTES = 131_072;
-/** How long brokers may be out of reach before a stream ends, in milliseconds. */
+/** A stream ends if the brokers are unreachable for this many milliseconds. */
 const UNREACHABLE_MS = 30_000;
 
 export const streamRoute = route({
@@ -161,7 +163,7 @@ export class RecordStream {
   #heartbeat: Timer | null = null;
   #controller: ReadableStreamDefaultController<Uint8Array<ArrayBuffer>> | null = null;
   #ended = false;
-  /** Fetched records that are only partly sent, because the events created from them reached the size limit. */
+  /** A fetch result that still has records to send, because its events were too large to send at once. */
   #unsent: FetchedRecords | null = null;
   /**
    * The remaining chunks of the events being sent. No other output, such as a heartbeat, may come between these chunks.

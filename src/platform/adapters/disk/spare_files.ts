@@ -16,11 +16,12 @@ export class SpareFiles {
   }
 
   /**
-   * Refills the reserve to `count` descriptors. Returns a lower bound for the number of open files and connections, or
-   * `mostFiles` if no descriptor can be opened.
+   * Opens spare file descriptors until there are `count` of them.
    *
-   * The bound is the number of a newly opened descriptor. The system always assigns the lowest free number, so all
-   * lower numbers are in use.
+   * Returns a lower bound for the number of open files and connections: the number of the next free descriptor. The
+   * system always assigns the lowest free number, so all lower numbers are in use.
+   *
+   * Returns `mostFiles` if no descriptor can be opened.
    */
   fill(count: number, mostFiles: number): number {
     try {

@@ -20,12 +20,12 @@ export function runtimeName(specifier: string): string | null {
 }
 
 /**
- * Matches a property of `import.meta`. It also matches comments and quoted strings, so that the replacement can leave
- * them unchanged.
+ * Matches `import.meta.NAME`. Comments and quoted strings are matched as a whole, so that an `import.meta` inside them
+ * is not replaced.
  */
 const META = /\/\/.*|\/\*[^]*?\*\/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|\bimport\.meta\.(\w+)/g;
 
-/** The properties of `import.meta` for a file, in the names of Node, Deno and Bun. */
+/** Returns the properties of `import.meta` for a file. Includes the property names of Node, Deno and Bun. */
 export function metaOf(path: string): Readonly<Record<string, string | boolean>> {
   const folder = dirname(path);
   return { url: pathToFileURL(path).href, filename: path, path, dirname: folder, dir: folder, main: false };
@@ -67,9 +67,10 @@ export function hasCommonJsExports(text: string): boolean {
 }
 
 /**
- * Marks a user's file as an ES module if the file has `import` statements. The mark is needed if package.json has
- * `"type": "commonjs"`, which `npm init` writes. Without the mark, Rolldown would treat a file without exports as
- * CommonJS, and would not wait for the file's top-level `await`.
+ * Appends `export {}` to a user's file that has `import` statements, so that Rolldown treats the file as an ES module.
+ *
+ * `npm init` writes `"type": "commonjs"` into package.json. With that setting, Rolldown treats a file without exports
+ * as CommonJS, and does not wait for the file's top-level `await`.
  */
 export function withModuleMark(text: string, path: string): string {
   const hasImports = /^\s*import\s*(["'{*]|\s[\w$]+\s*(,|from\b))/m.test(text);
@@ -87,8 +88,9 @@ function isNative(path: string): boolean {
 }
 
 /**
- * The source of the module at `path`. With `isPortable`, the bundle runs on other machines, so it cannot load files
- * from this machine. Throws {@link UsageError} for a file that cannot be bundled.
+ * Returns the source text to bundle for the module at `path`. Throws {@link UsageError} if the file cannot be bundled.
+ *
+ * `isPortable` means that the bundle will run on other machines, and so must not load files from this machine.
  */
 export function moduleText(path: string, { isPortable }: { readonly isPortable: boolean }): string {
   if (isNative(path)) {

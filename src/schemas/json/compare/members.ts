@@ -1,7 +1,7 @@
 /**
- * Compares the members of two schemas: object properties or array items. A schema lists some members by name or index.
- * All other members use a fallback schema, such as `additionalProperties`. The reported rule depends on whether a
- * member is listed by the reader, by the writer, or by both.
+ * Compares the members (object properties or array items) of a writer's schema and a reader's schema.
+ * A schema lists members by name or index; unlisted members use a fallback, such as `additionalProperties`.
+ * An incompatibility is reported under a different rule if only one of the two schemas lists the member.
  */
 
 import type { Subschema } from "../unify.ts";
@@ -13,7 +13,7 @@ export interface Members {
   readonly other: (name: string) => Subschema;
 }
 
-/** Compares each member that the writer or the reader lists. `noun` is the first word of the reported rule names. */
+/** Compares each member that either schema lists. `noun` begins the reported rule names, as in `ITEM_ADDED_...`. */
 export function compareMembers(
   writer: Members,
   reader: Members,

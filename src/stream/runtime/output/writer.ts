@@ -83,8 +83,8 @@ export async function exactlyOnceWriter(
     send: (topic, record) => producer.send(topic, record),
     async commit(offsets) {
       const { memberId, generationId } = consumer;
-      // Throws if this instance has no group generation. The coordinator would accept a commit without a generation,
-      // and would not check that the instance is still a member.
+      // Refuses to commit without a group generation. The coordinator would accept such a commit without checking that
+      // this instance is still a member of the group.
       if (generationId === NO_GENERATION) throw removedFrom(groupId);
       await producer.sendOffsets({ groupId, memberId, generationId, groupInstanceId: null }, offsets);
       await producer.commit();

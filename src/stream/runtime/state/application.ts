@@ -25,8 +25,8 @@ export interface Remembered {
   readonly topics: readonly string[];
   readonly sortsKeys: boolean;
   /**
-   * The log start offsets of changelog partitions whose first records were deleted. The user has already accepted this
-   * loss of state.
+   * The start offsets of the changelog partitions that have lost their oldest records. Only losses that the user has
+   * already accepted are listed.
    */
   readonly trimmed: Readonly<Record<string, number>>;
 }
@@ -86,17 +86,18 @@ export class Application {
   }
 
   /**
-   * Compares the program with the application's record, before its topics are created. Warns of added and removed
-   * stores, and throws {@link UsageError} where state would be lost or misread.
+   * Compares the program with the saved description of the application. Call it before creating the internal topics.
+   *
+   * Warns about added and removed stores. Throws {@link UsageError} if state would be lost or misread.
    */
   async check(): Promise<void> {
     const { applicationId, keyForm } = this.#topology;
     const { logger } = this.#cluster.options;
     const internal = [...internalTopics(this.#topology)];
     const stores = knownStores(this.#topology);
-    // Looks up the internal topics before reading the application record. A new application writes its record before it
-    // creates the topics. With this order, the record is always found if the topics were found, even while another
-    // instance is starting.
+    // The order matters: first look up the internal topics, then read the application's saved description. Another
+    // instance may be starting, and it saves the description before it creates the topics. So if the topics exist, the
+    // description is found too.
     await this.#cluster.refresh(internal);
     const existing = internal.filter((topic) => this.#cluster.known(topic) !== undefined);
     keyForm.onTwoOrders = (key) =>
@@ -162,7 +163,7 @@ export class Application {
     }
   }
 
-  /** Records the program in the application's topic, once the group has accepted the program. */
+  /** Saves the program's description in the application's topic. Called after the group has accepted the program. */
   async onRunning(): Promise<void> {
     this.#expected = [...internalTopics(this.#topology)];
     if (this.#next !== null) await this.#write(this.#next);
@@ -245,9 +246,10 @@ export class Application {
   }
 
   /**
-   * Warns that `stores` start empty although the group has already processed records (it has committed offsets). The
-   * application record may be missing in this case: the application may have run without stores, or with an earlier
-   * release of Sluice.
+   * Warns that `stores` start empty, if the group has committed offsets and so has already processed records.
+   *
+   * Such a group may have no saved description of the application. This happens if it ran without stores, or with an
+   * earlier release of Sluice.
    */
   async #warnOfNew(stores: readonly KnownStore[]): Promise<void> {
     if (stores.length === 0 || !await hasPositions(this.#cluster, this.#topology.applicationId)) return;

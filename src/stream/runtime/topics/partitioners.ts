@@ -1,7 +1,9 @@
 /**
- * Warns if the producers of joined topics use different partitioner hashes. Equal keys are then in different tasks, and
- * are never joined. Kafka clients differ in their default hash. This code infers the hash from the keys and partitions
- * of the records.
+ * Warns if the producers of joined topics use different hash functions to choose partitions. Equal keys would then go
+ * to different tasks, and would never be joined.
+ *
+ * This can happen because Kafka clients have different default hashes. The hash of a topic is inferred from the keys
+ * and partitions of its records.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
