@@ -76,8 +76,8 @@ export interface BrokerOptions {
   readonly features: readonly SupportedFeature[];
   readonly advertised: BrokerContext["advertised"];
   /**
-   * Runs the checks of a broker config change that can only be done on this machine. Returns an error message, or null
-   * if the change is valid.
+   * Validates a change of broker configs, as far as that needs access to this machine. Returns an error message, or
+   * null if the change is valid.
    */
   readonly checkConfigs?: BrokerContext["checkConfigs"];
   /** Creates the component that moves segments to remote storage; omitted without remote storage. */
@@ -105,8 +105,8 @@ export interface BrokerPresence {
   readonly rack: string | null;
   readonly logDirs: readonly Uuid[];
   /**
-   * Whether the broker may register with an id that was removed from the cluster earlier. True on the broker's first
-   * start, and when `cluster.join` is set.
+   * Whether the broker may register even if an administrator has removed its id from the cluster. True on the broker's
+   * first start, and when `cluster.join` is set.
    */
   readonly joins?: boolean;
 }
@@ -256,8 +256,8 @@ export class Broker {
         stop: () => this.#damaged.wake(),
       },
       tiering ?? {},
-      // A log whose opening was delayed may have an unfinished move to another log directory. So the moves are resumed
-      // when such a log is opened.
+      // Some logs are opened late. Such a log may have been in the middle of a move to another log directory, so
+      // opening it resumes the moves.
       { onLate: () => logMoves.start(), stop: () => logMoves.stop() },
       {
         // Sends a heartbeat at once if topics change while a disk is full. The heartbeat reports the full disk, so that
@@ -344,8 +344,7 @@ export class Broker {
       network: networks.brokers,
       clock: platform.clock,
       timers: platform.timers,
-      // Lets a replica fetch if its disk has room. On a nearly full disk, a replica fetches only while it is in the
-      // ISR.
+      // If its disk is nearly full, a replica may fetch only while it is in the ISR.
       hasRoom: (partition) =>
         partition.state.isr.includes(partition.localId) ||
         !diskGuard.isFull(replicas.directoryOf(partition)),
@@ -516,9 +515,10 @@ export class Broker {
   }
 
   /**
-   * Flushes every log that has `flush.messages=1`. Clients can read only the flushed records of such a log, and a
-   * killed process may have left unflushed records in it. Without this flush, the end offset that clients see could
-   * move backwards after a restart.
+   * Flushes every log that has `flush.messages=1`, so that the end offset that clients see does not move backwards
+   * after a restart.
+   *
+   * Clients can read only the flushed records of such a log, and a killed process may have left unflushed records.
    */
   async #untilReadable(): Promise<void> {
     const flushed = [...this.#context.replicas.partitions()]

@@ -64,8 +64,8 @@ export interface BrokerContext {
    */
   readonly advertised: ReadonlyMap<string, Address>;
   /**
-   * Runs the checks of a broker config change that can only be done on this machine. Returns an error message, or null
-   * if the change is valid.
+   * Validates a change of broker configs, as far as that needs access to this machine. Returns an error message, or
+   * null if the change is valid.
    */
   readonly checkConfigs: (settings: ReadonlyMap<string, string>) => Promise<string | null>;
 }

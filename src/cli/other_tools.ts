@@ -2,7 +2,10 @@
 
 import { entryOf } from "../core/collections/tables.ts";
 
-/** Maps options of other tools to the equivalent Sluice options. Each takes one value, and only the name differs. */
+/**
+ * The options of other tools that differ from a Sluice option only in their name. Each of these options takes one
+ * value.
+ */
 const RENAMED: Readonly<Record<string, string>> = {
   "--bootstrap-server": "--bootstrap",
   "--bootstrap-servers": "--bootstrap",
@@ -50,8 +53,9 @@ export function commandLike(word: string): string | null {
 const BARE = new Set(["--topic", "--topics", "-t"]);
 
 /**
- * Translates a command line of another tool. Returns null if it contains no option of such a tool. Use this only after
- * parsing has failed, because the same option may also have a meaning in Sluice.
+ * Translates a command line that uses another tool's options. Returns null if it has no such option.
+ *
+ * Call this only after normal parsing has failed, because some of these options also exist in Sluice.
  */
 export function translated(words: readonly string[]): string[] | null {
   const found: string[] = [];

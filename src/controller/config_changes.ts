@@ -168,9 +168,10 @@ function resourceKind(image: MetadataImage, resource: RequestedResource): Resour
 }
 
 /**
- * Validates the name of a broker config resource; the empty name means all brokers. Any other name must be the id of a
- * registered broker or controller. The id of an unregistered node is also accepted if the node still has configs, so
- * that an administrator can remove those configs.
+ * Validates the name of a broker config resource. The valid names are:
+ * - the empty name, which means all brokers,
+ * - the id of a registered broker or controller,
+ * - the id of an unregistered node that still has configs, so that an administrator can remove them.
  */
 function brokerProblem(image: MetadataImage, name: string): Refusal | null {
   if (name === "") return null;
@@ -201,8 +202,8 @@ function settingsProblem(
     "group": () => validateGroupSettings(after, bound),
     "client-metrics": () => validateClientMetricsSettings(after),
   }[kind]();
-  // Invalid broker configs get INVALID_REQUEST instead of INVALID_CONFIG, to match Kafka. In Kafka, that error comes
-  // from the broker, which validates these configs before it forwards the request.
+  // Invalid broker configs get INVALID_REQUEST instead of INVALID_CONFIG, to match Kafka. A Kafka broker returns that
+  // code itself, before it forwards the request to the controller.
   const isInvalidRequest = kind === "broker" || (kind === "client-metrics" && isInvalidSubscription(after));
   const errorCode = isInvalidRequest ? ErrorCode.INVALID_REQUEST : ErrorCode.INVALID_CONFIG;
   if (complaint !== null) return refuse(errorCode, complaint);
@@ -212,8 +213,8 @@ function settingsProblem(
 }
 
 /**
- * Rejects a listener change on a controller-only node, because all nodes rely on a controller's address staying the
- * same.
+ * Rejects a listener change on a controller-only node, because the other nodes expect a controller's address to be
+ * fixed.
  */
 function fixedListeners(
   image: MetadataImage,
@@ -275,9 +276,10 @@ export function settingRecords(
 }
 
 /**
- * Returns the records needed to enable eligible leader replicas (KIP-966). The records give all brokers the same
- * min.insync.replicas. Otherwise a broker could commit with fewer replicas than the controller assumes, and data could
- * be lost. The records also clear any eligible replicas that remain from an earlier use of the feature.
+ * Returns the records that enable eligible leader replicas (KIP-966). The records do two things:
+ * - They give all brokers the same min.insync.replicas. A broker with a lower value than the controller assumes could
+ *   cause data loss.
+ * - They clear the eligible replicas that remain from an earlier use of the feature.
  */
 export function eligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
   const { image } = view;
@@ -311,12 +313,12 @@ export function ineligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
 }
 
 /**
- * Clears the eligible leader replicas (KIP-966) after min.insync.replicas has changed. Their eligibility was based on
+ * Clears the eligible leader replicas (KIP-966) after min.insync.replicas has changed, because they were chosen under
  * the old value.
  *
- * A partition without a leader keeps its eligible replicas. They still have all committed records, and no other replica
- * could become the leader. Kafka clears them in that case too (ClearElrRecord), so in Kafka such a partition never gets
- * a leader again.
+ * Partitions without a leader are skipped. Their eligible replicas still have all committed records, and are the only
+ * candidates for leader. Kafka does not skip these partitions (ClearElrRecord), so in Kafka they never get a leader
+ * again.
  */
 function forgetEligible(
   { image: { topics } }: ClusterView,

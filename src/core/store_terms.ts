@@ -1,8 +1,9 @@
 /**
- * Terms distinguish a cluster from its restored copies, which have the same cluster id and use the same remote storage.
- * Each active controller begins a new term, which has a random id. The metadata lists all terms, and this list is
- * called the cluster's history. After a restore, the copy and the original begin different terms, so their histories
- * differ.
+ * Terms tell a cluster apart from a restored copy of it. Both have the same cluster id and use the same remote storage.
+ *
+ * Whenever a controller becomes active, it begins a new term with a random id. The list of all terms is kept in the
+ * metadata, and is called the cluster's history. After a restore, the copy and the original add different terms, so
+ * their histories differ.
  *
  * A term is 12 hexadecimal digits: a 5-digit sequence number and 7 random digits.
  */
@@ -15,14 +16,16 @@ import { toHex } from "./bytes/hex.ts";
  */
 export const NO_TERM = "000000000000";
 /**
- * The maximum number of terms kept in the metadata. Older terms cannot be checked, so a cluster accepts them as its
- * own.
+ * The maximum number of controller terms that the metadata keeps. A cluster cannot check terms that are older than
+ * these, so it assumes that they belong to its own history.
  */
 export const MAX_TERMS = 1_000;
 
 const NUMBER_DIGITS = 5;
 const MAX_NUMBER = 16 ** NUMBER_DIGITS - 1;
-/** Marks a term in which the cluster was rebuilt from remote storage. This suffix replaces the term's random digits. */
+/**
+ * A term ends in these digits, instead of random digits, if the cluster was rebuilt from remote storage in that term.
+ */
 const RECOVERY = "0000000";
 
 export function isTerm(text: string): boolean {
@@ -42,7 +45,9 @@ export function withNewTerm(terms: readonly string[], randomBytes: (length: numb
   return extended(terms, toHex(randomBytes(4)).slice(1).replace(RECOVERY, "0000001"));
 }
 
-/** Returns `terms` with a new term that marks a rebuild of the cluster from remote storage. */
+/**
+ * Returns `terms` with one more term appended. The new term records that the cluster was rebuilt from remote storage.
+ */
 export function withRecovery(terms: readonly string[]): string[] {
   return extended(terms, RECOVERY);
 }

@@ -92,9 +92,9 @@ export class HttpLoad {
   }
 
   /**
-   * Streams the pieces of a response. `pieces` must be in reverse order. The memory reserved for a text piece is
-   * released once the client has read that piece. The memory for {@link LongString} pieces is released when the
-   * response ends.
+   * Streams a response whose `pieces` are given in reverse order. The reserved memory is released in steps:
+   * - for a text piece, when the client has read that piece,
+   * - for a {@link LongString} piece, when the response ends.
    */
   #streamOf(
     pieces: Piece[],
@@ -150,8 +150,8 @@ export class HttpLoad {
   }
 
   /**
-   * Throws a {@link Problem} if the memory in use has reached the limit. While the memory in use is below the limit, a
-   * new body or response is accepted regardless of its size.
+   * Throws a {@link Problem} if the memory in use has reached the limit, even after stalled responses are aborted. The
+   * size of the new body or response is not counted, so it may exceed the limit.
    */
   checkMemory(): void {
     if (this.#bytes < this.#maxBytes) return;

@@ -137,16 +137,21 @@ export class LogManager {
   }
 
   /**
-   * The broker epoch of the previous process, or -1 if data that it wrote may be lost. The data is known to be complete
-   * in two cases: after a clean shutdown (KIP-966), and if the process was killed but the machine was not rebooted.
+   * The broker epoch of the previous process, if all data that it wrote is certainly on disk; otherwise -1. The data is
+   * certainly complete in two cases:
+   * - The process shut down cleanly (KIP-966).
+   * - The process was killed, but the machine was not rebooted.
    */
   get previousBrokerEpoch(): number {
     return this.#startup.previousBrokerEpoch;
   }
 
   /**
-   * Saves the current broker epoch in each directory, so that {@link previousBrokerEpoch} is known after a kill. Skips
-   * directories whose logs still need recovery, because the next process must not treat those logs as complete.
+   * Saves the broker epoch in each directory. If this process is killed, the next process reads it as {@link
+   * previousBrokerEpoch}.
+   *
+   * A saved epoch also means that the directory's logs are complete, so directories whose logs still need recovery are
+   * skipped.
    */
   noteBrokerEpoch(brokerEpoch: number): void {
     this.#brokerEpoch = brokerEpoch;
@@ -167,8 +172,8 @@ export class LogManager {
         directory.writeRunningMarker(brokerEpoch);
       } catch (error) {
         if (!(error instanceof DiskError)) throw error;
-        // Reports the error and continues. Without the marker file, the next process merely has to assume that data may
-        // be lost.
+        // This error is not fatal. Without the marker file, the next process just assumes that this process may have
+        // lost data.
         this.context.report({ kind: "offline", log: error.path, message: error.message });
       }
     }
@@ -208,9 +213,10 @@ export class LogManager {
   }
 
   /**
-   * Returns the log of a partition, and creates the log if it is missing. Throws DiskError. The topic id is saved in
-   * the background, also for an existing log whose topic id file was lost in a crash. Without a saved id, the log could
-   * be mistaken for the log of a later topic with the same name.
+   * Returns the log of a partition, and creates the log if it is missing. Throws DiskError.
+   *
+   * If the log has no topic id file yet, or lost it in a crash, the file is written in the background. The id
+   * distinguishes the log from that of a later topic with the same name.
    */
   getOrCreate(topic: string, partition: number, options: { topicId: Uuid; config: LogConfig }): PartitionLog {
     const existing = this.get(topic, partition);
@@ -239,8 +245,8 @@ export class LogManager {
       isRepairable: true,
     });
     this.#logs.adopt(log, directory, disk);
-    // A log that is created during startup may replace a lost log, so it may lack records. Such a loss leaves no trace
-    // if the old log's directory was removed before any checkpoint file listed it.
+    // A log that is created during startup does not count as complete, because it may replace a lost log. The loss
+    // cannot always be detected: the old directory may have vanished before any checkpoint file listed it.
     log.integrity.isEndProven = this.#hasStarted;
     if (vanished !== undefined) {
       for (const each of this.directories) each.vanished.delete(name);
@@ -249,7 +255,8 @@ export class LogManager {
       void scheduler.forLog(log, () => log.saveInventory());
     }
     this.#newTopicIds.get(directory)!.save(log);
-    // Yields first, so that logs that are created together share one write of the checkpoint files.
+    // The checkpoint files may still have entries of an earlier log with this name, so they are rewritten. The yield
+    // lets logs that are created together share one write.
     if (isNamesake) {
       void scheduler.forLog(log, () => this.context.timers.yield().then(() => directory.endNamesake(log)));
     }
@@ -275,8 +282,8 @@ export class LogManager {
   }
 
   /**
-   * Called at the end of startup, when every replica of this node has a log. Drops the remaining checkpoint entries
-   * that have no log directory, because they belong to no replica.
+   * Called at the end of startup, when every replica of this node has a log. Forgets the logs that a checkpoint file
+   * lists but that were not found on disk: this node no longer hosts those partitions.
    */
   onStarted(): void {
     this.#hasStarted = true;

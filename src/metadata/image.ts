@@ -47,11 +47,11 @@ export interface BrokerImage {
    */
   readonly fullLogDirs: readonly Uuid[];
   /**
-   * The epoch of an earlier process of this broker, if the registered process proved that it has all records of that
-   * earlier process. The registered process may exit before it learns its own epoch. Its successor then reports the
-   * earlier epoch as its previous epoch, and this field lets the controller accept that.
+   * The epoch of the broker's previous process, if the current process proved at registration that it still has all of
+   * that process's records. Otherwise -1. Reset to -1 when the broker is unfenced.
    *
-   * The value is -1 if there is no such epoch. It is reset to -1 when the broker is unfenced.
+   * The current process may exit before it learns its own epoch. The next process then registers with this older epoch
+   * as its previous epoch, and the controller uses this field to accept it.
    */
   readonly inheritedEpoch: number;
   /**

@@ -217,7 +217,7 @@ function isBetter(one: Candidate, other: Candidate): boolean {
 
 /** Moves replicas from fuller brokers to emptier ones as long as that improves the balance. */
 function* evenReplicas(state: BalanceState): Generator<void, void> {
-  /** The pairs of brokers between which no move is possible. They are tried again after all other moves. */
+  /** The pairs of brokers for which no move was found. Other moves may change that, so each pass tries them again. */
   const stuck = new Set<number>();
   for (let hasMoved = true; hasMoved;) {
     hasMoved = false;
@@ -239,8 +239,8 @@ function moveOne(state: BalanceState, stuck: Set<number>): boolean {
     const to = byLoad[low]!;
     for (let high = count - 1; high > low; high--) {
       const from = byLoad[high]!;
-      // Stops searching if this move would not improve the balance. The source brokers are tried in descending order of
-      // load, so the remaining brokers would not improve it either.
+      // Stops if a move from this broker would not improve the balance. The remaining source brokers have even less
+      // load, so they need not be tried.
       if (loadOf(from, from.replicas) <= loadOf(to, to.replicas + 1)) break;
       const pair = from.slot * count + to.slot;
       if (stuck.has(pair)) continue;

@@ -1,4 +1,4 @@
-/** The metadata of the whole log, including records that may not be committed. */
+/** Builds a metadata image from the whole metadata log, including records that may not be committed yet. */
 
 import { DecodeError } from "../core/errors.ts";
 import type { Offset } from "../core/ids.ts";

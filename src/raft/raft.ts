@@ -75,7 +75,9 @@ import type { RaftConfig, Role, Voter } from "./types.ts";
 
 /** The maximum number of role changes in one step. Exceeding it indicates a bug. */
 const MAX_TRANSITIONS = 8;
-/** A replica counts as disconnected from the quorum after `fetchMaxWaitMs` times this factor without a message. */
+/**
+ * A replica counts as disconnected from the quorum if it receives no message for `fetchMaxWaitMs * MAX_SILENCE_FACTOR`.
+ */
 const MAX_SILENCE_FACTOR = 1.2;
 
 export class Raft {
@@ -186,8 +188,8 @@ export class Raft {
       ? replica.leaderHeardMs
       : -Infinity;
     if (heardMs === Infinity) return true;
-    // After this process was paused, it counts as disconnected for one more timeout. Messages that it reads right after
-    // the pause may be old.
+    // When this process resumes after a pause, the messages that it reads first may be old. So the replica counts as
+    // disconnected for `#touchMs` after the pause.
     return nowMs < heardMs + this.#touchMs && nowMs >= replica.resumedMs + this.#touchMs;
   }
 

@@ -103,8 +103,8 @@ export type RegistryRecord =
   | { readonly type: "CLEAR_SUBJECT"; readonly subject: string | null; readonly value: object | null }
   | { readonly type: "CONTEXT"; readonly context: string; readonly value: object | null }
   /**
-   * Confluent's registry ignores NOOP records. Sluice uses one to store the highest schema id ever assigned in each
-   * context. Ids must not be reused, because data may still refer to the id of a deleted schema.
+   * Sluice uses a NOOP record, which Confluent's registry ignores, to store the highest schema id ever assigned in each
+   * context. This prevents the reuse of a deleted schema's id, which existing data may still refer to.
    */
   | { readonly type: "NOOP"; readonly value: { readonly maxIds: Readonly<Record<string, number>> } | null };
 
@@ -132,8 +132,8 @@ const json = (value: unknown) => encodeUtf8(JSON.stringify(value));
 export function encodeRecord(record: RegistryRecord): EncodedRecord[] {
   const encoded = { key: json(keyOf(record)), value: record.value === null ? null : json(valueOf(record)) };
   if (record.type !== "MODE") return [encoded];
-  // Also writes a tombstone for the old key format, which had no `prefix` field. Otherwise compaction would keep the
-  // mode records with old keys in addition to those with new keys.
+  // MODE keys once had no `prefix` field. Compaction treats the old and the new key as different keys, so a tombstone
+  // for the old key is written too.
   const former = json({ keytype: record.type, subject: record.subject, magic: 0 });
   return [{ key: former, value: null }, encoded];
 }

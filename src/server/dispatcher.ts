@@ -1,4 +1,4 @@
-/** Decodes a frame and calls its handler; later encodes the handler's result as a response. */
+/** Decodes a request, calls the handler of its API, and encodes the handler's result as a response. */
 
 import type { ByteReader, ByteWriter } from "../core/bytes/bytes.ts";
 import { DecodeError } from "../core/errors.ts";
@@ -101,8 +101,8 @@ function callHandler(body: unknown, called: Called): unknown {
   try {
     let result = handle(body, context);
     if (isSteps(result)) {
-      // If `overlap` is "same", the connection starts its next request only after this handler's generator has
-      // finished. The handler may still return a promise, but the next request does not wait for that promise.
+      // With `overlap` "same", the connection's next request waits until this generator has finished. If the generator
+      // returns a promise, the next request does not wait for that promise.
       result = overlap === "same"
         ? runWithRequest(result, called)
         : runSteps(result, { loop, what: api.name });

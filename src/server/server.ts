@@ -58,8 +58,9 @@ export interface ServerOptions {
 /** How one listener is served. */
 export interface ServeOptions {
   /**
-   * Set for a listener that only cluster nodes use. It disables the connection limits. It also lets the requests of one
-   * connection run concurrently, because they come from many different clients.
+   * Set for a listener that only the cluster's nodes use. It has two effects:
+   * - The connection limits do not apply.
+   * - The requests of one connection run concurrently, because a node sends them on behalf of many clients.
    */
   readonly unlimited?: boolean;
   /** The SASL settings of the listener; by default there is no SASL login. */

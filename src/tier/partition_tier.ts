@@ -72,11 +72,14 @@ export interface TierOwner {
   /** Whether this broker is certain that it still leads the partition. */
   readonly isLeader: () => boolean;
   /**
-   * Whether remote storage was turned on while this broker led the partition. If so, the store is not expected to have
-   * any record before the local log start. Such records are ignored, and are not reported as missing.
+   * Whether remote storage was turned on while this broker led the partition. If so, the partition begins at the local
+   * log start offset. Earlier records in the store are ignored, and earlier offsets do not count as lost.
    */
   readonly isNew: boolean;
-  /** True if the log is empty although the partition has had a leader before. The disk may then have been lost. */
+  /**
+   * True if the local log is empty although the partition has had a leader before. This may mean that the broker has
+   * lost its disk.
+   */
   readonly mayBeLost: boolean;
   /** Called when a read from remote storage has finished or failed. */
   readonly onCome: () => void;
@@ -202,8 +205,8 @@ export class PartitionTier {
   }
 
   /**
-   * Whether the store may have records beyond the end of the empty local log. If so, nothing may be appended until the
-   * store has been listed.
+   * True if the local log is empty and the store may have later records. The partition's real end offset is then
+   * unknown, so nothing may be appended until the store has been listed.
    */
   get isEndUnknown(): boolean {
     return this.#isEndUnknown;
@@ -264,8 +267,8 @@ export class PartitionTier {
    */
   get missing(): OffsetRange[] {
     const [first] = this.#inForce;
-    // If Kafka stored the first segment, earlier offsets do not count as lost, because Kafka does not record its
-    // deletions in the store.
+    // If Apache Kafka uploaded the first segment, the offsets before it do not count as lost. Kafka leaves no marker in
+    // the store when it deletes records, so a deletion looks the same as a loss.
     const isOfKafka = first !== undefined && fieldsOfId(first.segment.id) === null;
     if (!this.#isLoaded || isOfKafka || this.#context.isFollowing) return this.#gaps;
     return gapsIn(this.#inForce, { from: this.#start, to: this.#owner.log.logStartOffset });
@@ -398,8 +401,8 @@ export class PartitionTier {
       await this.#context.rights.confirm();
     } catch (error) {
       if (error instanceof NotWriterError) {
-        // Another cluster now writes to the store and may remove any object. So the store must be compared with the log
-        // again later.
+        // Another cluster has taken over the store and may remove any object. Before this leader writes again, it must
+        // compare the store with its log once more.
         this.#isReconciled = false;
         this.#schedule.onInterrupted();
         this.#use();
@@ -415,8 +418,8 @@ export class PartitionTier {
       throw new StoreError(`this broker may no longer be the leader of ${this.#name}`);
     }
     await discardDiverging(this.#parts);
-    // Lowers the stored start offset if it is beyond the end of this leader's log, which can happen after an unclean
-    // election. Otherwise new records would lie below the start offset and count as deleted.
+    // After an unclean election, the start offset in the store may be beyond this leader's log end. It must then be
+    // lowered. Otherwise new records would lie below the start offset and count as deleted.
     if (this.#stored.start > this.#ledFrom) await this.#stored.lowerStart(this.#ledFrom);
     this.#ledFrom = Infinity;
     await this.#stored.raiseStart(this.#givenUpTo);
@@ -426,9 +429,8 @@ export class PartitionTier {
   }
 
   /**
-   * Throws if the first listing may be incomplete. A store may list new segments with a delay, and a former leader may
-   * already have deleted its local copies of those segments. Reads must then fail, instead of treating the records as
-   * deleted.
+   * Throws if the partition's oldest segments may exist in the store without being listed yet. A store may list new
+   * segments with a delay. Until that delay has passed, a read must fail instead of reporting those records as deleted.
    */
   #requireWhole(): void {
     const { firstOffset, isFirstOffsetCertain } = this.#stored;
@@ -466,8 +468,8 @@ export class PartitionTier {
   async copyNext(): Promise<boolean> {
     const { log } = this.#owner;
     if (!this.#isReconciled) return false;
-    // Recomputes the uploaded range first, because the log may have moved to another directory or advanced its start
-    // offset.
+    // First updates which offsets count as uploaded. Since the last update, the log may have moved to another
+    // directory, or its start offset may have advanced.
     this.#use();
     const copied = await copyNextSegment(log, this.#parts);
     if (copied === null || this.#isClosed) return false;
@@ -475,8 +477,7 @@ export class PartitionTier {
     this.#copies.copiedBytes += copied.sizeBytes;
     this.#stored.add(copied);
     this.#use();
-    // Fails if the upload did not advance `copiedTo`, because the same segment would otherwise be uploaded again and
-    // again.
+    // Throws unless the upload has advanced `copiedTo`. Otherwise the same segment would be uploaded endlessly.
     if (log.copiedTo >= copied.endOffset || log.isBusy || !this.#isReconciled) return true;
     throw new StoreError(
       `${this.#name}: ignored the uploaded segment that ends at offset ${copied.endOffset}, because its ` +
@@ -495,9 +496,8 @@ export class PartitionTier {
   }
 
   /**
-   * Raises the local log start offset to `offset`, but only if this broker is still the leader. A former leader may
-   * have records below `offset` that were never replicated. If it raised its start offset past those records, they
-   * would wrongly count as replicated.
+   * Raises the local log start offset to `offset`, but only while this broker is the leader. On a former leader, the
+   * log may have unreplicated records below `offset`. Raising the start offset would make them count as replicated.
    */
   #beginLog(offset: number): void {
     const { log, isLeader } = this.#owner;
@@ -557,8 +557,8 @@ export class PartitionTier {
         const stretch = await this.reads.stretchAt(offset);
         const wanted = { timestampMs, startOffset: offset };
         const found = await recordInBatches(stretch.bytes, wanted, this.#context.platform);
-        // Returns an error if the found record directly follows a gap, because the correct result may be one of the
-        // missing records.
+        // Returns an error if the records just before the match are lost. One of the lost records may have been the
+        // first match.
         if (typeof found === "object" && this.#gaps.some((gap) => gap.to === found?.offset)) {
           return "storage-error";
         }
@@ -586,8 +586,8 @@ export class PartitionTier {
     // log now.
     if (this.#isClosed) return;
     const { log } = this.#owner;
-    // A read-only node does not check the segments' leader epochs against its own log. The cluster that writes the
-    // segments has newer epochs than this log.
+    // A read-only node skips the check that the segments' leader epochs match its own log. The segments come from
+    // another cluster, whose epochs are newer than those in this log.
     const lineage = this.#context.isFollowing ? ANY_LINEAGE : log;
     const select = (segments: readonly SegmentEntry[]) => segmentsInForce(segments, lineage);
     const parts = this.#damage.choose(this.#stored.all, select);

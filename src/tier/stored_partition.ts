@@ -44,8 +44,8 @@ export interface StoredPartition extends Manifests {
 }
 
 /**
- * Reads the partitions in a topic's folder in ascending order. Uses only the objects that were stored in the controller
- * terms of `history`. Throws StoreError.
+ * Reads the partitions in a topic's folder, and returns them sorted by index. Ignores objects from controller terms
+ * that are not in `history`, because they belong to another copy of the cluster. Throws StoreError.
  */
 export async function readStoredTopic(
   store: ObjectStore,

@@ -28,8 +28,8 @@ export async function retainedFrom(
 /** The partition's segments: those in the store, then those that are only on the disk. */
 function* piecesOf(log: PartitionLog, stored: readonly SegmentInForce[]) {
   for (const part of stored) {
-    // Skips stored segments that begin after `copiedTo`, the end of the contiguous uploaded range. Their records are
-    // also on the disk, and must not be counted twice.
+    // Skips a stored segment if there is a gap in the store before it (`copiedTo` is where the gap begins). Its records
+    // are still on the disk, and must not be counted twice.
     if (part.from > log.copiedTo) continue;
     const newest = part.segment.maxTimestampMs;
     yield { to: part.to, sizeBytes: sizeOf(part), mayGo: true, newestMs: () => Promise.resolve(newest) };

@@ -77,8 +77,8 @@ function* decisionSteps(
   const byText = new Map(resources.map((one) => [resourceText(one), one]));
   for (const text of [...byText.keys()].sort()) {
     const { resourceType, resourceName, patternType } = byText.get(text)!;
-    // The index looks up ACLs by resource name, not by prefix. For a prefix, this code builds a sample name: the prefix
-    // followed by `\0`. ACLs for the prefix match that name, and a literal ACL is very unlikely to match it.
+    // The index can find ACLs only for a full resource name. So a prefix is turned into a sample name by appending
+    // `\0`. This name matches the ACLs for the prefix, but almost certainly no literal ACL.
     const acls = index.about(
       resourceType,
       patternType === PatternType.PREFIXED ? `${resourceName}\0` : resourceName,

@@ -1,8 +1,10 @@
 /**
- * Tells the controller which log directory holds a replica, if the metadata names a different directory
- * (AssignReplicasToDirs, KIP-858). The two can differ because a broker with several directories chooses the directory
- * itself, or because a replaced disk has a new directory id. The controller needs the right directory, because a
- * replica in a failed directory must not become leader.
+ * Tells the controller which log directory holds each replica (AssignReplicasToDirs, KIP-858). The controller needs
+ * this to avoid electing a replica in a failed directory.
+ *
+ * A request is sent only if the metadata names the wrong directory. This happens when:
+ * - a broker with several directories has chosen the directory itself, or
+ * - a disk was replaced, so that its directory has a new id.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -54,7 +56,8 @@ export class DirectoryAssignments {
     for (const { after, partitions } of change.topics.values()) {
       if (after !== null) this.#addWrong(after, partitions);
     }
-    // Checks all existing replicas, because an upgrade may have just enabled directories in the metadata.
+    // Checks all existing replicas when a feature level changes. The new metadata version may be the first that stores
+    // each replica's log directory.
     if (change.features) {
       for (const topic of this.#parts.image().topics.byId.values()) {
         this.#addWrong(topic, topic.partitions.keys());

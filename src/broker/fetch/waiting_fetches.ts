@@ -34,8 +34,8 @@ export class WaitingFetches {
   }
 
   /**
-   * Called when this replica becomes leader. The number of bytes above the high watermark is unknown at this point. If
-   * there are any, the size of the whole log is used as an upper bound.
+   * Called when this replica becomes leader. If the log has records above the high watermark, their size is unknown.
+   * The size of the whole log is then used as an upper bound.
    */
   onLeader(log: PartitionLog): void {
     if (log.highWatermark < log.logEndOffset) this.#unreadableBytes = log.sizeBytes;

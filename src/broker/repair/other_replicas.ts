@@ -97,8 +97,8 @@ export class OtherReplicas {
       const { logStartOffset, highWatermark } = data;
       return {
         ...{ id, logStartOffset, highWatermark, missingTo: response.missingTo },
-        // Uses fallback values for the log end offset and the epochs, because Kafka and older Sluice releases do not
-        // report them.
+        // Kafka and older Sluice releases report neither the log end offset nor the epochs. The high watermark and an
+        // empty list are used instead.
         logEndOffset: Math.max(response.logEndOffset, highWatermark),
         epochs: response.epochs ?? [],
         batches: soundBatches(data.records ?? new Uint8Array(0)),

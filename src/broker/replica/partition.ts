@@ -1,10 +1,13 @@
 /**
- * One partition with a replica on this broker: its log, leader, in-sync replicas and high watermark. Consumers may read
- * up to the high watermark, and acks=all waits for it. A leader with followers has a {@link LeaderState}. A follower
- * gets its records from a fetcher, which also truncates the follower's log where it diverges from the leader's log.
+ * A partition that has a replica on this broker: its log, leader, in-sync replicas and high watermark.
  *
- * A newly elected broker starts to act as leader only after any running truncation has finished, and after its "end
- * check". The end check confirms that no other replica has records beyond the local log end.
+ * - A leader tracks its followers in a {@link LeaderState}.
+ * - A follower gets its records from a fetcher. The fetcher also truncates the log where it diverges from the leader's
+ *   log.
+ *
+ * A newly elected broker waits for two things before it acts as leader:
+ * - Any running truncation must finish.
+ * - The "end check" must confirm that no other replica has records beyond the local log end.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -30,11 +33,11 @@ import { type IsrMember, type LeaderPoint, LeaderState } from "../replication/le
 
 const SINGLE_REPLICA = 1;
 /**
- * How long the leader waits for a follower's response when it compares their log ends. The leader starts this
- * comparison when the follower has records beyond the leader's log end.
+ * How long the leader waits when it asks a follower about records beyond the leader's log end.
  *
- * The timeout is needed because the follower may never respond. A starting broker fetches before it serves requests.
- * Also, Kafka and older Sluice releases do not support the request.
+ * The follower may never respond, for two reasons:
+ * - A starting broker already fetches, but does not serve requests yet.
+ * - Kafka and older Sluice releases do not support the request.
  */
 const AHEAD_TIMEOUT_MS = 10_000;
 const NOBODY: readonly NodeId[] = [];
@@ -58,15 +61,17 @@ export class Partition {
   #isLeader = false;
   /** Whether this broker has the only replica. If so, the high watermark depends on no other broker. */
   #alone = false;
-  /** The followers of this leader; null on a follower and on the only replica. */
+  /**
+   * The leader's view of its followers. Null if this broker is a follower, or if the partition has only one replica.
+   */
   #leading: LeaderState | null = null;
   /** Resolves when the current truncation is done; null while there is none. */
   #cutting: Promise<void> | null = null;
   #isPaused = false;
   #isEndCheckDue = false;
   /**
-   * The replicas whose log end this broker has compared, or tried to compare, with its own log end since it was
-   * elected.
+   * An elected broker checks the other replicas for records that its own log lacks. These replicas need no further
+   * check. The list is reset when this broker is elected.
    */
   #comparedWith: readonly NodeId[] = NOBODY;
   /**
@@ -160,7 +165,9 @@ export class Partition {
     return this.#leading?.epochStartOffset ?? 0;
   }
 
-  /** The state of this leader's followers; null on a follower and on the only replica. */
+  /**
+   * The leader's view of its followers. Null if this broker is a follower, or if the partition has only one replica.
+   */
   get leading(): LeaderState | null {
     return this.#leading;
   }
@@ -279,8 +286,8 @@ export class Partition {
     this.#leading?.onAppend(this.log.logEndOffset);
     const result = this.log.append(records, options);
     if (result.error !== null || result.duplicate) return result;
-    // Marks the local log as complete. Once this leader has appended a record, it must no longer copy missing records
-    // from other replicas to the end of its log.
+    // Marks the local log as complete, which stops the search for lost records on other replicas. Their records could
+    // no longer be added at the log end, because the new records now use those offsets.
     this.#log.integrity.isEndProven = true;
     this.fetches.onAppended(records.length);
     if (!this.log.mustFlushForAck) this.#advance();
@@ -356,7 +363,8 @@ export class Partition {
     const point = this.#point;
     if (leading.mayShrink(point) || leading.mayExpandToAny(point)) this.#context.onIsrWish(this);
     if (this.#deletions.size > 0) this.#deletions.onReached(this.lowWatermark);
-    // Tries to advance the high watermark, because the wait for an out-of-sync follower may have timed out.
+    // The high watermark also waits for followers that are about to join the ISR. Such a follower may have fallen
+    // behind again, so the high watermark may now advance.
     this.#advance();
   }
 
@@ -485,9 +493,10 @@ export class Partition {
   }
 
   /**
-   * Handles a follower that has records beyond this leader's log end. Returns true if the leader may have lost those
-   * records. In that case the leader compares its log with the other replicas again, and the follower must not truncate
-   * its log yet.
+   * Handles a follower that has records beyond this leader's log end.
+   *
+   * Returns true if the leader may have lost those records. The follower must then keep them for now, while the leader
+   * compares its log with the other replicas again.
    */
   onFollowerAhead(id: NodeId): boolean {
     if (this.log.integrity.isEndProven || this.#comparedWith.includes(id)) return false;
@@ -510,8 +519,8 @@ export class Partition {
     this.#alone = state.replicas.length === SINGLE_REPLICA;
     if (this.#isElected && before?.leader !== state.leader) {
       this.#isEndCheckDue = !this.#alone && !this.log.integrity.isEndProven;
-      // An unclean election deliberately gives up the records of the replicas that are down. So all replicas are marked
-      // as already compared. If one of them returns with more records, the leader does not copy those records.
+      // An unclean election accepts the loss of the records on replicas that are down. If such a replica returns with
+      // more records, the leader must not copy them. Marking all replicas as already compared prevents that.
       const isGivenUp = state.leaderRecoveryState !== 0 &&
         before?.lastKnownElr.includes(state.leader) === false;
       this.#comparedWith = isGivenUp ? state.replicas : NOBODY;
@@ -519,8 +528,8 @@ export class Partition {
     this.#isLeader = this.#isElected && !this.isCutting && !this.#isPaused && !this.awaitsEndCheck;
     const at = { endOffset: this.log.logEndOffset, nowMs: this.#context.clock.monotonicMs() };
     if (!this.#isLeader) {
-      // An elected broker keeps its `LeaderState` while it temporarily cannot lead, because that state holds the
-      // pending ISR request.
+      // An elected broker may be unable to lead for a while, for example during a truncation. It keeps its
+      // `LeaderState` meanwhile, so that it does not forget a pending ISR request.
       if (this.#isElected) this.#leading?.update(state, at);
       else this.#leading = null;
       if (!wasLeader) return;
@@ -537,8 +546,8 @@ export class Partition {
       this.#leading?.mayExpandToAny(this.#point) === true;
     if (wishes) this.#context.onIsrWish(this);
     this.#advance();
-    // Flushes the records that this new leader appended while it was a follower. With `flush.messages=1`, records can
-    // be committed only after a flush, and nothing else may start that flush.
+    // Flushes the records that this new leader appended as a follower. With `flush.messages=1` they can be committed
+    // only after a flush, and there may be no later append to trigger one.
     if (this.acksNeedFlush && this.log.flushedOffset < at.endOffset) void this.flushed(at.endOffset);
   }
 
@@ -557,8 +566,8 @@ export class Partition {
   }
 
   /**
-   * The leader's current high watermark, its log end offset, and the current time. Followers are checked against these
-   * values.
+   * The values against which the followers' progress is checked: the leader's high watermark, its log end offset, and
+   * the current time.
    */
   get #point(): LeaderPoint {
     const nowMs = this.#context.clock.monotonicMs();

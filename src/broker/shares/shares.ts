@@ -42,8 +42,8 @@ export class Shares {
   readonly #warnings = new Repeats();
 
   /**
-   * State requests and record requests use separate connections (`peers`), because a Produce may wait for replication
-   * and would block state requests.
+   * `peers` has separate connections for requests about share state and for requests that carry records. On a shared
+   * connection, a Produce that waits for replication would block the state requests.
    */
   constructor(broker: BrokerContext, peers: { readonly states: Peers; readonly records: Peers }) {
     const { config, logger, metadata, replicas, autoTopics, platform: { clock, timers } } = broker;

@@ -1,7 +1,8 @@
 /**
- * Follows another cluster by reading its remote store; this node never writes to the store
- * (`remote.storage.read.only`). When the other cluster uploads new records, this node appends them to its local log,
- * like a follower. As a result, waiting consumers are woken, and `local.retention.*` limits how much the disk keeps.
+ * Lets a read-only node (`remote.storage.read.only`) follow another cluster through that cluster's remote storage.
+ *
+ * When the other cluster uploads records, this node appends them to its local log, like a follower. The append wakes
+ * waiting consumers, and `local.retention.*` limits the size of the local log. This node never writes to the store.
  */
 
 import { readHistory } from "../../tier/history/claim.ts";
@@ -23,21 +24,23 @@ interface Followed {
   readonly version: string | null;
   /** The monotonic time at which the remote segments are listed again, even if no change was announced. */
   readonly dueMs: number;
-  /** The id of the remote segment that contained the last record of the local log. */
+  /** The id of the remote segment that held the local log's last record at the last listing. */
   readonly lastId: string | undefined;
 }
 
 /**
- * Copies another cluster's records from remote storage to a read-only node. As the node's {@link StoreRights}, it uses
- * the controller terms of the writing cluster to decide which objects are valid, and never allows objects to be
- * removed.
+ * Copies another cluster's records from remote storage to a read-only node.
+ *
+ * It also implements the node's {@link StoreRights}. An object is valid if it belongs to a controller term of the other
+ * cluster (see core/store_terms.ts). No object may be removed.
  */
 export class StoreFollower implements StoreRights {
   history = History.ANY;
   readonly #parts: TieringServices & { readonly store: ObjectStore };
   /**
-   * Returns a partition's version from the change lists that the writing cluster publishes. A new version means that
-   * the partition has changed. Null if the writer is an earlier release, which publishes no change lists.
+   * Looks up a partition's version, which changes whenever the partition changes in remote storage. The cluster that
+   * writes to the store publishes these versions. Null if that cluster runs an older release, which does not publish
+   * them.
    */
   #versionOf: VersionOf | null = null;
   /**
@@ -53,8 +56,8 @@ export class StoreFollower implements StoreRights {
   }
 
   /**
-   * Reloads the writing cluster's controller terms and its lists of changed partitions, at most once per
-   * `remote.log.manager.task.interval.ms`. All partitions share the result.
+   * Reloads what the other cluster publishes in the store: its controller terms, and which partitions have changed.
+   * Does so at most once per `remote.log.manager.task.interval.ms`, for all partitions together.
    */
   async confirm(): Promise<void> {
     const { platform, config } = this.#parts;
@@ -71,8 +74,8 @@ export class StoreFollower implements StoreRights {
   async #read(): Promise<void> {
     const { store, platform, metadata: { image: { clusterId } } } = this.#parts;
     const beganMs = platform.clock.monotonicMs();
-    // Reads the lists of changed partitions before the list of controller terms. In this order, the term of every
-    // listed change is known.
+    // The order matters. Reading the controller terms last ensures that they include the term in which each of the
+    // changes was made.
     const versionOf = await readChanges(store, clusterId);
     const history = await readHistory(store, clusterId);
     if (!history.continues(this.history)) this.#writer++;
@@ -99,8 +102,8 @@ export class StoreFollower implements StoreRights {
       await this.#restart(partition, tier);
     }
     await append(partition, tier, store);
-    // If the partition has changed, schedules another listing of its segments soon. Object store listings can lag, so
-    // the listing just made may have missed a new object.
+    // If the partition has changed, its segments are listed again soon. An object store may list new objects with a
+    // delay, so this listing may have missed one.
     const dueMs = nowMs + (isSame || before === undefined ? TIER_TIMES.sweepMs : TIER_TIMES.listingMs);
     const { inForce } = tier;
     const lastId = inForce[indexOfOffset(inForce, partition.log.logEndOffset - 1)]?.segment.id;
@@ -127,9 +130,10 @@ export class StoreFollower implements StoreRights {
 }
 
 /**
- * Returns whether the local log must be restarted because the records in remote storage no longer continue from its
- * end. There are two possible causes. The next records may have been deleted. Or the other cluster may have replaced
- * the last records, after an unclean election or a restore.
+ * Returns whether the local log must be emptied, because remote storage no longer continues where the local log ends.
+ * This has two possible causes:
+ * - The records after the local log end were deleted from remote storage.
+ * - The other cluster has replaced the last records of the local log, after an unclean election or a restore.
  */
 async function mustRestart(
   partition: Partition,

@@ -1,8 +1,10 @@
 /**
- * Removes the objects of deleted topics from a store. Normally the broker that led a partition removes its objects at
- * once. If that broker stops or the store fails, objects are left over, and the broker with the lowest id searches for
- * them later. A folder counts as a leftover if two consecutive searches find that its topic is unknown. The search
- * covers only locations that no other cluster uses.
+ * Removes the objects of deleted topics from remote storage.
+ *
+ * Normally a partition's leader removes the objects at once. If the leader stops or the store fails, objects are left
+ * over. So the broker with the lowest id also searches the store for leftovers:
+ * - It removes a topic's folder if the topic is unknown in two consecutive searches.
+ * - It skips locations that another cluster also uses.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -17,8 +19,8 @@ import type { Partition } from "../replica/partition.ts";
 import type { TieringParts } from "./tiering.ts";
 
 /**
- * The delay before the first search for objects of deleted topics. It is short, because a folder is removed only after
- * a second search finds it again.
+ * The delay before the first search for objects of deleted topics. A short delay is safe, because the first search
+ * removes nothing: a second search must confirm each result.
  */
 const FIRST_SEARCH_MS = 1_000;
 /** How often to check again whether this node may remove objects from remote storage. */
@@ -62,7 +64,7 @@ export class Leftovers {
     const { rights, platform } = this.#parts;
     this.#waitTimer?.cancel();
     if (this.#waiting.length === 0 || this.#isStopped) return;
-    // Checks only the first folder, because the permission to remove is the same for all folders.
+    // Checks only the first folder, because this node may remove either all of the folders or none.
     if (!rights.mayRemove(this.#waiting[0]!)) {
       this.#waitTimer = platform.timers.after(WAIT_MS, () => this.#removeWaiting());
       return;
@@ -103,8 +105,8 @@ export class Leftovers {
   }
 
   /**
-   * True if this broker is responsible for finding the objects of deleted topics, and its metadata is certainly
-   * current.
+   * True if this broker should search for the objects of deleted topics now. It must be the live broker with the lowest
+   * id, and its metadata must be up to date.
    */
   get #isSearcher(): boolean {
     const { metadata, nodeId, isInTouch } = this.#parts;

@@ -79,7 +79,10 @@ export class ChangesWriter {
   }
 }
 
-/** Returns the versions that all brokers have stored for a partition, combined into one string. */
+/**
+ * Returns a string that changes whenever a partition changes in remote storage. It combines the version numbers that
+ * the brokers have published for the partition.
+ */
 export type VersionOf = (topicId: Uuid, index: number) => string;
 
 /**

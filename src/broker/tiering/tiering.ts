@@ -64,11 +64,14 @@ export class Tiering {
   readonly #context: TierContext;
   readonly #limits: StoreLimits;
   readonly #tasks = new Map<Partition, Task>();
-  /** For each partition, the leader epoch in which this broker led it without remote storage. */
+  /**
+   * The last leader epoch in which this broker led each partition with remote storage disabled. It is used to detect
+   * that remote storage was enabled within the same epoch.
+   */
   readonly #plain = new WeakMap<Partition, number>();
   /**
-   * Partitions whose topic appears to have remote storage disabled. They are checked again after the config changes of
-   * the current metadata update are applied, because those changes may enable it.
+   * Partitions for which remote storage seems to be disabled. The current metadata update may still enable it, so they
+   * are checked again after the update's config changes are applied.
    */
   readonly #maybePlain = new Set<Partition>();
   /**
@@ -172,8 +175,8 @@ export class Tiering {
     this.#timer.cancel();
     for (const { tier, timer } of this.#tasks.values()) {
       timer?.cancel();
-      // Closes the partition's remote storage (`tier`), but leaves `partition.tier` set. If it were null, fetches that
-      // are waiting for remote records would be told that those records no longer exist.
+      // Deliberately leaves `partition.tier` set. If it were null, fetches that wait for remote storage would report
+      // that the records no longer exist.
       tier.close();
     }
     this.#context.memory.close();

@@ -130,9 +130,8 @@ export async function removeVoter(cluster: Cluster, voter: VoterKey): Promise<vo
 const UNCHANGED: ReadonlySet<number> = new Set([ErrorCode.DUPLICATE_VOTER, ErrorCode.VOTER_NOT_FOUND]);
 
 /**
- * Returns true if a voter was added or removed although the response has an error. This happens when the quorum leader
- * changes during the request. The client then repeats the request, and the new leader rejects it because the change was
- * already made.
+ * Returns true if the voter change succeeded although the response has an error. If the quorum leader changes during
+ * the request, the client retries. The new leader then rejects the retry, because the change was already made.
  */
 async function isDone(
   cluster: Cluster,

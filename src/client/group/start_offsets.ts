@@ -12,8 +12,9 @@ import type { CommitResult, CommittedOffset, OffsetToCommit } from "./group_offs
 export const SHARE_PROTOCOL = "share";
 
 /**
- * Fetches the start offsets and their lags. A partition is omitted if no worker has fetched from it yet. If `places` is
- * given, only those partitions are requested, and the function throws if any of them has an error.
+ * Fetches a share group's start offsets and their lags. Omits partitions from which no member has fetched yet.
+ *
+ * If `places` is given, fetches only those partitions, and throws if any of them has an error.
  */
 export async function fetchStartOffsets(
   coordinator: CoordinatorClient,

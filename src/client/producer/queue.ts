@@ -101,8 +101,8 @@ export class PartitionQueue {
    * gets one.
    */
   take(identity: ProducerIdentity | null): ProducerBatch {
-    // The restart of the sequence numbers is postponed if an earlier attempt may have stored the next batch. With a new
-    // sequence number, the broker would not detect the duplicate and would store the batch twice.
+    // Does not restart the sequence numbers yet if the broker may already have the next batch from an earlier attempt.
+    // With a new sequence number, the broker would not detect the duplicate and would store the batch twice.
     if (this.#mustRestart && !this.waiting.first()!.mayBeStored) this.#restart();
     const batch = this.waiting.takeFirst()!;
     if (identity !== null && batch.sequence === null) {
@@ -122,8 +122,9 @@ export class PartitionQueue {
   }
 
   /**
-   * Called when the broker has stored a batch. Removes the batch from the in-flight list. Also cancels a planned
-   * restart of the sequence numbers, because the broker's acceptance shows that they have no gap.
+   * Called when the broker has stored a batch. Removes the batch from the in-flight list.
+   *
+   * A stored batch proves that the sequence numbers have no gap, so they no longer need to restart at 0.
    */
   stored(batch: ProducerBatch): void {
     this.answered(batch);

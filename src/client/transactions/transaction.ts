@@ -38,8 +38,8 @@ const END_VERSION = 5;
  */
 const MISSING_TOPIC_ERRORS: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]);
 /**
- * The AddPartitionsToTxn error codes that explain little, the least informative first. If any partition in the response
- * has another error, that error is reported instead.
+ * The AddPartitionsToTxn error codes that do not show the real cause of a failure, the least useful first. Such a code
+ * is reported only if no partition in the response has a more useful one.
  */
 const WEAKER_REASONS = [
   ErrorCode.NONE,
@@ -183,9 +183,8 @@ export class Transaction {
 }
 
 /**
- * Returns the most informative error code of an AddPartitionsToTxn response, or NONE. For example, an authorization
- * error for one partition causes OPERATION_NOT_ATTEMPTED for the other partitions. The authorization error is then
- * returned.
+ * Returns the most informative error code of an AddPartitionsToTxn response, or NONE. For example, if one partition
+ * fails authorization, the other partitions get OPERATION_NOT_ATTEMPTED, and the result is the authorization error.
  */
 function reasonIn({ resultsByTopicV3AndBelow = [] }: Decoded<typeof addPartitionsToTxn.response>): number {
   const codes = new Set(

@@ -37,8 +37,9 @@ const classes: ReadonlyMap<string, ValueOf> = new Map([
 
 /**
  * Resolves the variables in a file's settings. Throws {@link UsageError} for a variable that cannot be resolved.
- * Settings that have no effect in Sluice are skipped, because they may be meant for other programs. An unresolvable
- * variable in such a setting must not prevent the node from starting.
+ *
+ * Settings that Sluice does not use are skipped. They may be meant for other programs, so their variables must not
+ * prevent the node from starting.
  */
 export function withVariables(
   entries: ReadonlyMap<string, string>,

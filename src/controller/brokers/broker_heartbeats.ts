@@ -32,8 +32,8 @@ export interface HeartbeatState {
   readonly fenced: boolean;
   readonly metadataOffset: number;
   /**
-   * The offset of the last metadata record that the controller wrote for the broker's controlled shutdown. It is -1 if
-   * this heartbeat wrote no such record.
+   * If this heartbeat made the controller write records for the broker's controlled shutdown, the offset of the last of
+   * these records. Otherwise -1.
    */
   readonly shutdownOffset: number;
 }

@@ -24,8 +24,8 @@ const PAUSE_MS = 100;
 /** How long to wait for the partition loads: slightly more than one heartbeat interval. */
 const LOADS_TIMEOUT_MS = 3_000;
 /**
- * The maximum number of partition moves that one metadata write starts. It matters for moves that only change the order
- * of the replicas: they copy no data, so the limit on concurrent moves does not apply to them.
+ * The maximum number of partition moves that one metadata write starts. This limit is for moves that only reorder a
+ * partition's replicas. Such moves copy no data, so `rebalance.max.concurrent.moves` does not limit them.
  */
 const MAX_REORDERED = 1_000;
 
@@ -132,8 +132,10 @@ export class Rebalancer implements UpkeepTask {
   }
 
   /**
-   * Whether a broker has joined or left, perhaps before this controller became active. A broker without replicas
-   * indicates a join. Replicas on an unregistered broker indicate that a broker has left.
+   * Whether a broker has joined or left the cluster. That may have happened before this controller became active, so
+   * the metadata is checked for two signs:
+   * - A broker without replicas has probably just joined.
+   * - An unregistered broker that still has replicas has left.
    */
   #hasReason(): boolean {
     if (this.#isWanted) return true;

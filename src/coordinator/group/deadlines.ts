@@ -11,8 +11,8 @@ export class Deadline<T> {
   /** The due time in milliseconds; Infinity while the deadline is disarmed. */
   dueMs = Infinity;
   /**
-   * The time by which the heap sorts this deadline. While the deadline is armed, this time is never later than `dueMs`.
-   * It is Infinity if the deadline is not in the heap.
+   * The sort key of this deadline in the heap; Infinity if it is not in the heap. It may be earlier than `dueMs`,
+   * because extending a deadline does not reorder the heap. It is never later while the deadline is armed.
    */
   queuedMs = Infinity;
 

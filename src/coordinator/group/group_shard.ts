@@ -318,7 +318,8 @@ function onTick(state: GroupShardState): void {
 
 function onDeadline(state: GroupShardState, deadline: Deadline<GroupTimer>): void {
   const { what } = deadline;
-  // A classic group that is being converted to a consumer group stays unchanged until the conversion succeeds or fails.
+  // Postpones the deadline while this classic group is being converted to a consumer group. The group must not change
+  // until the conversion succeeds or fails.
   if (what.group?.type === "classic" && state.isWriting(what.group.groupId)) {
     return state.armIn(deadline, RETRY_MS);
   }

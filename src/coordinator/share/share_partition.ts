@@ -39,13 +39,13 @@ import { isReady, newRun, NO_CHANGE, type Run, type Window } from "./window.ts";
 export type DeadLetters = Readonly<Pick<Run, "first" | "last" | "count" | "isRejected" | "reason">>;
 
 /**
- * A checkpoint (a compact form of the whole share state) is written when the number of offset ranges in the share
- * coordinator has grown by this amount since the last checkpoint.
+ * The number of offset ranges that may be added to the share coordinator's state between two checkpoints. A checkpoint
+ * replaces the stored ranges with a compact form of the whole state.
  */
 const CHECKPOINT_RANGES = 8_000;
 /**
- * Delayed records are made deliverable only while there are fewer than this many deliverable offset ranges. The other
- * records that are due stay in the heap of delayed records, where they use less memory.
+ * The limit on offset ranges that are ready for delivery. At this limit, delayed records stay in their heap even if
+ * they are due, because they use less memory there.
  */
 const READY_RUNS = 500;
 /**
@@ -59,9 +59,11 @@ export class SharePartition {
   settings: ShareSettings;
   readonly #window: Window;
   /**
-   * A copy of the offset ranges that the share coordinator stores. When there are too many, a compact checkpoint
-   * replaces them. The copy is updated only if the group uses delays, back-off or ordering by key. Without these
-   * features the number of ranges stays small.
+   * A copy of the offset ranges that the share coordinator stores. When there are too many ranges, a compact checkpoint
+   * replaces them.
+   *
+   * The copy is updated only if the group uses delays, back-off or ordering by key. Other groups never have many
+   * ranges.
    */
   #stored: StateBatches;
   #checkpointAt = CHECKPOINT_RANGES;
@@ -120,10 +122,11 @@ export class SharePartition {
   }
 
   /**
-   * Applies a member's acknowledgements. Returns true if the response must wait for the next state write.
+   * Applies a member's acknowledgements. Returns true if the response must wait until the share coordinator has stored
+   * the new state.
    *
-   * If any range is invalid, returns an error and applies no acknowledgement. Only the lock renewals that came before
-   * the invalid range stay in effect.
+   * Returns an error if an offset range is invalid. No record is acknowledged then, but locks that were renewed before
+   * that range stay renewed.
    */
   acknowledge(member: string, batches: readonly AcknowledgementBatch[], now: Moment): Refusal | boolean {
     const window = this.#window;
@@ -161,9 +164,8 @@ export class SharePartition {
   /** Returns the time at which {@link tick} must be called next, on the monotonic clock. */
   nextDeadlineMs(now: Moment): number {
     const waitMs = this.#window.delayed.nextDueMs - now.wallMs;
-    // If a delayed record is already due, it is waiting for room and not for a time. An immediate tick would not help,
-    // so the normal check interval is used. Such a record usually becomes deliverable when other records are acquired
-    // or acknowledged.
+    // A record that is due but still delayed is held back by a limit on deliverable records. An immediate tick would
+    // not free it, so the normal check interval applies. Usually the next fetch or acknowledgement frees it sooner.
     const delayedMs = waitMs === Infinity
       ? Infinity
       : waitMs <= 0
@@ -329,8 +331,8 @@ export class SharePartition {
   }
 
   /**
-   * Makes delayed records deliverable once they are due. The keys of delayed records are not kept in memory, so with
-   * ordering by key these records must first be read from the log again.
+   * Makes delayed records deliverable once they are due. If the group orders records by key, the records must first be
+   * read from the log again, because their keys are not kept in memory.
    */
   #takeDue(now: Moment): void {
     const window = this.#window;

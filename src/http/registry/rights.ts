@@ -15,8 +15,8 @@ export function maySeeShared(sender: Sender): boolean {
 }
 
 /**
- * Throws if the sender may not see `subject`. If `subject` is null or names only a context, checks the permission to
- * read the settings of the registry or that context.
+ * Throws if the sender may not see `subject`. Null means the whole registry, and an empty subject name means a whole
+ * context. In these two cases the sender needs a permission on the cluster instead of a topic.
  */
 export function demandSight(sender: Sender, subject: string | null): void {
   if (!isShared(subject)) sender.demand(TopicRight.DESCRIBE, topicOf(subject!));
@@ -24,8 +24,8 @@ export function demandSight(sender: Sender, subject: string | null): void {
 }
 
 /**
- * Throws if the sender may not change `subject`. If `subject` is null or names only a context, checks the permission to
- * change the settings of the registry or that context.
+ * Throws if the sender may not change `subject`. Null means the whole registry, and an empty subject name means a whole
+ * context. In these two cases the sender needs a permission on the cluster instead of a topic.
  */
 export function demandChange(sender: Sender, subject: string | null): void {
   if (isShared(subject)) {

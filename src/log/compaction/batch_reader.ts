@@ -23,8 +23,8 @@ export class BatchReader {
   /** The current batch, valid until the next {@link fill}. */
   readonly batch: BatchView;
   /**
-   * Describes the invalid batch at which reading stopped; null if all batches so far were valid. "an out-of-order
-   * offset" comes from a separate check, because the checksum does not cover a batch's base offset.
+   * The defect of the batch at which reading stopped; null while all batches are valid. The order of offsets is checked
+   * separately, because a batch's checksum does not cover its base offset.
    */
   fault: BatchFault | "an out-of-order offset" | null = null;
   /** How many bytes were read from the file. */

@@ -1,8 +1,11 @@
 /**
- * Replaces segments with their compacted copy. A crash at any moment leaves either the originals or the copy. The copy
- * is written with the suffix `.cleaned`. When the copy is durable, it is renamed to `.swap` and becomes the valid
- * version. Then the originals are deleted and the copy gets its final name. If a swap is interrupted, it is finished
- * when the log is opened: a `.cleaned` file is deleted, and a `.swap` file replaces the originals.
+ * Replaces segments with their compacted copy. A crash at any moment leaves either the originals or the copy.
+ *
+ * 1. The copy is written with the suffix `.cleaned`.
+ * 2. When the copy is durable, it is renamed to `.swap`. From now on it is the valid version.
+ * 3. The originals are deleted, and the copy gets its final name.
+ *
+ * When a log is opened after a crash, a `.cleaned` file is deleted, and a `.swap` file replaces the originals.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -24,8 +27,11 @@ import { scanBatches } from "../recovery/segment_scan.ts";
 
 /**
  * Replaces the segments `old` with `compacted`, whose `.cleaned` files must be fully written. Returns false and changes
- * nothing if the log was truncated or closed meanwhile. Throws DiskError. After that error, either nothing has changed,
- * or the log is offline and will finish the swap when it is next opened.
+ * nothing if the log was truncated or closed meanwhile.
+ *
+ * Throws DiskError, which leaves one of two states:
+ * - Nothing has changed.
+ * - The log is offline, and the swap is finished when the log is next opened.
  */
 export async function swapSegments(
   log: PartitionLog,
@@ -118,9 +124,9 @@ async function finishExchange(
     await context.disk.syncDirectory(directory);
     if (!compacted.deleted && !log.closed) compacted.rename("");
     await context.disk.syncDirectory(directory);
-    // Saves the inventory file, which lists the expected segment sizes, at once. While the inventory has the old size,
-    // only the `.deleted` file shows that the smaller segment is not damaged. The next swap of this segment would
-    // overwrite the `.deleted` file.
+    // Saves the new, smaller segment size in the inventory file at once. Until then, a restart would take the smaller
+    // size for damage unless it finds the old segment's `.deleted` file. The next swap of this segment would overwrite
+    // that file.
     await log.saveInventory();
   } catch (error) {
     if (error instanceof DiskError) log.fail(error);
@@ -153,7 +159,8 @@ export function* finishSwaps(
       if (disk.exists(path + SWAP_SUFFIX)) disk.rename(path + SWAP_SUFFIX, path);
     }
   }
-  // Removes the remaining `.swap` indexes. They are not needed, because their log file was never renamed to `.swap`.
+  // Removes the index files that still end in `.swap`. They belong to an abandoned swap, which stopped before it
+  // renamed the `.log` file.
   for (const { name } of disk.list(directory)) {
     if (name.endsWith(SWAP_SUFFIX)) disk.remove(`${directory}/${name}`);
   }
@@ -162,9 +169,10 @@ export function* finishSwaps(
 }
 
 /**
- * Returns the base offsets of the `.swap` segments that are ready to replace their originals. Kafka may split one
- * segment into several new segments, and renames the first of them to `.swap` last. So a `.swap` segment is not ready
- * while a `.cleaned` segment with a lower base offset exists.
+ * Returns the base offsets of the `.swap` segments that are ready to replace their originals.
+ *
+ * A `.swap` segment is not ready while a `.cleaned` segment with a lower base offset exists. The reason is that Kafka
+ * may split one segment into several, and renames them from `.cleaned` to `.swap` in descending order of offset.
  */
 function completeSwaps(names: readonly string[]): number[] {
   const basesOf = (suffix: string) =>

@@ -1,7 +1,8 @@
 /**
- * The last step of a repair rebuilds the producer state and the aborted-transaction indexes. Both may have been
- * computed while batches were missing. The existing snapshots are correct, because no snapshot is written while batches
- * are missing.
+ * Rebuilds the producer state and the aborted-transaction indexes, as the last step of a log repair. Both may be wrong
+ * if they were computed while batches were missing.
+ *
+ * The producer snapshots need no rebuild, because none is written while batches are missing.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -40,8 +41,9 @@ export function* rebuildState(log: PartitionLog, { producers, epochs, state }: L
     }
   }
   const changed = segments.filter((segment) => log.endOf(segment) > newest);
-  // Merges the rebuilt aborted-transaction index with the entries from before the damage. An abort marker may have been
-  // lost, but the records of its transaction must stay hidden from read_committed consumers.
+  // Rebuilds the aborted-transaction index of each repaired segment, but also keeps its old entries. The damage may
+  // have destroyed an abort marker, and only the old entry then hides the aborted records from read_committed
+  // consumers.
   for (const segment of segments) {
     const span = { from: segment.baseOffset, to: log.endOf(segment) };
     if (span.to > newest || integrity.within(span, "repaired").length === 0) continue;

@@ -34,7 +34,10 @@ export interface OpenLogOptions {
   readonly config: LogConfig;
   /** True when the log was closed by {@link PartitionLog.close}: nothing is verified then. */
   readonly cleanShutdown: boolean;
-  /** True if the operating system has kept running since the log was written, and only the process has ended. */
+  /**
+   * True if only the broker process has restarted since the log was written, and not the machine. Even unflushed writes
+   * have then survived.
+   */
   readonly isAllWritten?: boolean;
   /** From `recovery-point-offset-checkpoint`; 0 when it has no entry. */
   readonly recoveryPoint: number;
@@ -79,8 +82,8 @@ export function* loadLog(context: LogContext, options: OpenLogOptions): Steps<Pa
 }
 
 /**
- * Opens a log. Marks records as missing if the inventory file or the checkpoint files show that the log should have
- * them.
+ * Opens a log. If the inventory file or the checkpoint files list records that the log no longer has, those records are
+ * marked as missing.
  */
 function* openFound(context: LogContext, found: FoundSegments, saved: OpenLogOptions): Steps<PartitionLog> {
   const { directory, isRepairable = false, recoveryPoint } = saved;
@@ -105,9 +108,8 @@ function* openFound(context: LogContext, found: FoundSegments, saved: OpenLogOpt
     log.readsPastGaps = true;
   }
   if (log.isShort) log.integrity.formerEpochs = savedEpochs;
-  // Saves the inventory file (the list of segments and known damage) now if the file already exists or the log is
-  // damaged. Otherwise the file is created later in the background, because creating it for thousands of logs would
-  // slow the start.
+  // The inventory file lists the segments and the known damage. It is saved now only if it already exists or the log is
+  // damaged. Other logs create it later in the background, because thousands of writes would slow the start.
   if (holdings !== null || log.isShort || log.integrity.needsRepair) yield log.saveInventory();
   found.removeDeleted();
   return log;
@@ -128,8 +130,8 @@ function markDamage(
   integrity.remove({ from: logEndOffset, to: Infinity }, ...DAMAGE_KINDS);
   integrity.onDeleted(logStartOffset);
   integrity.isEndProven = options.cleanShutdown && opened.intact;
-  // The log must reach its saved high watermark, unless there may have been a power cut. A power cut may lose records
-  // above the recovery point, and that loss does not count as damage.
+  // A log that ends below its saved high watermark counts as damaged. This check is skipped if there may have been a
+  // power cut, because it is then normal to lose records above the recovery point.
   const written = options.isAllWritten ? options.highWatermark : 0;
   const damaged = opened.isEndDamaged ? logEndOffset + 1 : 0;
   const { expectedEnd } = integrity;
@@ -165,14 +167,15 @@ function* assemble(
   list = list.slice(first);
   epochs.truncateFromStart(logStartOffset);
   epochs.truncateFromEnd(logEndOffset);
-  // Reads missing leader epochs from the batches. This is not needed after a clean shutdown, because the epoch file is
-  // then complete. If its first epoch begins after the log start offset, the earlier batches have an old record format
-  // without epochs.
+  // Reads missing leader epochs from the batches. After a clean shutdown this is skipped, even if the epoch file does
+  // not cover the start of the log. The file is complete then, and the uncovered batches have an old format without
+  // epochs.
   if (known === null || !opened.intact) yield* completeEpochs(epochs, list, { logStartOffset, logEndOffset });
   const recoveryPoint = opened.isDurable
     ? logEndOffset
     : Math.min(Math.max(options.recoveryPoint, list.at(-1)!.baseOffset), logEndOffset);
-  // Saves the epochs now, because the next recovery reads epochs only from the batches after the recovery point.
+  // Saves the leader epochs now, because a later recovery would not find them again: it reads only the batches after
+  // the recovery point.
   if ((opened.isDurable || recoveryPoint > options.recoveryPoint) && epochs.isUnsaved()) {
     epochs.noteSaved();
     yield context.disk.writeFileAtomic(join(directory, LEADER_EPOCH_CHECKPOINT), epochs.encode());
@@ -315,8 +318,8 @@ interface OpenedSegments {
   /** The segments in which recovery found damage. They were not truncated and need a repair. */
   readonly suspects: readonly SuspectSegment[];
   /**
-   * True if recovery removed the last batch because of a wrong checksum that a crash cannot explain. The batch was
-   * fully written, and was corrupted later.
+   * True if recovery removed the last batch because it was corrupted after it had been fully written. This is real
+   * damage, unlike a batch that a crash left incomplete.
    */
   readonly isEndDamaged: boolean;
 }
@@ -342,8 +345,8 @@ function* openSegments(
       "after a clean shutdown";
     context.report({ kind: "rebuilt", log: baseName(directory), message });
   }
-  // Chooses where recovery starts. After a clean shutdown, recovery runs only because the active segment is
-  // inconsistent, so it must scan that whole segment.
+  // Recovery normally starts at the recovery point. After a clean shutdown, this code is reached only if the active
+  // segment is inconsistent, so recovery must include that whole segment.
   const from = cleanShutdown ? Math.min(recoveryPoint, active?.baseOffset ?? 0) : recoveryPoint;
   const isAllWritten = !cleanShutdown && options.isAllWritten === true;
   const damageBelow = options.isRepairable !== true

@@ -61,8 +61,10 @@ export class RetentionClock {
   }
 
   /**
-   * Returns the current time for retention, in Unix milliseconds, and detects new jumps of the wall clock. Retention
-   * ignores a forward jump for one day. So the result is the wall-clock time minus the forward jumps of the last day.
+   * Returns the current time for retention, in Unix milliseconds, and detects new jumps of the wall clock.
+   *
+   * The result is the wall-clock time, except that each forward jump is ignored for one day. For example, after the
+   * clock is set ahead by a year, the result stays a year behind the clock for that day.
    */
   look(): number {
     const [wallMs, monotonicMs] = [this.#clock.wallMs(), this.#clock.monotonicMs()];

@@ -33,13 +33,13 @@ export class LogSegments {
   /** Segments whose files are still to be removed. */
   readonly #removed = new Set<Segment>();
   /**
-   * The most recently removed segment for each base offset. Several removed segments can have the same base offset, and
-   * the files named after that offset belong to the most recent one.
+   * For each base offset, the segment that was removed most recently. File names contain only the base offset, so this
+   * segment owns the `.deleted` files, even if an earlier removed segment had the same offset.
    */
   readonly #lastRemoved = new Map<number, Segment>();
   /**
-   * The base offset of the segment that was removed last. The producer snapshot at this offset is kept until the next
-   * removal, because newer snapshots may not be written yet.
+   * The offset of a producer snapshot whose segment was the last to be removed. The snapshot is kept until the next
+   * removal, because there may be no newer snapshot yet.
    */
   #lastSnapshot: number[] = [];
   /** A promise chain that runs file deletions one after the other. */
@@ -185,8 +185,8 @@ export class LogSegments {
   async #removeFiles(segments: readonly Segment[]): Promise<void> {
     if (!await this.#isRemovalDurable(segments)) return;
     for (const segment of segments) {
-      // Returns true if the `.deleted` files still belong to this segment. Another segment with the same base offset
-      // may have been removed later. Its files then have the same names, and may still have readers.
+      // Returns true if the `.deleted` files still belong to this segment. If a newer segment with the same base offset
+      // was removed since, these file names now belong to that segment, which may still have readers.
       const hasNames = () => this.#lastRemoved.get(segment.baseOffset) === segment;
       try {
         if (segment.sizeBytes > PIECE_BYTES && hasNames()) {

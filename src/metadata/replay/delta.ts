@@ -1,7 +1,9 @@
 /**
- * Applies metadata records to an image. A delta collects the changes of one batch, and copies each changed part of the
- * image once. It returns the next image and the list of changes. The delta throws if a record does not fit the image,
- * such as a change to an unknown topic. Continuing after such a record would spread wrong metadata.
+ * Applies metadata records to an image. A delta collects the changes of one batch, so that each changed part of the
+ * image is copied only once. The result is the next image and the list of changes.
+ *
+ * The delta throws if a record contradicts the image, such as a change to an unknown topic. Continuing would spread
+ * wrong metadata.
  */
 
 import { assert, unreachable } from "../../core/assert.ts";

@@ -89,8 +89,8 @@ export class ClientFormats {
     if (typeof serde[use] !== "function") {
       throw new UsageError(`the format of the ${part} is missing the function ${use}()`);
     }
-    // Only the built-in schema serde needs the registry; any other serde is returned unchanged. The check also compares
-    // `serialize`, because a user's serde may have a field `schema` too.
+    // Only the built-in schema serde needs the registry, so any other serde is returned unchanged. The built-in serde
+    // is recognized by its `serialize` function, because a user's serde may also have a `schema` field.
     if (serde.schema === undefined || serde.serialize !== serdeOf("schema").serialize) return serde;
     const name = JSON.stringify([part, serde.schema]);
     const known = this.#withSchemas.get(name) ??

@@ -37,7 +37,8 @@ export function changedEntry(replica: Replica): Voter | undefined {
   // removes it (KAFKA-19850).
   const isCommitted = voters.latest.offset < replica.highWatermark;
   if (isCommitted && isNamedBy(entry, localKey)) replica.hasJoined = true;
-  // Keeps the entry's directory id, because an entry in a static voter set must remain without one.
+  // Copies the directory id from the existing entry. In a static voter set, entries have no directory id, and this
+  // update must not add one.
   const changed = { ...localVoter(replica), directoryId: entry.directoryId };
   return isSameEntry(entry, changed) ? undefined : changed;
 }
@@ -64,9 +65,10 @@ function upkeepRequest(replica: Replica, state: FollowerState): RaftRequest | nu
 }
 
 /**
- * Sends the request that adds, updates or removes this replica's voter entry, if a change is needed. The leader rejects
- * the request while another voter change is running, so it is repeated a few times per fetch timeout. The response is
- * ignored, because the voter set in the fetched log shows whether the change was made.
+ * Asks the leader to add, update or remove this replica's voter entry, if that is needed.
+ *
+ * The request is repeated a few times per fetch timeout, because the leader rejects it during another voter change. The
+ * response is ignored: the replica sees the result in the log that it fetches.
  */
 export function pollUpkeep(replica: Replica, state: FollowerState): void {
   if (!state.hasFetched || replica.nowMs < state.upkeepAtMs) return;

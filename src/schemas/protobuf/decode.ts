@@ -272,8 +272,8 @@ function writeAny(name = EMPTY, { from, to } = EMPTY): void {
   output.enter("value");
   writeMessage(type, [{ from, to }]);
   output.path.leave();
-  // The fields of an ordinary message follow "@type" in the same JSON object, so the message's opening brace is
-  // replaced with a comma.
+  // For most types, the message's fields belong in the same JSON object as "@type". So the opening brace that
+  // `writeMessage` wrote is overwritten with a comma.
   if (!isNested && output.position > start + 2) return void (output.buffer[start] = 0x2c);
   if (!isNested) output.position = start;
   output.json("}");

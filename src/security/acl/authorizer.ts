@@ -139,8 +139,9 @@ export class Authorizer {
   }
 
   /**
-   * Decides whether the client has a permission on any resource of a type, like Kafka's `authorizeByResourceType`. As
-   * in Kafka, the scan of the ACLs ignores implied operations.
+   * Decides whether the client has a permission on at least one resource of a type, like Kafka's
+   * `authorizeByResourceType`. As in Kafka, the scan ignores that one operation can imply another, for example that
+   * READ implies DESCRIBE.
    */
   #decideAny(subject: Subject, { resourceType, operation }: Right): boolean {
     if (this.#decide(subject, { resourceType, operation, id: 0 }, "hardcode")) return true;

@@ -49,8 +49,8 @@ export function loggersVerdict(
   const { resourceType, resourceName } = resource;
   if (resourceType !== BROKER_LOGGER) return null;
   const configs = resource.configs.flatMap((one) => "configOperation" in one ? [one] : []);
-  // AlterConfigs replaces all configs of a resource at once, and that is not supported for loggers. The resource is
-  // forwarded to the controller, which rejects it.
+  // Configs without an operation come from AlterConfigs, which is not supported for loggers. Returning null forwards
+  // the resource to the controller, which rejects it.
   if (configs.length < resource.configs.length) return null;
   const error = configsError(node.access, asker, {
     resourceType,

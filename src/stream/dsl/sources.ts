@@ -111,8 +111,8 @@ export function table<V, K = string>(
 export function table(topic: string, options: SourceOptions = {}): KTable<unknown, unknown> {
   const made = read(checkedTopic(topic), checked("table", options, [...HISTORY_OPTIONS, "timestamp"]));
   const { store, history } = options;
-  // A serde may have an `inner` serde, which stores use instead of it. The store's rows have the same bytes as the
-  // topic's records only if neither the key serde nor the value serde has one.
+  // If a serde has an `inner` serde, the store encodes its rows with `inner`. The stored bytes may then differ from the
+  // bytes in the topic.
   const hasSameBytes = made.keySerde.inner === undefined && made.valueSerde.inner === undefined;
   return new KTable(tableOf(made, {
     ...(store === undefined ? {} : { store }),

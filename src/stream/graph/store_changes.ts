@@ -44,7 +44,8 @@ export function knownStores({ subtopologies, families }: Topology): KnownStore[]
   const origins = new Map<Node, string>();
   const originOf = (node: Node): string => {
     if (origins.has(node)) return origins.get(node)!;
-    // The placeholder stops the recursion, because the topics of a foreign-key join may form a cycle back to this node.
+    // Sets a placeholder first, to prevent endless recursion. The topics of a foreign-key join may form a cycle that
+    // leads back to this node.
     origins.set(node, "");
     const { source, kind, code } = node;
     const own = [

@@ -12,9 +12,10 @@ interface Held {
 }
 
 /**
- * Wraps `step` so that a record waits until its prerequisites, such as schemas, are loaded. `before` returns a promise
- * while something is missing, and null when the record is ready. During the wait, the task receives no new records.
- * Records that are already in progress are queued.
+ * Wraps `step` so that each record waits until the data that it needs, such as a schema, is loaded. `before` returns a
+ * promise if the record must wait, and null if it is ready.
+ *
+ * During the wait, the task gets no new input. Records that still reach this step are queued in order.
  */
 export function whenReady(
   task: TaskParts,
@@ -48,8 +49,8 @@ export function whenReady(
     const missing = held.size > 0 ? null : before(key, value, timestamp, headers);
     if (held.size === 0 && missing === null) return step(key, value, timestamp, headers);
     const source = ownedRecord(task.source);
-    // Replaces the source record's key and value bytes with copies, because the originals are valid only during the
-    // call.
+    // The key and value may be the source record's bytes, which are valid only during this call. If so, the queue gets
+    // copies.
     const owned = (one: unknown) =>
       one === null
         ? null

@@ -8,7 +8,10 @@ import type { Rows } from "./rows/rows.ts";
 
 /** The parts of a task that a store uses. */
 export interface StoreParts {
-  /** Creates rows for the store. `keyOf` returns the changelog key of a row, if that key differs from the row's id. */
+  /**
+   * Creates a collection that holds rows of the store. By default, a row's id is also its key in the changelog. Pass
+   * `keyOf` to map an id to a different key.
+   */
   rows(keyOf?: (id: string) => Uint8Array): Rows;
   /** Returns the store's mutable counters, which are saved together with its rows. `first` has their initial values. */
   totals<T extends Record<string, number>>(first: T): T;
@@ -16,7 +19,10 @@ export interface StoreParts {
   changed(key: Uint8Array, value: Uint8Array | null, timestamp: number): void;
   /** Throws when a row is too large for the changelog. */
   checkSize(id: string, held: Held | null): void;
-  /** Returns the upper limit on the task's stream time. When a store expires rows, it must not assume a later time. */
+  /**
+   * Returns the time beyond which the task's stream time may not advance yet. A store must not use a later time to
+   * expire rows.
+   */
   timeLimitMs(): number;
   readonly keyForm: KeyForm;
 }

@@ -7,8 +7,8 @@ export class ListingSchedule {
   readonly #clock: Clock;
   readonly #times: TierTimes;
   /**
-   * The time of the first listing attempt, on the monotonic clock. The next two fields hold the times of the last
-   * listing and of the last periodic full listing.
+   * The monotonic times of the first listing attempt (`#firstMs`), the last listing (`#lastMs`), and the last periodic
+   * full listing (`#sweptMs`).
    */
   #firstMs: number | null = null;
   #lastMs = -Infinity;
@@ -27,8 +27,8 @@ export class ListingSchedule {
   }
 
   /**
-   * Whether a listing has run at least `listingMs` after the first one. A store may list new objects with that much
-   * delay. So only this later listing certainly shows all objects that former leaders stored.
+   * Whether the objects were listed again, at least `listingMs` after the first listing. A store may take that long to
+   * show new objects, so the first listing may lack objects that the previous leader stored.
    */
   get hasWaited(): boolean {
     return this.#hasListedAgain;
@@ -51,9 +51,10 @@ export class ListingSchedule {
   }
 
   /**
-   * Whether the partition's objects should be listed now. A periodic full listing finds leftover and vanished objects.
-   * The first listing may be incomplete, so a second one follows soon. While records are missing (`hasGaps`), listings
-   * are more frequent, because somebody may restore the records.
+   * Whether the partition's objects should be listed now. The main reasons for a listing are:
+   * - The periodic full listing is due. It finds leftover and vanished objects.
+   * - The first listing may have been incomplete, so a second one follows soon.
+   * - Records are missing (`hasGaps`). Listings are then frequent, because somebody may restore the records.
    */
   isDue({ hasGaps }: { readonly hasGaps: boolean }): boolean {
     const isWatching = !this.#hasListedAgain || this.#hasDoubt || hasGaps;

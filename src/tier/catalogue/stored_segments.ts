@@ -40,13 +40,14 @@ export interface StoredSegmentsParts extends RemovalParts {
 }
 
 /**
- * A partial listing covers at least this many of the newest known segments. Each segment has three objects, so the
- * objects of this many segments fit on one page of a listing.
+ * A partial listing covers at least this many of the newest segments. With three objects per segment, they still fit
+ * into one list response of the store.
  */
 const LISTED_SEGMENTS = 250;
 /**
- * Limits how outdated the summary object may be. The summary may lack one change for every this many segments, and at
- * most {@link MAX_UNSUMMARIZED} changes. With more changes, it is stored again.
+ * A partition's summary object lists its segments, and is not rewritten after every change. One unsaved change is
+ * allowed per this many segments, up to {@link MAX_UNSUMMARIZED}. For example, a partition with 3,000 segments may have
+ * 3 unsaved changes.
  */
 const SEGMENTS_PER_CHANGE = 1_000;
 const MAX_UNSUMMARIZED = 16;
@@ -57,8 +58,8 @@ export class StoredSegments {
   /** The lowest offset that the store is known to have held; Infinity if none is known. */
   firstOffset = Infinity;
   /**
-   * Whether `firstOffset` comes from the partition's summary object. If it comes only from a listing, earlier segments
-   * may exist, because a store may list new objects with a delay.
+   * Whether `firstOffset` is reliable, because it was read from the object that summarizes the partition's segments. A
+   * listing alone may miss earlier segments, because a store may list new objects with a delay.
    */
   isFirstOffsetCertain = false;
   /** The segments whose batches, indexes or manifest were missing in the last listing. */
@@ -105,8 +106,8 @@ export class StoredSegments {
   }
 
   /**
-   * Whether the last listing wrongly ignored objects as belonging to another cluster. This happens if the objects come
-   * from a new controller term that this node learned about only after the listing.
+   * Whether the last listing ignored objects that now turn out to be valid. Their controller term was unknown at that
+   * time, so they seemed to belong to another cluster.
    */
   get isHistoryChanged(): boolean {
     return [...this.#foreignTerms].some((term) => this.#parts.rights.history.has(term));
@@ -146,9 +147,11 @@ export class StoredSegments {
   }
 
   /**
-   * Lists the store and updates the known state. The listing covers the newest segments, and all segments that have
-   * records at or after `offset`. Older segments are taken from the partition's summary object. If `offset` is 0, the
-   * listing covers everything, and also finds the objects that no segment needs. Throws StoreError.
+   * Lists the partition's objects and updates the known state. Throws StoreError.
+   *
+   * - If `offset` is 0, all objects are listed. This also finds the objects that no segment needs.
+   * - Otherwise only the newest segments, and those with records at or after `offset`, are listed. Older segments are
+   *   known from the partition's summary object.
    */
   async list(offset: number): Promise<void> {
     this.#followHistory();
@@ -192,9 +195,11 @@ export class StoredSegments {
   }
 
   /**
-   * Resets all state if the cluster's list of controller terms has lost a term, because the objects of that term are no
-   * longer valid. This can happen on a read-only node, which uses the terms of the cluster that writes to the store. A
-   * restored cluster with different terms may take over as that writer.
+   * Forgets all known objects if a controller term was dropped from the history, because that term's objects are now
+   * invalid.
+   *
+   * This can happen on a read-only node. It uses the history of the cluster that writes to the store, and a restored
+   * cluster with another history may become that writer.
    */
   #followHistory(): void {
     const [before, { history }] = [this.#history, this.#parts.rights];

@@ -17,8 +17,9 @@ import type { SegmentEntry } from "../catalogue/segment_manifest.ts";
 import { startOf } from "../catalogue/segments_in_force.ts";
 
 /**
- * Maps each segment to the offset from which its records must be ignored. The key is the object name without folder and
- * suffix. A key may also name a `.log-start` marker that must be ignored; its value is 0.
+ * The stored data that readers must ignore, keyed by object name without folder and suffix.
+ * - For a segment, the value is the first offset to ignore.
+ * - For a `.log-start` marker, the value is 0, and the whole marker is ignored.
  */
 export type Discards = ReadonlyMap<string, number>;
 

@@ -8,8 +8,8 @@ import type { Profiles } from "../../platform/aws.ts";
 export const DEFAULT_PROFILE = "default";
 
 /**
- * Matches the profile settings that select a source of credentials. A profile with any such setting is treated as
- * having a source, even if other required settings are missing.
+ * Matches the profile settings that say where credentials come from. One such setting is enough for
+ * `Profile.hasSource`, even if the profile is otherwise incomplete.
  */
 const SOURCE_SETTING =
   /^(aws_access_key_id|role_arn|source_profile|web_identity_token_file|login_session|credential_|sso_)/;

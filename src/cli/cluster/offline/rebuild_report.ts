@@ -9,7 +9,10 @@ import { SCHEMAS_TOPIC } from "../../../registry/topic.ts";
 
 /** The maximum number of lines for each kind of loss. */
 const MAX_LINES = 20;
-/** Internal topics that the report omits. Their content is either rebuilt, or the new cluster does not need it. */
+/**
+ * Internal topics that the report omits. Either their content is restored separately, or the new cluster does not need
+ * it.
+ */
 const RESTORED = new Set(["__consumer_offsets", "__transaction_state"]);
 
 function topicsToTell({ image, schemas }: StoredCluster): TopicImage[] {

@@ -80,7 +80,8 @@ export function waitForMoves(
       return { count: open.length, progress: progressOfAll(open, clock.monotonicMs() - startMs) };
     },
     async finish() {
-      // A command that waits for all moves also removes throttles that earlier commands left behind.
+      // If the command waited for all moves (`places` is null), it removes every throttle, including those of earlier
+      // commands.
       const throttled = places === null ? await throttledTopics(cluster) : [...topics];
       check("remove the throttle", await removeThrottle(cluster, throttled));
     },

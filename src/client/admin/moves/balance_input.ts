@@ -16,8 +16,8 @@ export interface BalanceFacts extends BalanceInput {
 
 /** Collects brokers, partitions, sizes and running moves. A moving partition is counted with its target replicas. */
 export async function balanceFacts(cluster: Cluster): Promise<BalanceFacts> {
-  // Lists the moves both before and after reading the topics, so that a move that ends in the meantime is not missed.
-  // The partition of a missed move would be counted with both its old and its new replicas.
+  // Lists the moves twice, before and after reading the topics, to catch a move that ends in between. Otherwise that
+  // partition would be counted with both its old and its new replicas.
   const earlierMoves = await listReassignments(cluster);
   const topics = await listTopics(cluster);
   const [{ brokers }, moves, dirs] = await Promise.all([

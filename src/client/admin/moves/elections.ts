@@ -13,9 +13,9 @@ import { callController, type Outcome } from "../call.ts";
 export type ElectionKind = "preferred" | "unclean";
 
 /**
- * Elects leaders for the partitions in `places`. A listed partition that needs no election gets ELECTION_NOT_NEEDED. If
- * `places` is null, elects leaders for all partitions that need an election, and omits the others from the result.
- * Outcomes are named `topic-partition`.
+ * Elects partition leaders. Each outcome is named `topic-partition`.
+ * - If `places` lists partitions, those that need no election get ELECTION_NOT_NEEDED.
+ * - If `places` is null, the result has only the partitions of the cluster that needed an election.
  */
 export async function electLeaders(
   cluster: Cluster,

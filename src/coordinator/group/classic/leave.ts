@@ -72,7 +72,8 @@ function leave(shard: GroupShardState, group: ClassicGroup, request: LeaveReques
   const sizeBefore = group.members.size;
   const results = request.members.map((member) => leaveOne(shard, group, member));
   const lastAppend = shard.inFlight.last;
-  // If a client leaves with a pending member id, there is no rebalance, because it never joined the group.
+  // No rebalance is needed if no member was removed. For example, the client that left may have had a member id without
+  // having joined yet.
   if (group.members.size === sizeBefore) maybeCompleteJoin(shard, group);
   else rebalanceOrCompleteJoin(shard, group, `left: ${request.members.map(describeLeaving).join(", ")}`);
   shard.dropIfTrivial(group);

@@ -21,9 +21,10 @@ export interface Committing {
 }
 
 /**
- * Validates an offset commit, and returns its error code or NONE. A member may commit with an older epoch, but only for
- * partitions that it already owned in that epoch. `apiVersion` is the version of OffsetCommit, or null for a
- * transactional commit.
+ * Validates an offset commit, and returns its error code or NONE. `apiVersion` is the version of OffsetCommit, or null
+ * for a transactional commit.
+ *
+ * A commit may have an outdated member epoch if the member already owned the committed partitions in that epoch.
  */
 export function checkCommit(group: ConsumerGroup, commit: Committing, apiVersion: number | null): number {
   const { memberId, groupInstanceId, generationIdOrMemberEpoch: epoch, topics } = commit;

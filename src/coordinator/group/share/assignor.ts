@@ -94,9 +94,9 @@ function give(share: Share, slot: Slot): void {
 }
 
 /**
- * Assigns the partition `slot` to one more member. Used when every member with free capacity already has `slot`. A
- * member without free capacity takes `slot`, and in exchange gives another partition to the member `open`, which has
- * free capacity.
+ * Assigns the partition `slot` to one more member when all members with free capacity, such as `open`, already have it.
+ * Picks a full member that lacks `slot`, moves one of that member's partitions to `open`, and gives the member `slot`
+ * instead.
  */
 function swap(shares: readonly Share[], open: Share, slot: Slot): void {
   const full = shares.find(({ slots }) => !slots.has(slot))!;

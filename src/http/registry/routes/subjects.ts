@@ -40,8 +40,9 @@ export function pageOf<T>(request: RegistryRequest, all: readonly T[]): readonly
 }
 
 /**
- * Returns the `subjects` that match the request's `subjectPrefix` parameter and that the sender may see. If the request
- * has no such parameter, `otherwise` is the prefix. A prefix without a context refers to the default context.
+ * Filters `subjects` by a prefix, and drops those that the sender may not see. The prefix is the request's
+ * `subjectPrefix` parameter, which defaults to `otherwise`. A prefix that names no context matches only in the default
+ * context.
  */
 export function matchingSubjects(
   { query, sender }: RegistryRequest,
@@ -58,8 +59,8 @@ export function matchingSubjects(
 }
 
 /**
- * Returns the qualified names under which to look for a subject. A subject without a context is looked up in the
- * default context first, and then in the others.
+ * Returns the names to try when looking up a subject. If the subject names no context, the result has one name per
+ * registry context, with the default context first.
  */
 function everywhere({ contexts }: RegistryState, subject: string): string[] {
   const { context, name } = parseSubject(subject);
@@ -118,8 +119,8 @@ export async function registerSchema(request: RegistryRequest): Promise<object> 
   const sent = schemaIn(request, subject);
   const { version, isCompleted } = await request.registry.change((basis) => register(sent, basis));
   if (isCompleted) return registeredJson(version, request);
-  // The response omits the schema text, so that a serializer keeps using the text that it sent. The serializer's text
-  // may be in a different format from the stored text.
+  // The response omits the schema text. Otherwise a serializer would replace its own text with the stored text, which
+  // may be in a different format.
   return request.isTolerant
     ? { id: version.id, version: version.version, guid: guidOf(version) }
     : { id: version.id };

@@ -23,12 +23,11 @@ const PRIORITY = 10;
 /**
  * The source code of the thread that receives responses.
  *
- * On Deno the thread reads a response in parts, because Deno keeps whole responses in memory for a long time. On Bun it
- * reads the whole response, which is twice as fast. If a response is longer than its buffer, the thread reports the
- * buffer size plus 1 as the length.
- *
- * The buffer of a cancelled request may be reused at once. That is safe, because the thread receives the cancellation
- * before the next request, and then stops writing to the buffer.
+ * - On Deno, the thread reads a response in parts, because Deno keeps whole responses in memory for a long time.
+ * - On Bun, the thread reads the whole response at once, which is twice as fast.
+ * - If a response does not fit into its buffer, the reported length is the buffer size plus 1.
+ * - The buffer of a cancelled request may be reused at once. The thread handles the cancellation before the next
+ *   request, so it has stopped writing by then.
  */
 const RECEIVE = `
 const fs = require("node:fs");

@@ -9,9 +9,11 @@ interface Child {
 }
 
 /**
- * Sends `signal` to a child process. On Windows, every signal kills the process. So instead of sending SIGTERM, this
- * closes the child's standard input, which makes a Sluice child stop cleanly. On Windows, throws for signals that have
- * no such replacement.
+ * Sends `signal` to a child process.
+ *
+ * On Windows every signal kills the process, so only SIGKILL is really sent:
+ * - For SIGTERM, the child's standard input is closed, which makes a Sluice process stop cleanly.
+ * - For any other signal, this function throws.
  */
 export function signalChild(child: Child, signal: ChildSignal, system: string = process.platform): void {
   if (system !== "win32" || signal === "SIGKILL") child.kill(signal);

@@ -22,9 +22,10 @@ const MADV_DONTNEED = 4;
 const SIGNATURES = { madvise: { args: ["u64", "u64", "i32"], returns: "i32" } };
 
 /**
- * Searches the given /proc/PID/smaps text for read-only or executable mappings of the file at `path`. Returns only the
- * mappings without modified pages. The dynamic linker, for example, modifies pages, and releasing such a page would
- * lose the change.
+ * Returns the memory ranges of the file at `path` that are safe to release. `smaps` is the text of /proc/PID/smaps.
+ *
+ * A range is safe if it is mapped read-only and has no modified pages. Releasing a modified page, such as one that the
+ * dynamic linker has patched, would lose the change.
  */
 export function unchangedMappings(smaps: string, path: string): Range[] {
   const ranges: Range[] = [];

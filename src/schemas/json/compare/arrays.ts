@@ -38,7 +38,7 @@ interface Parts {
 function partsOf(schema: Fields): Parts {
   const first = schema["prefixItems"] as readonly Subschema[] | undefined;
   const items = schema["items"] as Subschema | undefined ?? true;
-  // `additionalItems` has no effect on a list. It is compared anyway, because other registries compare it.
+  // `additionalItems` has no effect if all items share one schema. It is still compared, as in other registries.
   const additionalItems = first === undefined ? schema["additionalItems"] as Subschema ?? true : items;
   const named = new Map((first ?? []).map((item, index) => [`${index}`, item]));
   return {

@@ -25,7 +25,7 @@ export function compareCombined(writer: Combined, reader: Combined, compare: Com
   ];
 }
 
-/** Compares the parts of two `allOf` schemas by position. A schema with a type and an `enum` is such an `allOf`. */
+/** Compares two `allOf` schemas part by part. A schema with both `type` and `enum` also counts as an `allOf`. */
 function compareInOrder(writer: Combined, reader: Combined, compare: Compare): Findings {
   if (writer.criterion !== "allOf" || writer.parts.length !== reader.parts.length) return NOTHING;
   return writer.parts.flatMap((part, index) => compare(part, reader.parts[index]!));

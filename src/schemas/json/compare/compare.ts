@@ -31,7 +31,7 @@ class Comparison {
   readonly #reader: Shapes;
   /** The comparison in the opposite direction, for `not`. */
   #opposite: Comparison | null;
-  /** Caches the findings for each pair of schemas. An unfinished pair counts as compatible, which ends recursion. */
+  /** Caches the findings for each pair of schemas. To end recursion, a pair in progress counts as compatible. */
   #known = new Pairs<Findings>();
   readonly #later = new Pairs<Later>();
   readonly #putOff: Later[] = [];
@@ -44,8 +44,8 @@ class Comparison {
   }
 
   /**
-   * Compares two schemas. Deeply nested subschemas are compared later, to avoid a stack overflow, and count as
-   * compatible until then. If they turn out to be incompatible, the whole comparison is repeated.
+   * Compares two schemas. To avoid a stack overflow, deeply nested subschemas are first assumed to be compatible, and
+   * are checked afterwards. If the assumption was wrong, the whole comparison is repeated.
    */
   compareAll(writer: Subschema, reader: Subschema): Findings {
     for (;;) {
@@ -102,8 +102,8 @@ class Comparison {
     }
     if (writer.kind === "enum" && reader.kind === "enum") return compareValues(writer, reader);
     if (writer.kind === "not" && reader.kind === "not") {
-      // Compares the negated schemas in the opposite direction. The reader's `not` must not reject more values than the
-      // writer's `not` does.
+      // `not` reverses the direction: every value that the reader excludes must also be excluded by the writer. So the
+      // two inner schemas are compared with writer and reader swapped.
       this.#opposite ??= new Comparison(this.#reader, this.#writer, this);
       const isSame = this.#opposite.compare(reader.schema, writer.schema).length === 0;
       return isSame ? NOTHING : finding("NOT_TYPE_EXTENDED", "not");

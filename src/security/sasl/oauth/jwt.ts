@@ -28,7 +28,8 @@ export interface KeySource {
   readonly refreshMs: number;
   /**
    * The back-off after the first failed fetch, in milliseconds. It doubles with each failure, up to `maxBackoffMs`.
-   * `maxBackoffMs` is also the minimum time between a successful fetch and the next fetch.
+   *
+   * After a successful fetch, the next fetch waits at least `maxBackoffMs`.
    */
   readonly backoffMs: number;
   readonly maxBackoffMs: number;

@@ -11,8 +11,8 @@ import type { Random } from "../../../platform/platform.ts";
 import { Retries } from "../../../platform/time/retries.ts";
 
 /**
- * The transaction timeout that is sent when a dead instance's transaction is aborted, in milliseconds. Its value does
- * not matter, because that transactional id is never used again.
+ * The transaction timeout in the request that aborts a dead instance's transaction, in milliseconds. Any valid value
+ * will do, because that transactional id is never used again.
  */
 const TIMEOUT_MS = 60_000;
 

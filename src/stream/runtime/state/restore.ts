@@ -49,8 +49,8 @@ async function restoreStore(
   { partition, isWanted }: RestoreOptions,
 ): Promise<number> {
   const place = { topic, partition };
-  // Reads the end offset including open transactions, so that the restore waits for them. The previous owner's last
-  // transaction may already be committed, although its marker is not in the changelog yet.
+  // Uses the read_uncommitted end offset, so that the restore waits for open transactions. A transaction of the task's
+  // previous owner may look open although it is committed, because its marker has not reached the changelog yet.
   const end = (await findOffsets(cluster, [place], { timestamp: LATEST }))[0]!;
   const start = local.positions.get(topic) ??
     (await findOffsets(cluster, [place], { timestamp: EARLIEST }))[0]!;
@@ -74,8 +74,8 @@ async function restoreStore(
   let count = 0;
   for (let offset = start; offset < end;) {
     const fetched = await fetchPiece(cluster, place, offset);
-    // Stops if the task is no longer assigned to this instance. Its stores are already closed, so the memory for more
-    // records would never be released.
+    // Stops if the task is no longer assigned to this instance. Its stores are already closed, so restoring more
+    // records into them would leak memory.
     if (!isWanted()) break;
     for (const record of fetched.records()) {
       if (record.offset >= end) break;

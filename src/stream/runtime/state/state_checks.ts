@@ -20,8 +20,8 @@ export async function hasPositions(cluster: Cluster, groupId: string): Promise<b
 }
 
 /**
- * Returns the topics in `unknown` that were really deleted. Returns none if the group has no committed offsets, because
- * on a first start the topics may not exist yet.
+ * `unknown` lists topics that the metadata lacks. Returns those that were really deleted. If the group has no committed
+ * offsets, the result is empty: this is a first start, and the topics may not have been created yet.
  */
 export async function lostTopics(
   cluster: Cluster,
@@ -49,7 +49,8 @@ export async function hasLostGroup(
   const isGone = async () => (await admin.describe()).state === DEAD;
   if (!await isGone()) return false;
   for (const topic of changelogs) {
-    // Checks again that the group is gone. Another instance may have just joined the group and written this record.
+    // Checks again that the group is gone. The changelog record may come from another instance that has just joined the
+    // group.
     if (await hasCommittedRecord(cluster, topic)) return await isGone();
   }
   return false;
@@ -88,9 +89,10 @@ export async function warnOfRetention(cluster: Cluster, changelogs: readonly Cha
 }
 
 /**
- * Finds changelog partitions that have lost records, and returns their start offsets. It checks only changelogs that
- * should use compaction without retention. Compaction never moves the start offset, so a start offset above 0 means
- * that records were deleted.
+ * Returns the start offsets of the changelog partitions that have lost records.
+ *
+ * Only changelogs that must keep their records forever are checked. Compaction never moves their start offset, so a
+ * start offset above 0 means that records were deleted.
  */
 export async function trimmedStarts(
   cluster: Cluster,

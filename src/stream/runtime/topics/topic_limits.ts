@@ -15,7 +15,10 @@ import type { SinkRecord } from "../../records.ts";
  * by each topic's `max.message.bytes`.
  */
 export const MAX_RECORD_BYTES = 104_857_600;
-/** The maximum overhead of a batch with one record, beyond the bytes that `recordBytes` counts. */
+/**
+ * The size of a batch header, in bytes. A batch with one record is at most this much larger than the result of
+ * `recordBytes`.
+ */
 const BATCH_BYTES = 61;
 /** The maximum number of bytes that a changelog record needs in addition to the row's key and value. */
 const ROW_BYTES = 128;
@@ -47,7 +50,8 @@ export class TopicLimits {
       CONFIGS.map((config) => topicConfigValues(cluster, topics, config)),
     );
     this.#messageBytes = new Map([...sizes!].map(([topic, bytes]) => [topic, Number(bytes)]));
-    // For a missing topic, the broker's default applies, because the broker will create the topic with that default.
+    // A topic that does not exist yet will be created with the broker's `message.max.bytes`, so that limit is used for
+    // it.
     const missing = topics.filter((topic) => cluster.known(topic) === undefined);
     const [brokerId] = missing.length === 0 ? [] : cluster.brokers.keys();
     const usual = brokerId === undefined

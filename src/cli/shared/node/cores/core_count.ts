@@ -12,14 +12,15 @@ export function wantedCores(config: BrokerConfig, { process }: Pick<CliContext, 
 }
 
 /**
- * Whether this machine needs several broker processes. That is the case if `broker.cores` is above 1, or if the data
- * directories still hold data of additional brokers from an earlier run. Throws {@link UsageError} if such data exists
- * and `broker.cores` is not set.
+ * Whether this machine needs several broker processes. It does in two cases:
+ * - `broker.cores` is above 1.
+ * - An earlier run had several brokers, and their data is still in the data directories. Throws {@link UsageError} in
+ *   this case if `broker.cores` is not set.
  */
 export function needsSeveral(config: BrokerConfig, context: CliContext): boolean {
   if (!config.get("process.roles").includes("broker")) {
-    // A controller-only node rejects the flag --cores. It ignores the config `broker.cores` without an error, because
-    // the node may share a config file with brokers.
+    // On a controller-only node, the flag --cores is an error. The config `broker.cores` is just ignored, because the
+    // node may share its config file with brokers.
     if (config.statics.get("broker.cores")?.origin !== "flag") return false;
     throw new UsageError("--cores requires a node with the broker role");
   }

@@ -144,8 +144,8 @@ export function beatInConsumerGroup(
   if (typeof member === "number") return member;
   keepAlive(shard, group, member);
   const isAlone = group.classicMembers.length === group.members.size;
-  // Converts the group back to a classic group if all members use the classic protocol. This case arises when the last
-  // consumer-protocol member was static and has rejoined with the classic protocol.
+  // Converts the group back to a classic group if all members use the classic protocol. For example, the last member
+  // with the consumer protocol (KIP-848) was a static member, and it has restarted as a classic client.
   if (isAlone && !shard.isWriting(group.groupId) && downgrade(shard, group, [])) {
     return ErrorCode.REBALANCE_IN_PROGRESS;
   }

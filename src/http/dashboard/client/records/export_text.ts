@@ -10,7 +10,8 @@ import { decodedOf, fieldOf, type StoredRecord, storedRecord } from "./stored_re
  */
 function cellOf(text: string): string {
   const isFormula = /^(\s*[=+\-@]|[\t\r\n])/.test(text) && !/^-\d+(\.\d+)?$/.test(text);
-  // Quotes everything except plain numbers. This also keeps a cell intact in spreadsheets that split at semicolons.
+  // Quotes everything except plain numbers. Some spreadsheets split cells at semicolons, and the quotes prevent that
+  // too.
   return /^[\d.-]*$/.test(text) && !isFormula
     ? text
     : `"${isFormula ? "'" : ""}${text.replaceAll('"', '""')}"`;
