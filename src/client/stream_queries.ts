@@ -26,9 +26,10 @@ export interface StoreQuery {
   readonly from?: string | undefined;
   readonly to?: string | undefined;
   /**
-   * `sinceMs` and `untilMs` define a time range. For a window store, the query selects the windows that start in this
-   * range. For a session store, it selects the sessions that end in this range. For a store that keeps the history of
-   * its values, it returns the values at the time `untilMs`.
+   * `sinceMs` and `untilMs` define a time range. The result depends on the type of store:
+   * - A window store returns the windows that start in this range.
+   * - A session store returns the sessions that end in this range.
+   * - A store that keeps the history of its values returns the values at the time `untilMs`.
    */
   readonly sinceMs?: number | undefined;
   readonly untilMs?: number | undefined;

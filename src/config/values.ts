@@ -116,8 +116,10 @@ function formatDouble(value: number): string {
 }
 
 /**
- * Formats a config value as DescribeConfigs shows it. Returns null for a value that is not set. A number above 2^53 was
- * rounded when it was parsed; pass its original text as `parsedFrom` to get the exact digits.
+ * Formats a config value as DescribeConfigs shows it. Returns null for a value that is not set.
+ *
+ * Numbers above 2^53 lose precision when they are parsed. To show their exact digits, pass the original text as
+ * `parsedFrom`.
  */
 export function formatValue(
   type: ConfigType,

@@ -8,9 +8,11 @@ import type { EpochEnd, KnownEpochs } from "./files/leader_epoch_cache.ts";
 /**
  * Returns the offset to which a follower must truncate its log.
  *
- * `leader.epoch` is the leader's largest epoch that does not exceed the follower's last epoch. `leader.endOffset` is
- * where that epoch ends on the leader. If the follower does not have that epoch, the follower keeps only its records of
- * older epochs. It then fetches again from the new end of its log.
+ * `leader` is the leader's response to the follower's last epoch. It holds the newest epoch that the leader has, up to
+ * the follower's last epoch, and the end offset of that epoch.
+ *
+ * The follower may not have `leader.epoch` in its own log. It then keeps only the records of older epochs, and fetches
+ * again from there.
  */
 export function cutOffset(
   leader: EpochEnd,

@@ -66,8 +66,8 @@ export class LogDirectory {
    */
   readonly unopened = new Map<string, SavedOffsets>();
   /**
-   * The logs that the checkpoint files list, but whose directory is missing. Logs that were deleted on purpose, as far
-   * as that can be detected, are not included.
+   * The logs that are listed in the checkpoint files but have no directory. A log is not included if it is known to
+   * have been deleted on purpose.
    */
   readonly vanished = new Map<string, SavedOffsets>();
   /**
@@ -164,8 +164,8 @@ export class LogDirectory {
   }
 
   /**
-   * Yields the entries for a checkpoint file. Logs may be added and removed during the iteration. If a log is replaced
-   * meanwhile, its replacement is yielded later.
+   * Yields the entries for a checkpoint file. Logs may be added, removed or replaced during the iteration. After a
+   * replacement, the new log is yielded later in the same iteration.
    */
   *#offsets(kind: CheckpointKind): Generator<readonly [name: string, offset: number]> {
     const { offset } = checkpoints[kind];
@@ -187,9 +187,11 @@ export class LogDirectory {
   }
 
   /**
-   * Rewrites the high watermark checkpoint without the deleted logs. Call it before removing their directories;
-   * otherwise the next start would report these logs as lost. If the disk is full, deletes the checkpoint file instead,
-   * so that the directories can still be removed to free space. Throws DiskError for other disk errors.
+   * Removes the deleted logs from the high watermark checkpoint. Call it before removing their directories. Otherwise
+   * the broker would report these logs as lost after a restart.
+   *
+   * If the disk is too full to rewrite the checkpoint file, the file is deleted instead. The caller can then still
+   * remove the directories to free space. Throws DiskError for other disk errors.
    */
   async forgetRemoved(): Promise<void> {
     try {
@@ -201,9 +203,10 @@ export class LogDirectory {
   }
 
   /**
-   * Prepares the directory of a new log. The checkpoint files may still have entries of an earlier log with the same
-   * name. In that case, this method writes a marker and returns true. The marker makes the next start ignore those
-   * entries. Throws DiskError.
+   * Marks a new log if the checkpoint files may still have entries of an earlier log with the same name. The marker is
+   * a file in the new log's directory. After a restart, it tells the broker to ignore those entries.
+   *
+   * Returns true if a marker was written. Throws DiskError.
    */
   beginNamesake(name: string): boolean {
     if (!this.#named.has(name)) return false;
@@ -219,8 +222,10 @@ export class LogDirectory {
   }
 
   /**
-   * Rewrites the checkpoint files, so that their entries belong to this log and not to an earlier log with the same
-   * name. Concurrent calls share the writes, because thousands of logs may be created together. Throws DiskError.
+   * Replaces the checkpoint entries of an earlier log that had the same name as `log`, by rewriting the checkpoint
+   * files. Throws DiskError.
+   *
+   * Concurrent calls share one rewrite, because thousands of logs may be created together.
    */
   endNamesake(log: PartitionLog): Promise<void> {
     this.#namesakes.add(log);
@@ -255,8 +260,8 @@ export class LogDirectory {
   }
 
   /**
-   * Returns the epoch of the previous broker process if it was killed, or null if that is unknown. Also returns null
-   * after a reboot of the machine, because unsynced data may then be lost.
+   * Returns the broker epoch of the previous process, if that process was killed. Returns null if the epoch is unknown.
+   * Also returns null if the machine has rebooted since then, because a reboot may lose unsynced data.
    */
   killedEpoch(): number | null {
     const path = join(this.path, RUNNING_MARKER);
@@ -286,9 +291,9 @@ export class LogDirectory {
   }
 
   /**
-   * Copies the broker epoch from the clean-shutdown marker to the marker file `.sluice_running`. If this process is
-   * killed before it gets its own epoch, the next start reads the copied epoch. It then still knows that no data of
-   * that epoch was lost.
+   * Copies the broker epoch from the clean-shutdown marker to the marker file `.sluice_running`. This process may be
+   * killed before it gets its own epoch. The copy then proves to the next process that no data was lost since the clean
+   * shutdown.
    */
   #handOver(epoch: number): void {
     try {
@@ -300,8 +305,8 @@ export class LogDirectory {
   }
 
   /**
-   * Removes the marker file `.sluice_running`. That file tells the next start that this data directory has lost no
-   * data, so it must be removed when written data may be missing.
+   * Removes the marker file `.sluice_running`. Call it when written data may have been lost. If the file remained, the
+   * next process would assume that this data directory has lost no data.
    */
   removeRunningMarker(): void {
     for (let attempt = 0; attempt < REMOVAL_ATTEMPTS; attempt++) {

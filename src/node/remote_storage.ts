@@ -27,8 +27,9 @@ export class RemoteStorage {
   }
 
   /**
-   * The controller terms that this node has saved for remote storage but that are missing from the cluster metadata.
-   * The broker reports them in its heartbeats. See {@link ClusterStore.reportedTerms}.
+   * The controller terms that this node has saved but the cluster metadata lacks. A term is the random id of one period
+   * in which a controller was active. It marks the objects uploaded to remote storage during that period. The broker
+   * reports these terms in its heartbeats. See {@link ClusterStore.reportedTerms}.
    */
   get reportedTerms(): string[] | null {
     return this.#cluster?.reportedTerms ?? null;

@@ -126,14 +126,17 @@ export class BalanceState {
     this.#count(partition, id, 1);
   }
 
-  /** The best replica to move from one broker to another without worsening the spread; null if there is none. */
+  /**
+   * Returns the best replica to move from the broker `from` to the broker `to`, or null if there is none. The move must
+   * not worsen the partition's spread over racks and hosts.
+   */
   bestToMove(
     from: PlannedBroker,
     to: PlannedBroker,
   ): { readonly partition: PlannedPartition; readonly candidate: Candidate } | null {
     let best: { partition: PlannedPartition; candidate: Candidate; gain: number; misfit: number } | null =
       null;
-    /** The ideal replica size for this move. Moving a replica of this size would also balance the stored bytes. */
+    /** The ideal size of the replica to move. With this size, balancing the replica counts also balances the bytes. */
     const idealBytes = (from.bytes - to.bytes) / Math.max(1, from.replicas - to.replicas);
     let compared = 0;
     for (const partition of from.partitions) {
@@ -258,11 +261,11 @@ class Domains {
   }
 
   /**
-   * Returns how much a partition's spread over failure domains (racks or hosts) worsens if one replica moves from the
-   * broker `from` to the broker `to`. 0 means no change, and a negative value is an improvement.
+   * Rates the move of one replica from the broker `from` to the broker `to`. The result says how the move changes the
+   * partition's spread over failure domains (racks or hosts): positive is worse, 0 is the same, and negative is better.
    *
-   * The spread is measured as the sum of the squared replica counts of all domains. The result is half the change of
-   * that sum.
+   * To be exact, take the number of replicas in each domain, and sum the squares. The result is half the change of that
+   * sum.
    */
   crowding(replicas: readonly number[], from: number, to: number): number {
     const left = this.#of(from);

@@ -72,7 +72,8 @@ function* placeAll(
   const leaders = idsOf(brokers, false).length;
   for (let placed = 0; placed < want.count; placed++) {
     const turn = placed % leaders;
-    // Shuffles after each broker has been leader once, so that the same brokers do not always share partitions.
+    // Shuffles the brokers again whenever each of them has been given one partition to lead. Otherwise the same sets of
+    // brokers would always hold replicas together.
     if (turn === 0) {
       shuffle(racks, random);
       for (const { unfenced, fenced } of racks) for (const ids of [unfenced, fenced]) shuffle(ids, random);
@@ -99,8 +100,9 @@ function place(
   for (const kind of ["unfenced", "fenced"] as const) {
     const left = racks.map((rack) => rotated(rack[kind], Math.floor(turn / racks.length)));
     for (let round = 0; chosen.length < replicationFactor && left.some((ids) => ids.length > 0); round++) {
-      // Decides whether two replicas may share a machine. In the first round this is allowed, because spreading over
-      // racks has priority. In later rounds it is allowed only if no rack has an unused machine left.
+      // Decides whether two replicas may share a machine. Each round takes one replica from each rack. The first round
+      // allows sharing, because using every rack is more important. Later rounds allow sharing only if no rack has an
+      // unused machine left.
       const mayShare = round === 0 || !left.some((ids) => ids.some(isApart));
       for (const ids of left) {
         if (ids.length === 0 || chosen.length === replicationFactor) continue;

@@ -238,7 +238,7 @@ export class Driver {
           if (this.#log.offline !== null) throw this.#log.offline;
         }
         this.#arm(nextDeadlineMs);
-        // Events that report the state of the log are handled before all other events.
+        // If an effect has changed the log, raft must receive the result of that change before any other event.
         event = this.#report;
         this.#report = null;
       }
@@ -363,8 +363,10 @@ export class Driver {
   }
 
   /**
-   * Stores the records or snapshot bytes of a response, and returns the response that raft should see. Returns null if
-   * the records or bytes are invalid. Records are kept until raft decides whether to append them.
+   * Takes the payload out of a peer's response. Snapshot bytes are written to the download file. Fetched records are
+   * kept until raft decides whether to append them.
+   *
+   * Returns the response to pass to raft, or null if the payload is invalid.
    */
   #takeBytes(
     { requestId, request }: EffectOf<"send">,

@@ -87,8 +87,8 @@ export class MetadataQuorum {
   #readyAt: { readonly leaderEpoch: LeaderEpoch; readonly offset: Offset } | null = null;
   readonly #appends: Appends;
   /**
-   * The image after the latest committed batch that is not a control batch. Control batches change only the image's log
-   * position, not its metadata.
+   * The latest committed metadata image, ignoring control batches. A control batch does not change the metadata; it
+   * only advances the image's log position.
    */
   #applied: MetadataImage;
   #highWatermark: Offset;
@@ -122,9 +122,13 @@ export class MetadataQuorum {
   }
 
   /**
-   * Opens the metadata log and the newest snapshot. Until {@link start} is called, the node sends nothing and treats
-   * all records after the snapshot as uncommitted. Throws `DiskError` if the disk fails, and `DecodeError` if the log
-   * is damaged. Throws `UsageError` if the log has lost committed records and no other controller exists.
+   * Opens the metadata log and the newest snapshot. Until {@link start} is called, the node sends nothing, and treats
+   * all records after the snapshot as uncommitted.
+   *
+   * Throws:
+   * - `DiskError` if the disk fails.
+   * - `DecodeError` if the log is damaged.
+   * - `UsageError` if the log has lost committed records and no other controller exists.
    */
   static async open(options: QuorumOptions): Promise<MetadataQuorum> {
     const { platform, logger, config, directory, meta } = options;
@@ -297,8 +301,10 @@ export class MetadataQuorum {
   }
 
   /**
-   * Sends a request to a peer. A fetch request reports this node's high watermark, and the controller then tells clients
-   * that this node knows their change. So the fetch first waits briefly until the committed records are applied.
+   * Sends a request to a peer. A fetch request first waits briefly until this node has applied the committed records.
+   *
+   * The wait is needed because the fetch reports this node's high watermark. The controller takes that as proof that
+   * this node has applied the changes, and says so to the clients that made them.
    */
   #ask(effect: EffectOf<"send">): Promise<PeerResponse | null> {
     const applied = effect.request.type === "fetch" ? this.#commits.whenDelivered() : null;

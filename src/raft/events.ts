@@ -58,7 +58,7 @@ export type RaftEvent =
   | {
     readonly type: "snapshotInstalled";
     readonly snapshotId: OffsetAndEpoch;
-    /** The voter set in the snapshot, with offset -1; null if the snapshot has none. */
+    /** The voter set in the snapshot, or null if the snapshot has none. The set's `offset` field is -1. */
     readonly voters: VotersAt | null;
     readonly kraftVersion: KRaftVersionAt | null;
   }

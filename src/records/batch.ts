@@ -1,7 +1,8 @@
 /**
- * The header of a record batch (magic 2, KIP-98). It is read and changed in place, without copying the batch. The
- * offset and the length come first, as in every Kafka log entry. The CRC covers only the attributes and all bytes after
- * them. So a leader can write the base offset and its epoch without computing a new CRC.
+ * Reads and changes the header of a record batch (magic 2, KIP-98) in place, without copying the batch.
+ *
+ * A batch begins with its offset and length, like every Kafka log entry. The CRC covers only the bytes from the
+ * attributes field on. So a leader can set the base offset and the leader epoch without computing a new CRC.
  *
  * Logs may still contain messages of magic 0 and 1, from before Kafka 0.11. This module treats such a message as a
  * batch: {@link BatchView} and {@link verifyBatch} handle it, and RecordCursor reads its records.
@@ -34,8 +35,8 @@ const PRODUCER_EPOCH_AT = 51;
 const BASE_SEQUENCE_AT = 53;
 export const RECORDS_COUNT_AT = 57;
 /**
- * The size of the batch header, which precedes the records. A whole message of magic 0 or 1 can be shorter than this
- * header. So a valid log file may end with an entry that has fewer bytes than this.
+ * The size of the batch header, which precedes the records. A valid log entry can be smaller than this, if it is a
+ * message of magic 0 or 1.
  */
 export const BATCH_HEADER_BYTES = 61;
 /** The size of the offset and length fields at the start of a batch. `batchLength` does not include them. */
@@ -62,8 +63,10 @@ export const NO_TIMESTAMP = -1;
 export type TimestampType = "CreateTime" | "LogAppendTime";
 
 /**
- * Why bytes are not a valid batch. For a produce request, Kafka returns MESSAGE_TOO_LARGE for "too large". It returns
- * INVALID_RECORD for "old magic", "value out of range" and "counts differ", and CORRUPT_MESSAGE for the rest.
+ * The reasons why a batch can be invalid. For a produce request, Kafka returns these error codes:
+ * - MESSAGE_TOO_LARGE for "too large".
+ * - INVALID_RECORD for "old magic", "value out of range" and "counts differ".
+ * - CORRUPT_MESSAGE for all other reasons.
  */
 export type BatchFault =
   /** The remaining bytes are too few for a header, or too few for the length that the batch declares. */
@@ -90,9 +93,10 @@ export interface VerifyOptions {
   /** The position at which the readable bytes end. Defaults to `bytes.length`. */
   readonly end?: number;
   /**
-   * Whether the batch comes from a producer. Such a batch must have magic 2, offsets without gaps, at least one record
-   * and a known compression type. These checks are skipped for a batch that is already in a log, because Kafka serves
-   * any stored batch with a correct checksum.
+   * Set it for a batch from a producer, to enable additional checks. The batch must then have magic 2, offsets without
+   * gaps, at least one record and a known compression type.
+   *
+   * Leave it unset for a batch that is already in a log. Kafka serves any stored batch that has a correct checksum.
    */
   readonly fromProducer?: boolean;
   /** Set it to false to skip the checksum, for bytes that were already verified. */
@@ -112,7 +116,8 @@ function int16(bytes: Uint8Array, at: number): number {
 function int64(bytes: Uint8Array, at: number): number {
   const high = int32(bytes, at);
   const low = int32(bytes, at + 4);
-  // Most values fit in 32 bits. Returning `low` directly keeps them integers for the JavaScript engine.
+  // Most values fit in 32 bits. Returning `low` for these avoids floating-point arithmetic, so the JavaScript engine
+  // can keep them as integers.
   return high === low >> 31 ? low : high * 4294967296 + (low >>> 0);
 }
 

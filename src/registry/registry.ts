@@ -60,8 +60,8 @@ const CHANGE_TIMEOUT_MS = 30_000;
  */
 const BACKOFF = { firstMs: 10, maxMs: 1_000 };
 /**
- * After being fenced, a node waits for an extra random time, so that the other node can finish its write. The maximum
- * extra wait is the duration of the failed attempt, multiplied by this factor.
+ * Limits the extra random wait of a node whose write was fenced by another node. The wait is at most this factor times
+ * the duration of the failed write. It gives the other node time to finish its own write.
  */
 const TURNS_TO_WAIT = 4;
 

@@ -12,8 +12,8 @@ function isPromise(value: unknown): value is PromiseLike<unknown> {
 }
 
 /**
- * Returns the result of a user's function. Throws if the result is a promise. Otherwise a filter would treat the
- * promise as true, and other operators would pass it on as a value.
+ * Returns the result of a user's function, and throws if that result is a promise. Without this check, a filter would
+ * treat the promise as true, and other operators would pass the promise on as a value.
  */
 export function settled<T>(result: T, operator: string): T {
   if (isPromise(result)) refusePromise(result, `the result of ${operator}`);

@@ -69,8 +69,8 @@ export class DiskRelease {
       confirmedTo = to;
       const end = Math.min(to, offset, log.copiedTo);
       if (log.isBusy || log.truncations !== truncations || end <= log.logStartOffset) return;
-      // Rounds down to the start of a local segment, because local segments may end at different offsets than stored
-      // segments.
+      // A remote segment may end in the middle of a local segment. Only whole local segments can be deleted, so `end`
+      // is rounded down to the start of a local segment.
       const whole = end === offset ? end : log.segments.list[log.segments.indexOf(end)]!.baseOffset;
       log.expireTo(whole, log.config.fileDeleteDelayMs);
     }

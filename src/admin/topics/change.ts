@@ -125,7 +125,8 @@ export const alterTopic = operation({
     const action = `change topic "${topic}"`;
     if (changes.length > 0) {
       check(action, await alterConfigs(cluster, { type: ResourceType.TOPIC, name: topic }, changes));
-      // Writes the audit log entry now, because the configs stay changed even if adding partitions fails.
+      // Writes the audit log entry before adding partitions. If adding partitions fails, the configs have still
+      // changed.
       caller.noteChange();
     }
     if (partitions !== undefined) check(action, await growTopic(cluster, topic, partitions));

@@ -1,7 +1,8 @@
 /**
- * Manages the shards of one coordinator (such as the group coordinator) on this broker. A shard holds the state of one
- * partition of the coordinator's internal topic. This broker runs a shard for each such partition that it leads. This
- * module also maps a name, such as a group id, to its partition. The mapping is the same as Kafka's.
+ * Manages the shards of one coordinator, such as the group coordinator, on this broker. A shard holds the state of one
+ * partition of the coordinator's internal topic. The broker runs a shard for each such partition that it leads.
+ *
+ * This module also maps a name, such as a group id, to its partition, in the same way as Kafka.
  */
 
 import { NO_NODE, type NodeId } from "../../core/ids.ts";
@@ -64,8 +65,8 @@ export class LedShards<Runner extends Led> implements Iterable<Runner> {
   }
 
   /**
-   * Loads or unloads a partition's shard when this broker starts or stops acting as its leader without a metadata
-   * change, for example after a log repair.
+   * Loads or unloads a partition's shard after a role change that no metadata change announces. For example, this
+   * broker may start acting as the leader only after a log repair.
    */
   onLateRole(partition: Partition): void {
     if (partition.topic === this.topic) this.#refresh(partition.index);

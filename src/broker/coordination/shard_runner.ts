@@ -101,8 +101,8 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
       // them.
       const isCommitted = this.#unloaded || await partition.replicated(endOffset);
       if (this.#unloaded) return;
-      // The log could not be committed, so loading is retried later. Either the disk has failed, or another broker is
-      // now the leader and the metadata will soon show that.
+      // The loaded records were not committed, so loading is retried later. There are two possible causes: the disk has
+      // failed, or another broker has become the leader and this broker does not know it yet.
       if (!isCommitted) return await this.#loadLater();
       this.#loaded = true;
       this.notice({ type: "loaded" });
@@ -214,8 +214,8 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
   }
 
   /**
-   * Sets the shard's single timer to `deadlineMs`. An existing timer that fires earlier is kept, because an extra tick
-   * is harmless.
+   * Sets the shard's only timer to `deadlineMs`. Does nothing if the timer is already set to an earlier time, because
+   * waking the shard too early is harmless.
    */
   #arm(deadlineMs: number): void {
     if (deadlineMs === Infinity || this.#timerAtMs <= deadlineMs || this.#unloaded) return;

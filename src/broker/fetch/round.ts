@@ -12,8 +12,8 @@ import { type PartitionRead, readPartition, refusedRead } from "./partition_read
 import { COPIED_BYTES, type FetchReader, readerOf } from "./readers.ts";
 
 /**
- * A request with more partitions than this yields to the event loop before it is read again after a wait. Reading so
- * many partitions may take a millisecond.
+ * A request with more partitions than this counts as large, because reading them may take a millisecond. When a large
+ * request wakes up from its wait, it yields to the event loop before it reads its partitions again.
  */
 const MANY_PARTITIONS = 32;
 
@@ -57,9 +57,11 @@ export interface Round {
 }
 
 /**
- * Reads the partitions sequentially, because each read reduces the bytes left for the next. `isFirst` is false when the
- * reads are repeated after a wait. If the request has only one partition, the read is synchronous unless the records
- * must be loaded.
+ * Reads the partitions of a fetch request one after another, because they share the response's byte limit. `isFirst` is
+ * false if the request has waited and now reads its partitions again.
+ *
+ * Returns the result directly if there is only one partition and its records need no loading. Otherwise returns steps
+ * for the caller to run.
  */
 export function readRound(
   broker: BrokerContext,
@@ -85,8 +87,8 @@ function* readAll(
   what: { readonly partitions: readonly FetchedPartition[]; readonly isFirst: boolean },
 ): Steps<Round> {
   const count = what.partitions.length;
-  // Yields before repeating the reads of a large request. One append may wake many requests, and each of them should
-  // run in its own event loop iteration.
+  // A waiting request reads its partitions again when an append wakes it. One append may wake many requests. So a large
+  // request yields first, and the requests do not all run in the same event loop iteration.
   if (!what.isFirst && count > MANY_PARTITIONS) yield broker.platform.timers.yield();
   for (let index = 0; index < count; index++) {
     if (index > 0) yield;
@@ -120,8 +122,8 @@ function hasMore(partition: Partition | undefined, { fetchOffset }: FetchedParti
 }
 
 /**
- * Returns whether the next fetch must read a partition again, even if the partition does not change. This is true if
- * the result `read` was throttled, or has anything to report, such as records, an error or new offsets.
+ * Returns whether the next fetch must read a partition again, even without new records. This is the case if `read` was
+ * throttled, or if `read` contains records, an error or other news for the client.
  */
 export function isLeftOver(wanted: FetchedPartition, read: PartitionRead): boolean {
   return read.isThrottled || hasNews(wanted, read);
@@ -223,11 +225,12 @@ class RoundBuilder implements Round {
   }
 
   /**
-   * Updates the fetch session after a read, so that the next fetch reads the partition again if unread records remain.
+   * Tells the fetch session whether the next fetch must read this partition again. In general it must, if the partition
+   * has records beyond the fetch offset.
    *
-   * After a follower has been sent records, the partition is skipped until the follower lists it in a request again.
-   * For a consumer, the partition is not skipped: if the next request does not list the partition, the consumer gets
-   * the same result again.
+   * - If a follower has received records, the partition is skipped until the follower lists it in a request again.
+   * - If a consumer has received records, the partition is read again. If the next request does not list the partition,
+   *   the consumer gets the same records again.
    */
   #keepInMind(wanted: FetchedPartition, read: PartitionRead): void {
     const links = this.#fetch.plan.session?.links;
@@ -238,8 +241,8 @@ class RoundBuilder implements Round {
   }
 
   /**
-   * Returns whether a consumer's next fetch must read this partition again even if the partition does not change, for
-   * example to repeat an error.
+   * Returns whether a consumer's next fetch must read this partition again, even without new records. For example, a
+   * partition with an error is read again, so that the next response also reports the error.
    */
   #mayDifferNext({ replica, errorCode, divergingEpoch, preferredReadReplica }: PartitionRead): boolean {
     return replica === undefined || errorCode !== ErrorCode.NONE || divergingEpoch !== undefined ||

@@ -1,12 +1,13 @@
 /**
  * Metadata (3): returns brokers, the controller, topics and their leaders.
  *
- * In v0, an empty list requests all topics. From v1, null requests all topics, and an empty list requests none. v4+:
- * `allowAutoTopicCreation`. v8+: authorized operations (KIP-430); the cluster's authorized operations are returned only
- * up to v10. v10+: topic ids; v12 allows requests by id (KIP-516).
+ * - v0: an empty list requests all topics.
+ * - v1+: null requests all topics, and an empty list requests none.
+ * - v4+: `allowAutoTopicCreation`.
+ * - v8+: authorized operations (KIP-430). Those of the cluster are returned only up to v10.
+ * - v10+: topic ids (KIP-516). From v12, topics can be requested by id.
  *
- * A client without the DESCRIBE permission on a topic does not learn whether the topic exists, and the list of all
- * topics omits that topic.
+ * A client needs the DESCRIBE permission on a topic to see it in the list, or to learn whether it exists.
  *
  * If the request auto-creates a topic, the response already has the topic's leaders, rather than LEADER_NOT_AVAILABLE.
  * But a topic that was just deleted is first reported as unknown.

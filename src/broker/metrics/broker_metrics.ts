@@ -137,8 +137,9 @@ export class BrokerMetrics {
   }
 
   /**
-   * Returns the time at which a producer's transaction was opened in a partition. Record timestamps are unreliable. So
-   * this method prefers the time at which the high watermark passed the transaction's first offset.
+   * Returns the time at which a producer's transaction began in a partition. If known, this is the time when the
+   * transaction's first record became readable. Otherwise it is the producer's last record timestamp, which is less
+   * reliable.
    */
   #openSince(partition: Partition, { currentTxnFirstOffset, lastTimestampMs }: ProducerEntry): number {
     return this.#history.readableSince(partition, currentTxnFirstOffset) ?? lastTimestampMs;

@@ -37,8 +37,9 @@ export function schemaRulesOf(config: TopicConfig): SchemaRules | null {
 }
 
 /**
- * Returns the subject name strategy. The same setting has two config names, Confluent's and Redpanda's, and `names`
- * holds the values of both. A value other than the default (`TopicNameStrategy`) takes precedence.
+ * Returns the subject name strategy. `names` holds two config values: one from Confluent's config and one from
+ * Redpanda's. Returns the first value that is not the default, `TopicNameStrategy`. If there is no such value, returns
+ * the default.
  */
 function strategyOf(names: readonly string[]): SubjectNameStrategy {
   const chosen = names.map((name) => name.slice(name.lastIndexOf(".") + 1) as SubjectNameStrategy);

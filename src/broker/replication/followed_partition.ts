@@ -63,8 +63,8 @@ export class FollowedPartition {
   }
 
   /**
-   * Returns whether the response to request `requestNumber` can still be applied to the log. The check is needed
-   * because two requests in flight may return the same records.
+   * Returns whether the response to request `requestNumber` can still be applied to the log. Two requests in flight may
+   * return the same records, and those records must be appended only once.
    */
   awaits(requestNumber: number): boolean {
     return this.isActive && this.isReady && this.sentIn <= requestNumber &&
@@ -100,9 +100,11 @@ export class FollowedPartition {
   }
 
   /**
-   * Handles a response whose records are not appended. The leader's high watermark and log start offset are still
-   * applied, because an incremental fetch session sends each value only once. Returns true if the local log start
-   * offset has advanced, so that the follower must report it to the leader.
+   * Applies only the leader's high watermark and log start offset from a response, and ignores its records. These two
+   * values must not be dropped, because an incremental fetch session sends each value only once.
+   *
+   * Returns true if the local log start offset has advanced. The follower must then report the new offset to the
+   * leader.
    */
   takeProgress(data: FetchedData): boolean {
     const isTrue = this.isActive && this.isReady && this.#isMatched && data.errorCode === ErrorCode.NONE;
@@ -119,14 +121,15 @@ export class FollowedPartition {
   }
 
   /**
-   * Detects a fetched batch that starts before the local log end offset and continues past it. This can happen after
-   * the leader has deleted (DeleteRecords) every offset that the local log holds. Returns the base offset of the first
-   * fetched batch in that case, and -1 otherwise.
+   * Returns the base offset of the first fetched batch if the local log ends in the middle of that batch. Otherwise
+   * returns -1.
+   *
+   * Such a batch is expected only after DeleteRecords on the leader has deleted all offsets that the local log holds.
    */
   startOfSplitBatch({ records, logStartOffset }: FetchedData): number {
     const { log } = this.partition;
-    // Treats the local log as empty if the leader has deleted all the offsets that the local log holds. The local
-    // records then need not match the leader's batches.
+    // The local log counts as empty if all its records are below the local or the leader's log start offset. It then
+    // does not matter whether these records match the leader's batches.
     const isEmpty = log.logEndOffset <= Math.max(log.logStartOffset, logStartOffset);
     if (records === null || records.length === 0 || !isEmpty) return -1;
     const batch = new BatchView(records);
@@ -135,8 +138,10 @@ export class FollowedPartition {
   }
 
   /**
-   * Replaces the local log with the fetched records, whose first batch begins at `offset`. The records in `data` must
-   * be used, because a new fetch from `offset` would fail: `offset` is below the leader's log start offset.
+   * Replaces the local log with the records in `data`, whose first batch begins at `offset`.
+   *
+   * The follower cannot simply truncate its log and fetch from `offset`. That fetch would fail, because `offset` is
+   * below the leader's log start offset.
    */
   async startWith(offset: number, data: FetchedData): Promise<Taken> {
     const { log } = this.partition;

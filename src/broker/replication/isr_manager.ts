@@ -1,8 +1,10 @@
 /**
  * Requests ISR changes from the controller (AlterPartition, KIP-497). Followers that caught up join the ISR, and
- * followers that fell behind leave it. After an unclean election, a leader also reports that its log is complete
- * (KIP-704). One request is in progress at a time, and it covers all partitions that need a change. Each partition has
- * at most one pending change.
+ * followers that fell behind leave it. After an unclean election, the leader also reports that it has finished its
+ * recovery (KIP-704).
+ *
+ * Only one request is in flight at a time, and it covers all partitions that need a change. Each partition has at most
+ * one pending change.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -185,8 +187,8 @@ export class IsrManager {
       case ErrorCode.INELIGIBLE_REPLICA:
       case ErrorCode.OPERATION_NOT_ATTEMPTED:
       case ErrorCode.INVALID_REQUEST:
-        // The controller rejected the change and left the ISR as it was. The next fetch of a follower shows which ISR
-        // to request.
+        // The controller rejected the change, so the ISR is unchanged. The leader drops the proposal, and decides at a
+        // follower's next fetch whether to propose a change again.
         this.#parts.logger.info("the ISR change was rejected", fields);
         partition.withdrawIsr();
         // Retries after a pause if the leader is still marked as recovering, because the controller must learn that it
@@ -201,9 +203,9 @@ export class IsrManager {
       case ErrorCode.FENCED_LEADER_EPOCH:
       case ErrorCode.INVALID_UPDATE_VERSION:
       case ErrorCode.NEW_LEADER_ELECTED:
-        // The controller has a newer partition state than this broker. The proposed ISR stays pending until the newer
-        // state arrives in the metadata. Meanwhile, the members of both the old ISR and the proposed ISR count as in
-        // sync.
+        // The controller has a newer partition state than this broker. The proposed ISR stays pending until that state
+        // arrives in the metadata. Until then, a replica counts as in sync if it is in the old ISR or in the proposed
+        // ISR.
         this.#parts.logger.info(
           "the controller has a newer partition state; the ISR change stays pending until that state arrives",
           fields,
@@ -226,10 +228,11 @@ export class IsrManager {
       before: state.isr.join(","),
     });
     this.#changed.push(`${partition.topic}-${partition.index}`);
-    // If the ISR has shrunk, waits for the change to arrive through the metadata log instead of applying it now. The
-    // metadata log may hold an earlier increase of min.insync.replicas, which must be applied first. With the old
-    // minimum, the last in-sync replica could commit records that an eligible leader replica (KIP-966) lacks. Kafka has
-    // this bug.
+    // A smaller ISR is not applied from this response. It is applied later, when it arrives in the metadata log.
+    //
+    // The reason is that the metadata log may first raise min.insync.replicas. If this broker used the smaller ISR with
+    // the old minimum, it could commit records that an eligible leader replica (KIP-966) does not have. Kafka has this
+    // bug.
     if (!state.isr.every((id) => isr.includes(id))) return;
     partition.update({
       ...state,

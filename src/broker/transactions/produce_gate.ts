@@ -1,8 +1,10 @@
 /**
- * Admits transactional records to a partition only if the transaction is open and its coordinator knows that the
- * partition belongs to it. Without that knowledge, the coordinator would never write a marker to the partition
- * (KIP-890). The first batch of a transaction in a partition is verified with the coordinator. Meanwhile, later
- * requests on the same connection wait.
+ * Checks transactional records before they are appended to a partition (KIP-890). The transaction must be open, and its
+ * coordinator must know that the transaction includes the partition. Otherwise the coordinator would never write the
+ * commit or abort marker to the partition.
+ *
+ * The broker asks the coordinator when a transaction sends its first batch to a partition. Later requests on the same
+ * connection wait until the coordinator responds.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -34,8 +36,8 @@ interface Question {
   /** The verification guard that is passed to the append if the coordinator agrees. */
   readonly guard: VerificationGuard;
   /**
-   * Returns the partition's current verification guard, which changes after a marker. Returns null when the transaction
-   * is open in the partition.
+   * Returns the partition's current verification guard, or null if the transaction is already open in the partition.
+   * The guard changes when a commit or abort marker is written.
    */
   readonly start: () => VerificationGuard | null;
 }
@@ -53,9 +55,11 @@ export function topicNameIn(
 }
 
 /**
- * Asks the coordinator to verify each partition in which the transaction is not known to be open. A partition that this
- * broker does not lead gets an error code. Skipping such a partition would be unsafe: this broker could become its
- * leader before the append, and then append unverified records.
+ * Asks the coordinator to verify the partitions of a transactional Produce request. A partition needs no verification
+ * if the transaction is already known to be open in it.
+ *
+ * A partition that this broker does not lead gets an error code at once. Otherwise the broker could become the leader
+ * just before the append, and would then append unverified records.
  */
 export function* admitTransaction(
   broker: BrokerContext,
@@ -127,8 +131,8 @@ function toProducer(errorCode: number, apiVersion: number): number {
       return apiVersion >= FIRST_ABORTABLE_VERSION ? errorCode : ErrorCode.INVALID_TXN_STATE;
     case ErrorCode.CONCURRENT_TRANSACTIONS:
       return apiVersion >= FIRST_ADDING_VERSION ? errorCode : ErrorCode.NOT_ENOUGH_REPLICAS;
-    // Here OPERATION_NOT_ATTEMPTED is a temporary error. It means that the coordinator rejected another partition of
-    // the same request, whose topic the coordinator does not know yet.
+    // The coordinator returns OPERATION_NOT_ATTEMPTED when it rejects another partition of the same request. Here the
+    // cause is a topic that the coordinator does not know yet, so the error is temporary.
     case ErrorCode.OPERATION_NOT_ATTEMPTED:
     case ErrorCode.NETWORK_EXCEPTION:
     case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:

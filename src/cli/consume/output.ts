@@ -165,8 +165,8 @@ export class RecordOutput {
 
   async flush(): Promise<void> {
     if (this.#waiting.position === 0) return;
-    // Switches to a spare buffer during the write. After Ctrl-C, a call of `take` may still be running and adding
-    // output.
+    // New output goes to a spare buffer while the full buffer is written. This matters after Ctrl-C, when `take` may
+    // still be adding output during the flush.
     const full = this.#waiting;
     this.#waiting = this.#spare ?? new ByteWriter(OUTPUT_BYTES);
     this.#spare = null;

@@ -27,8 +27,8 @@ const SILENT_VOTER_MS = 5_000;
 /** How many records a voter may lag behind the leader before it is reported. */
 const MAX_LAG = 1_000;
 /**
- * An open-file limit below this value is reported as too low. A node with a few hundred partitions and a few hundred
- * clients already needs more files than this.
+ * The lowest open-file limit that is accepted without a finding. This is only a minimum: a node with a few hundred
+ * partitions and a few hundred clients already needs more files.
  */
 const MIN_OPEN_FILES = 4_096;
 const MAX_NAMED_STRAYS = 10;

@@ -29,8 +29,8 @@ export async function runStreams(options: StreamRunOptions, context: CliContext)
   if (kept === null) return await runProgram(options, context, null);
   try {
     const platform = withLocalRoutes(context.platform, () => kept.routes);
-    // Copies the client configs from their temporary file into the options. The file is deleted after startup, but the
-    // schema registry client needs the configs later. An empty `clientConfig` means no file.
+    // Copies the client configs from their temporary file into the options, and clears the file's path. The schema
+    // registry client needs the configs after startup, when the file is already deleted.
     const settled = { ...options, clientConfig: "", set: [...clientSettings(options, context)] };
     return await runProgram(settled, { ...context, platform, process: kept.process }, kept);
   } catch (error) {
@@ -63,8 +63,8 @@ async function runProgram(
     ...kept === null ? {} : { stateBytes: kept.stateBytes },
   };
   return await withInstance(parts, context, async (instance) => {
-    // A deployed program deletes the temporary files that the broker wrote for it, because they would stay on disk if
-    // the broker were killed.
+    // The broker has written temporary files for a deployed program. The program deletes them itself, so that they do
+    // not stay on disk if the broker is killed.
     if (kept !== null) context.platform.disk.remove(dirname(options.file));
     const interrupts = listenForInterrupts(context, () => {
       isStopping = true;

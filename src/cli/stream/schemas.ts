@@ -30,9 +30,11 @@ export function registryOf(
 }
 
 /**
- * Parses a schema in this process. Other commands use an isolated helper process, but a stream program needs decoded
- * values without that delay. A harmful schema affects only this program, because each program has its own process. A
- * deployed program also has resource limits.
+ * Parses a schema in this process. Other commands isolate schemas in a helper process, but that would be too slow for a
+ * stream program.
+ *
+ * A malicious schema can harm only this program, because each program has its own process. A deployed program also has
+ * resource limits.
  */
 async function parsed(
   found: FoundSchema | null,

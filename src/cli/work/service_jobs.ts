@@ -69,8 +69,8 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
   }
 
   /**
-   * Posts a record. While the service is down, keeps the record and retries. If records were released instead, an
-   * outage would use up the delivery attempts of every record in the queue.
+   * Posts a record to the service. While the service is down, retries without releasing the record. Each release would
+   * cost a delivery attempt, so a long outage would exhaust the attempts of all records in the queue.
    */
   async function run(delivery: Delivery): Promise<Outcome> {
     const retries = new Retries(platform);

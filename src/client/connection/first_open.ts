@@ -17,8 +17,10 @@ export interface FirstOpen<T> {
 }
 
 /**
- * Tries `addresses` in order, with a short delay between attempts. Resolves with the first success, or with null if all
- * fail. Rejects with any error that `onFailure` throws. Other running attempts are not cancelled.
+ * Opens the first of `addresses` that works. The attempts start in order, a short delay apart, and may overlap.
+ *
+ * Resolves with the first success, or with null if all attempts fail. Rejects if `onFailure` throws. Attempts that are
+ * still running at that point are not cancelled.
  */
 export function firstOpen<T>(
   addresses: readonly Address[],

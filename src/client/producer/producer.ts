@@ -142,7 +142,7 @@ export class Producer {
     this.#sender.close();
   }
 
-  /** Stops at once; the result of records that are not stored yet stays unknown. */
+  /** Stops the producer at once. Records that are not acknowledged yet may or may not be stored. */
   abort(): void {
     this.#closed = true;
     this.#sender.close();

@@ -1,9 +1,9 @@
 /**
- * Plans the fetches of a share group worker. The worker runs a limited number of jobs at once, and divides its free job
- * slots among the fetches to its brokers.
+ * Plans the fetches of a share group worker. The worker has a fixed number of job slots, and each fetched record needs
+ * one slot. The free slots are divided among the fetches to the brokers.
  *
- * A pending fetch keeps its slots reserved, and delays acknowledgements on the same connection. So only an idle worker
- * sends fetches with a long wait time.
+ * Only an idle worker sends fetches with a long wait time. A waiting fetch keeps its slots reserved, and delays the
+ * acknowledgements on the same connection.
  */
 
 import type { FetchLimits, ShareSession } from "./session.ts";
@@ -15,15 +15,15 @@ type Planned = Pick<
 
 const LONG_WAIT_MS = 500;
 /**
- * The maximum wait of a fetch when there are fewer free slots than brokers. The wait is short, so that the worker can
- * poll the brokers in turn.
+ * The maximum wait time of a fetch when the worker has too few free job slots to fetch from all brokers at once. The
+ * wait is short, so that the worker can poll the brokers in turn.
  */
 const TURN_WAIT_MS = 50;
 /** How often to fetch from a broker that returned no records, while another broker has records. In milliseconds. */
 const PROBE_INTERVAL_MS = 100;
 /**
- * A waiting fetch delays the acknowledgements on its connection. So the fetch may wait at most this fraction of the
- * time that a job has been running.
+ * Limits the wait time of a fetch while a job is running, as a fraction of the job's running time so far. The limit is
+ * needed because the job's acknowledgement must wait for the fetch on the same connection.
  */
 const ACKNOWLEDGEMENT_DELAY = 0.25;
 

@@ -104,9 +104,10 @@ export class Queue {
   }
 
   /**
-   * Sets each missing start offset of the group to the log start offset. This is the fallback if the user may not
-   * change the group's configs. It needs only the permissions of a worker, but it works only while the group has no
-   * members.
+   * Makes the group read the existing records: each partition without a group start offset gets its log start offset.
+   *
+   * This is the fallback for a user who may not change the group's configs. It needs no more permissions than a worker
+   * has. However, it works only while the group has no members.
    */
   async #storeStartOffsets(): Promise<void> {
     const unstarted = async () => (await this.#partitions()).filter(({ startOffset }) => startOffset < 0);

@@ -46,7 +46,8 @@ export class SessionWatch {
     // Does not count the time during which this process was paused, for example while a laptop was asleep. No heartbeat
     // could arrive during that time.
     if (lateMs > this.#sessionTimeoutMs / CHECKS_PER_SESSION) heartbeats.forgive(lateMs, nowMs);
-    // A late heartbeat may mean that the process has ended; a probe finds out before the session times out.
+    // A late heartbeat may mean that the broker's process has exited. Probing the broker detects that before its
+    // session times out.
     for (const id of heartbeats.silentSince(nowMs - this.#probeAfterMs)) this.#controller.probes.suspect(id);
     const timer = this.#timer;
     for (const id of heartbeats.expired(nowMs)) {

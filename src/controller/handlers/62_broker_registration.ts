@@ -2,9 +2,9 @@
  * BrokerRegistration (62), versions 0 to 4: registers a broker process (KIP-631). The process starts fenced and has a
  * random incarnation id. The broker epoch is the offset of the registration record.
  *
- * A second process with the same broker id is rejected while the first one is alive. Unlike Kafka, Sluice checks
- * whether the first process is really alive. So after kill -9 a node can register again at once, without waiting for
- * the session timeout.
+ * A second process with the same broker id is rejected while the first process is alive. Kafka assumes that the first
+ * process is alive until its session times out. Sluice actively checks, so a node can register again right after kill
+ * -9.
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
@@ -76,8 +76,8 @@ async function register(
           "The process that sent the request has exited.",
         );
       }
-      // Checks again that this controller knows which other brokers are alive. The first check is skipped on an
-      // inactive controller, and this controller may have become active since then.
+      // Repeats the check of `untilOthersAreKnown`. That function does not wait on an inactive controller, and this
+      // controller may have become active since then.
       if (at.nowMs < untilMs && !areOthersKnown(controller, request)) return NOTHING;
       const records = registrationRecords(controller, at, request, predecessor);
       if (records === null) return NOTHING;
@@ -100,10 +100,11 @@ const DISCOVERY_TIMEOUT_MS = 2_000;
 const CHECK_INTERVAL_MS = 10;
 
 /**
- * Delays the registration of a cleanly restarted broker until a newly active controller knows which brokers are alive.
+ * Delays the registration of a cleanly restarted broker. A controller that has just become active must first find out
+ * which other brokers are alive.
  *
- * Registration briefly removes the broker's replicas from the ISR. That is unsafe if all other ISR members have crashed
- * unnoticed: the ISR would lose the only replica that has all records.
+ * Registration briefly removes the restarted broker from each ISR. If the other ISR members have crashed and the
+ * controller has not noticed, this would remove the only replica that has all records.
  */
 async function untilOthersAreKnown(
   controller: ControllerContext,
@@ -120,9 +121,8 @@ async function untilOthersAreKnown(
 }
 
 /**
- * Returns whether a registration can proceed now. A cleanly restarted broker must wait until the controller knows which
- * other brokers are alive. Registration removes the broker from the ISR, and could otherwise leave only dead brokers
- * there.
+ * Returns whether a registration can proceed now. Returns false for a cleanly restarted broker while the controller
+ * does not know which other brokers are alive. {@link untilOthersAreKnown} explains why.
  */
 function areOthersKnown(
   { quorum, heartbeats }: ControllerContext,
@@ -153,13 +153,12 @@ function inherited({ config }: ControllerContext, before: BrokerImage, request: 
 /**
  * Checks whether the old (registered) process of a broker has ended, when a new process tries to register.
  *
- * A running process locks its log directory and occupies its address. So the old process has ended if its heartbeat
- * connection is closed and the new process has the same directory or address.
- *
- * If that connection is still open, the request may be a delayed one from a process that has already exited. The
- * registered process then counts as ended only if both directory and address match, and it also misses its heartbeats.
- *
- * Otherwise, if the new address is different, the controller tests whether the old address refuses connections.
+ * A running process locks its log directory and occupies its address. So if the old process still has a valid session,
+ * it counts as ended in these cases:
+ * - Its heartbeat connection is closed, and the new process has the same directory or the same address.
+ * - Its heartbeats stop, and the new process has the same directory and the same address. The match alone proves
+ *   nothing, because the request may be a delayed one from a process that has already exited.
+ * - Its address refuses connections, and the new process has a different address.
  */
 async function examinePredecessor(
   controller: ControllerContext,
@@ -208,8 +207,8 @@ function registrationRecords(
     );
   }
   const stoppedCleanly = before !== undefined && hasEverything(before, request.previousBrokerEpoch);
-  // Updates the partitions for every new process, even if the broker currently has no registration. Partitions may
-  // still list such a broker as an eligible leader, although it may have lost records since it was unregistered.
+  // Every new process causes an update of the partitions, even if its broker was unregistered. A partition may still
+  // list an unregistered broker as an eligible leader, and that broker may have lost records in the meantime.
   const replaced = isSameProcess ? [] : [
     ...letIn(image, request.brokerId),
     ...replaceIncarnation(view, request.brokerId as NodeId, { stoppedCleanly, logDirs: request.logDirs }),
@@ -238,10 +237,10 @@ function registrationRecords(
 
 /**
  * Returns whether a restarted broker still has all its records. `previousEpoch` is the broker epoch that the broker
- * saved at its last clean shutdown. It must equal the epoch of the current registration.
- *
- * `previousEpoch` may also equal `inheritedEpoch`. This happens if a process registered after the clean shutdown, but
- * exited before it received its new epoch. Such a process never served a partition, so the logs are unchanged.
+ * saved at its last clean shutdown. The records are complete in two cases:
+ * - `previousEpoch` is the epoch of the current registration.
+ * - `previousEpoch` is `inheritedEpoch`. Here another process registered after the clean shutdown, but exited before it
+ *   received its new epoch. That process never served a partition, so the logs are unchanged.
  */
 function hasEverything({ epoch, inheritedEpoch }: BrokerImage, previousEpoch: number): boolean {
   return previousEpoch >= 0 && (previousEpoch === epoch || previousEpoch === inheritedEpoch);
@@ -269,7 +268,10 @@ function requestProblem({ meta }: ControllerContext, request: BrokerRegistration
   return null;
 }
 
-/** Reserved ids have 15 zero bytes (the first 20 characters) and a sixteenth byte below 100. */
+/**
+ * Whether a directory id is reserved, which means that its value as a 128-bit number is below 100. In Base64, such an
+ * id starts with 20 "A" characters (15 zero bytes).
+ */
 function isReserved(id: Uuid): boolean {
   return id.startsWith("AAAAAAAAAAAAAAAAAAAA") && id < ("AAAAAAAAAAAAAAAAAAAABk" as Uuid);
 }

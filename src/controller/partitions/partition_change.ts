@@ -104,8 +104,8 @@ class PartitionChange {
   }
 
   /**
-   * Completes a reassignment by removing the old replicas, once the added replicas are in sync (KIP-455). If more
-   * replicas are removed than added, all remaining replicas must be in sync.
+   * Completes a reassignment by removing the old replicas (KIP-455). Normally this waits until the added replicas are
+   * in sync. If the reassignment lowers the replication factor, it waits until all remaining replicas are in sync.
    */
   #completeReassignment(): void {
     if (this.#adding.length === 0 && this.#removing.length === 0) return;
@@ -159,11 +159,12 @@ class PartitionChange {
   }
 
   /**
-   * Chooses a leader, preferring the current one. The candidates are, in this order: the ISR, the eligible leader
-   * replicas (ELR), the last known leader, and the replicas that an unclean election allows.
-   *
-   * The ELR is used only if the ISR is empty. If the ISR has a member that cannot lead now, the ELR is still not used,
-   * because that member has every record.
+   * Chooses a leader, preferring the current leader. The candidates are, in this order:
+   * - The ISR.
+   * - The eligible leader replicas (ELR), but only if the ISR is empty. An ISR member that cannot lead now still blocks
+   *   the ELR, because that member has every record.
+   * - The last known leader.
+   * - Any replica that can lead, if the election is unclean.
    */
   #chooseLeader(): { readonly leader: NodeId; readonly isUnclean: boolean } {
     const { isAcceptableLeader } = this.#context;
@@ -194,7 +195,8 @@ class PartitionChange {
   }
 
   #setIsr(record: ChangeFields): void {
-    // Without ELR, the last in-sync replica stays in the ISR of a leaderless partition, so that it can lead again.
+    // If eligible leader replicas (ELR) are disabled, the ISR never becomes empty. The last in-sync replica stays in
+    // the ISR, so that it can become the leader again.
     if (this.#isr.length === 0 && !this.#context.isElrEnabled) return;
     if (!isSameList(this.#isr, this.#before.isr)) record.isr = this.#isr;
   }
@@ -225,12 +227,15 @@ class PartitionChange {
   }
 
   /**
-   * Returns the new value of `lastKnownElr`: the replica to elect when the ISR and the ELR are both empty. The list is
-   * empty while the partition has a leader.
+   * Returns the new value of `lastKnownElr`. This list names the replica to elect when the ISR and the ELR are both
+   * empty.
    *
-   * When the ISR becomes empty, the list gets the last leader. If the partition already had no leader, the list gets
-   * the last in-sync replica. Kafka leaves the list empty in that second case, so after a power loss on all machines
-   * Kafka needs an administrator to bring the partition back.
+   * - While the partition has a leader, the list is empty.
+   * - If the ISR becomes empty and the partition had a leader, the list holds that leader.
+   * - If the ISR becomes empty and the partition had no leader, the list holds the last in-sync replica.
+   *
+   * In the last case Kafka leaves the list empty. So after a power loss on all machines, Kafka needs an administrator
+   * to bring the partition back.
    */
   #lastKnownElr(record: ChangeFields): readonly NodeId[] {
     const before = this.#before;

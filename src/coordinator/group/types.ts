@@ -75,7 +75,10 @@ export interface GroupConfig {
 export interface ShareGroupConfig extends GroupTimes {
   /** `group.share.max.size` */
   readonly maxSize: number;
-  /** `group.share.initialize.retry.interval.ms`: how long the share coordinator may take for a change. */
+  /**
+   * How long to wait for the share coordinator to change a partition's state
+   * (`group.share.initialize.retry.interval.ms`).
+   */
   readonly stateTimeoutMs: number;
 }
 

@@ -35,8 +35,8 @@ export interface Loop {
     /** Records how long work has blocked the event loop. */
     readonly turns?: Turns;
     /**
-     * Converts a number of steps to their simulated duration in ms. Present only if computation takes no real time, as
-     * in the simulator.
+     * Returns the simulated duration of `steps` steps, in milliseconds. Only a platform whose clock does not advance
+     * during computation has this method, such as the simulator.
      */
     work?(steps: number): number;
   };
@@ -45,11 +45,12 @@ export interface Loop {
 /**
  * Lets background work detect active clients. While clients are active, the work sleeps between its time slices.
  *
- * On a dedicated core, short slices alone would be enough. On a shared core, the operating system suspends any process
- * that never sleeps. Each suspension lasts many milliseconds, and also delays the clients of that process.
+ * The sleep matters when the process shares a core. The operating system suspends a process that never sleeps, for many
+ * milliseconds at a time, and its clients must then wait too.
  *
- * Measured on two busy cores: without pauses the work did 300 MiB/s, and the p99 of produce requests rose from 1-5 ms
- * to 8-60 ms. With pauses it did 60 MiB/s, and the p99 rose from 1-4 ms to 3-6 ms.
+ * Measured on two busy cores:
+ * - Without sleeping, the work did 300 MiB/s and raised the p99 produce latency from 1-5 ms to 8-60 ms.
+ * - With sleeping, the work did 60 MiB/s and raised the p99 produce latency from 1-4 ms to 3-6 ms.
  */
 interface Background {
   /** Counts client operations. */
@@ -58,7 +59,7 @@ interface Background {
   /** True for work that falls behind and must not pause. */
   readonly isUrgent?: boolean;
   /**
-   * Tracks client activity across consecutive runs of the same kind of work. A new run then knows whether clients were
+   * An optional tracker that consecutive runs of the same work share. With it, a new run knows whether clients were
    * active since the previous run.
    */
   readonly clients?: RecentClients;
@@ -87,8 +88,8 @@ export class RecentClients {
 }
 
 /**
- * The error that cancels work. It is thrown into the generator once, at a `yield`, so that cleanup steps can still run
- * to completion.
+ * The error that cancels work. It is thrown into the work's generator at a `yield`. It is thrown only once, so the
+ * generator's cleanup code may yield again and still finish.
  */
 export class Stopped extends Error {
   override readonly name = "Stopped";
@@ -108,8 +109,8 @@ export interface Work {
   /** Returns true once the work is cancelled. It is checked each time the work resumes. */
   readonly isStopped?: () => boolean;
   /**
-   * Called if the work does not finish in its first time slice. It may return a cleanup function, which is called after
-   * the last step.
+   * Called if the work does not finish in its first time slice, and so continues asynchronously. `hold` may return a
+   * cleanup function, which is called when the work has ended.
    */
   readonly hold?: () => (() => void) | undefined;
 }
@@ -150,8 +151,10 @@ class Run<R> {
   /** The start time of the current time slice. */
   #startMs: number;
   /**
-   * The number of steps since the clock was last read. When it reaches `#mayTake`, the clock is read again and the time
-   * is stored in `#lookedMs`.
+   * The clock is read only after every few steps:
+   * - `#taken` is the number of steps since the last reading.
+   * - `#mayTake` is the number of steps allowed between two readings.
+   * - `#lookedMs` is the time of the last reading.
    */
   #taken = 0;
   #mayTake = 1;
@@ -218,10 +221,11 @@ class Run<R> {
     } catch (error) {
       failure = { error };
     }
-    // The waiting time is not counted for this work, because other work may have run during the wait.
+    // Restarts the time measurement. Other work may have run during the wait, and its time must not count for this
+    // work.
     this.#startMs = this.#lookedMs = clock.monotonicMs();
-    // After the wait, the work gets only the rest of its time slice. Many requests may have waited for the same
-    // promise. If each got a full new slice, together they would block the event loop.
+    // After the wait, the work continues its old time slice and does not get a new one. One promise may wake many
+    // requests at once. With a new slice for each of them, they would block the event loop for too long.
     if (awaited instanceof Promise && this.#isShort) {
       this.#untilMs += this.#startMs - fromMs;
     }

@@ -113,8 +113,8 @@ export class Authenticator {
     const form = new URLSearchParams(await request.text());
     const next = ownPath(form.get("next"));
     const name = form.get("name") ?? "";
-    // Reads the password digest first, and checks the password second. If the password changes in between, the session
-    // holds the old digest and becomes invalid, as it should.
+    // The order matters: the session's password digest is read before the password is checked. If the password changes
+    // between the two steps, the session has the old digest and is correctly treated as invalid.
     const digest = this.#parts.digestOf(name, form.get("password") ?? "");
     const found = await this.#check(() => this.#byPassword(name, form.get("password") ?? ""));
     if (found === null || typeof found === "string") {

@@ -7,8 +7,8 @@ import { contextOf, subjectSeenFrom } from "../../registry/subjects.ts";
 import type { RegistryRequest } from "./request.ts";
 
 /**
- * The fields of a schema without its subject and version. Empty fields and the schema type Avro are left out, as
- * clients expect.
+ * Returns the JSON fields of a schema, except its subject and version. As clients expect, empty fields are omitted, and
+ * `schemaType` is omitted for Avro.
  */
 export function contentOf(one: StoredSchema, { query }: Pick<RegistryRequest, "query">): object {
   const context = contextOf(one.subject);

@@ -44,8 +44,8 @@ export interface RemoteOptions {
 }
 
 /**
- * Authenticates the requests for one cluster. `enter` returns the `Site` object that serves this user. If the user is
- * not admitted, `enter` returns a response instead, such as the login page or an error.
+ * Authenticates the requests for one cluster. If the user is admitted, `enter` returns the `Site`, which handles this
+ * user's requests. Otherwise `enter` returns the response to send, such as the login page or an error.
  */
 interface Entrance {
   enter(
@@ -104,8 +104,9 @@ export class RemoteServer {
   }
 
   /**
-   * Creates the `Sender` object for a request. This object skips permission checks, because the remote cluster checks
-   * its ACLs itself. It only enforces --read-only and reports changes through `onChange`.
+   * Creates the `Sender` for a request. A `Sender` decides what a request may do. This one has only two tasks: it
+   * enforces --read-only, and it reports changes through `onChange`. It checks no permissions, because the remote
+   * cluster enforces its own ACLs.
    */
   #senderOf(change: Change): Required<Sender> {
     const { isReadOnly, onChange } = this.#options;
@@ -162,9 +163,9 @@ function sharedEntrance(access: RemoteAccess, siteOptions: SiteOptions): Entranc
 }
 
 /**
- * Returns true if the method and path alone show that a request changes the cluster. A query of a state store counts as
- * a change: it is a GET request, but it writes a record. Returns false for routes that support a dry run; these are
- * checked later, when the body has been read.
+ * Returns true if the method and path alone show that a request changes the cluster. There are two special cases:
+ * - A query of a state store returns true. It is a GET request, but it writes a record.
+ * - A route that supports a dry run returns false. Its request is checked later, when the body has been read.
  */
 function alwaysChanges(method: string, path: string): boolean {
   const route = matchRoute(method, path)?.entry;

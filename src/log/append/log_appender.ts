@@ -101,8 +101,8 @@ export class LogAppender {
     const checked = checkFollowerBatches(records, logEndOffset);
     if ("error" in checked) return checked;
     const { baseOffset, lastOffset, maxTimestamp } = checked;
-    // Compaction on the leader can leave an offset gap that is too large for the 32-bit relative offsets of a segment.
-    // Moves the log end offset past such a gap, so that the next segment starts after the gap.
+    // A segment stores offsets as 32-bit distances from its base offset. Compaction on the leader can leave a gap that
+    // is larger than that. In this case the log end offset skips the gap, so that the next segment starts after it.
     if (lastOffset - logEndOffset > MAX_RELATIVE_OFFSET) state.logEndOffset = baseOffset;
     const refusal = this.#makeRoom(records.length, lastOffset, maxTimestamp);
     if (refusal !== null) return refusal;
@@ -168,8 +168,8 @@ export class LogAppender {
   roll(): void {
     const { segments, flusher, producers, state: { logEndOffset } } = this.#parts;
     const old = segments.active;
-    // Skips the roll if the new segment would get the same base offset as the active segment. Usually the active
-    // segment is then empty, but it may also hold only batches with corrupt offsets.
+    // Two segments cannot have the same base offset, so the log does not roll here. The active segment is then either
+    // empty, or holds only batches with corrupt offsets.
     if (logEndOffset === old.baseOffset) return;
     segments.begin(logEndOffset);
     old.seal();

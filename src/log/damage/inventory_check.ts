@@ -48,14 +48,14 @@ export function checkInventory({ closed, open }: Holdings, found: FoundFiles): I
   // Segments with a `.deleted` file were deleted or replaced on purpose, so they do not count as damage.
   const deleted = sizesOf(found, LOG_SUFFIX + DELETED_SUFFIX);
   const bases = [...segments.keys()].sort((a, b) => a - b);
-  // Also takes the log start offset from the leader epoch file. When the start offset is the base offset of a segment,
-  // Kafka omits it from the start offset checkpoint.
+  // Kafka does not save the log start offset in its checkpoint file if the offset is the base offset of a segment. So
+  // the start offset is also derived from the first entry of the leader epoch file.
   const firstOffset = Math.min(found.epochs[0]?.startOffset ?? 0, bases[0] ?? Infinity);
   const startOffset = Math.max(found.logStartOffset, firstOffset);
   const later = bases.filter((baseOffset) => baseOffset > open.baseOffset);
-  // Ignores an outdated inventory: one that does not list a segment below the recovery point. Sluice always adds a
-  // segment to the inventory before the recovery point passes that segment. So Kafka or an older Sluice release must
-  // have written to this log since the inventory was saved.
+  // Ignores the inventory (the saved list of segments) if it is outdated. Sluice lists every segment before the
+  // recovery point passes that segment. If a segment below the recovery point is not listed, then Kafka or an older
+  // Sluice release has written to this log since the inventory was saved.
   if (later.some((baseOffset) => baseOffset < found.recoveryPoint)) return NO_FINDINGS;
   const absent: number[] = [];
   const damage: InventoryFindings["damage"][number][] = [];

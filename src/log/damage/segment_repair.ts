@@ -1,7 +1,9 @@
 /**
- * Repairs the damaged segments of a log. Each segment is checked, and a new segment is written with its valid batches
- * plus copies of the missing batches. The new segment replaces the old one in the same way as in compaction. So no
- * valid data is removed before its replacement is durable. The damaged bytes are kept in a `.cut` file.
+ * Repairs the damaged segments of a log.
+ *
+ * For each damaged segment, the repair writes a new segment with the valid batches and with copies of the missing
+ * batches. It then swaps the two segments as compaction does, so that no valid data is removed before its replacement
+ * is durable. The damaged bytes are kept in a `.cut` file.
  */
 
 import { runSteps, Stopped } from "../../core/work/runner.ts";
@@ -81,8 +83,8 @@ function missingIn({ integrity, logStartOffset }: PartitionLog, span: OffsetRang
 }
 
 /**
- * Returns true if `source` has a definite result (found or lost) for any of these offsets. Without such a result, there
- * is no reason to rewrite the segment.
+ * Returns true if `source` has a copy of any of these offsets, or knows that any of them is lost. Otherwise rewriting
+ * the segment would repair nothing.
  */
 async function hasNews(source: CopySource, ranges: readonly OffsetRange[]): Promise<boolean> {
   for (const { from, to } of ranges) {
@@ -104,7 +106,7 @@ class SegmentRepair {
   readonly #truncations: number;
   /** The offset ranges that this repair has filled. `origin` is where the copy came from, or null for a placeholder. */
   readonly #filled: (OffsetRange & { readonly origin: string | null })[] = [];
-  /** The leader epochs of copied batches, where they differ from the epochs that the log has recorded. */
+  /** The copied batches whose leader epoch differs from the log's epoch cache: their offset ranges and their epochs. */
   readonly #epochs: (OffsetRange & { readonly epoch: number })[] = [];
   #unsyncedBytes = 0;
 
@@ -152,8 +154,8 @@ class SegmentRepair {
   }
 
   /**
-   * Returns true if the gap holds batches with valid checksums but wrong offsets, and no copy exists. Such batches stay
-   * in the file, and their offsets are marked as lost.
+   * Decides whether to leave the batches of a damaged range in the file. They stay if their checksums are valid, their
+   * offsets are wrong, and no copy exists to replace them. In that case, marks the range as lost and returns true.
    */
   async #staysInPlace({ from, to, fault }: Gap): Promise<boolean> {
     if (fault !== WRONG_OFFSET) return false;
@@ -165,16 +167,16 @@ class SegmentRepair {
   }
 
   /**
-   * Finds the damage, and narrows the suspect ranges to the damaged offsets. Returns the gaps that must be filled with
-   * batches.
+   * Scans the segment to find out exactly which offsets are damaged, and updates the log's damage records. Returns the
+   * gaps that must be filled with batches.
    */
   *#check(): Steps<readonly Gap[]> {
     const log = this.#log;
     const { integrity } = log;
     const span = this.#span;
     const isShortened = integrity.within(span, "shortened").length > 0;
-    // Decides whether an offset gap means missing records. In a compacted log, a gap is suspicious only at the end of a
-    // segment, because compaction always keeps the last batch.
+    // Decides whether an offset gap means that records are missing. Gaps are normal in a compacted log, except at the
+    // end of a segment, because compaction always keeps a segment's last batch.
     const isWanted = (gap: OffsetRange) =>
       integrity.within(gap, "missing").length > 0 ||
       isShortened && (gap.to === span.to || !log.config.cleanupCompact);
@@ -186,8 +188,8 @@ class SegmentRepair {
     const lost = integrity.within(span, "lost");
     integrity.remove(span, "suspect", "shortened", "missing");
     integrity.add({ ...span, kind: "repaired" });
-    // Lost records are replaced by empty placeholder batches. If these placeholders are gone, an operator must have
-    // restored the original file, so the records no longer count as lost.
+    // A repair replaces lost records with empty placeholder batches. If a segment with lost records has no
+    // placeholders, an operator must have restored the original file. The records then no longer count as lost.
     if (lost.length > 0 && placeholders.length === 0) integrity.remove(span, "lost");
     // Marks the offsets of placeholder batches as lost. An earlier repair may have written the placeholders, and
     // crashed before it recorded the loss.
@@ -207,9 +209,11 @@ class SegmentRepair {
   }
 
   /**
-   * Resolves a mismatch between the leader epoch in batches and the epoch in the log's cache. No checksum covers a
-   * batch's epoch. If only one batch differs from the cache, that batch is assumed to be wrong. If several batches
-   * differ, the cache is assumed to be wrong.
+   * Resolves a conflict between the leader epoch in batch headers and the log's epoch cache. Either may be corrupt,
+   * because the batch checksum does not cover the epoch.
+   *
+   * - If only one batch differs from the cache, the batch is assumed to be wrong.
+   * - If several batches differ, the cache is assumed to be wrong.
    */
   *#correctEpoch(odd: OddEpoch): Steps<void> {
     const log = this.#log;

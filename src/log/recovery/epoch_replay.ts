@@ -12,7 +12,9 @@ import { scanBatches, skipDamage } from "./segment_scan.ts";
  */
 export class EpochLearner {
   readonly #epochs: LeaderEpochCache;
-  /** An epoch change that is not recorded yet, because the next batch must confirm it. */
+  /**
+   * A new leader epoch that has appeared in only one batch. It is added to the cache when the next batch confirms it.
+   */
   #change: EpochEntry | null = null;
 
   constructor(epochs: LeaderEpochCache) {
@@ -43,11 +45,12 @@ export class EpochLearner {
 }
 
 /**
- * Adds the earliest leader epochs to `epochs` if they are missing, by reading them from the batches. The scan starts at
- * `logStartOffset`, and ends at the first known epoch or at `logEndOffset`. Throws DiskError.
+ * Restores the oldest leader epochs in `epochs` if they are missing. Reads them from the batches between
+ * `logStartOffset` and the first known epoch (or `logEndOffset`). Throws DiskError.
  *
- * Epochs are missing if the epoch file is gone. They are also missing if the log start offset was raised, and a crash
- * reset it to the old value after the epoch file was trimmed.
+ * Epochs can be missing for two reasons:
+ * - The epoch file is gone.
+ * - The log start offset was raised and the older epochs were removed. Then a crash restored the old log start offset.
  */
 export function* completeEpochs(
   epochs: LeaderEpochCache,

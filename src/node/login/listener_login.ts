@@ -98,8 +98,8 @@ class CurrentLogin implements ListenerLogin {
     const [settings, before] = [this.#settings(), this.#made];
     if (settings.every((one, index) => one === before[index])) return this.#current;
     this.#made = settings;
-    // Keeps the current login object if no SASL config has changed. A new one would fetch the identity provider's keys
-    // again.
+    // Keeps the current login object if no SASL config has changed. A new login object would have to fetch the identity
+    // provider's keys again.
     if (settings.every((one, index) => saslIn(one) === saslIn(before[index]!))) return this.#current;
     try {
       this.#current = this.#make();

@@ -42,8 +42,8 @@ export function interBrokerListener(config: BrokerConfig): string {
 }
 
 /**
- * Returns a login for one of the cluster's initial users: the first user that has a password. Returns null if there is
- * no such user, or if `cluster.first.users.file` no longer exists.
+ * Returns a login for the first of the cluster's initial users that has a password. Returns null if there is no such
+ * user, or if `cluster.first.users.file` no longer exists.
  */
 function firstUserLogin(config: BrokerConfig, platform: Platform): ClientLogin | null {
   const file = config.get("cluster.first.users.file");

@@ -56,9 +56,14 @@ export interface Connection {
    */
   read(target: Uint8Array): Promise<number>;
   /**
-   * Passes each received chunk to `take` as soon as it arrives. This avoids the copy and the promise that {@link read}
-   * needs. `take` then owns the chunk. Resolves with true when `take` stops the reading by returning false. Resolves
-   * with false at the end of the stream. This method is optional, and may be mixed with `read` on one connection.
+   * Passes each received chunk to `take` as soon as it arrives, and `take` then owns the chunk. Unlike {@link read},
+   * this needs no copy and no promise per chunk.
+   *
+   * Resolves with:
+   * - True when `take` returns false to stop the reading.
+   * - False at the end of the stream.
+   *
+   * This method is optional. A connection may use both this method and `read`.
    */
   takeChunks?(take: (chunk: Uint8Array<ArrayBuffer>) => boolean): Promise<boolean>;
   /**
@@ -74,8 +79,8 @@ export interface Connection {
    */
   writeNow?(bytes: Uint8Array, length: number): number;
   /**
-   * Only on some networks: writes `before`, then part of a file, then `behind`. The file's bytes are not copied through
-   * this process's memory. Fails with "reset" if the file changes before the system has sent it.
+   * Writes `before`, then part of a file, then `behind`. Only some networks have this method. It is zero-copy, unless
+   * {@link copiesFiles} is set. Fails with "reset" if the file changes before the system has sent it.
    */
   writeFile?(before: Uint8Array, range: FileRange, behind: Uint8Array): Promise<void>;
   /**

@@ -1,10 +1,11 @@
 /**
- * The commit mark: a file that stores the highest committed offset that this node has seen. It is used to detect data
- * loss, because a log that ends before this offset has lost committed records. The node checks its own log at startup,
- * and also checks each truncation that a leader requests.
+ * The commit mark is a file that stores the highest committed offset that this node has seen. It detects data loss: a
+ * log that ends before this offset has lost committed records.
  *
- * The file is next to the metadata log's directory. It is updated within a second of a commit, and never points past
- * the flushed end of the log. Kafka ignores the file.
+ * The node compares the mark with its log at startup, and before each truncation that a leader requests.
+ *
+ * The file is next to the metadata log's directory, and Kafka ignores it. The file is updated within a second of a
+ * commit. Its offset never exceeds the flushed end of the log.
  */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -102,9 +103,10 @@ export class CommitMark {
 }
 
 /**
- * Checks a newly opened metadata log against its commit mark. If committed records are missing and another controller
- * exists, only logs a warning, because the records can be fetched from that controller. If no other controller exists,
- * throws {@link UsageError}: the node must not start without its newest topics.
+ * Checks that a newly opened metadata log still has all records up to the committed offset saved in `mark`. If records
+ * are missing, the result depends on the quorum:
+ * - If another controller exists, only logs a warning. The node can fetch the records from that controller.
+ * - Otherwise throws {@link UsageError}, because the node must not start without its newest topics.
  */
 export function checkCommitted(
   log: MetadataLog,
@@ -123,8 +125,9 @@ export function checkCommitted(
         "restart this node",
     );
   }
-  // The metadata directory was deleted. This is how an operator accepts the loss of the records, so the commit mark is
-  // removed too. Partitions on disk that are missing from the new metadata are later moved aside and reported.
+  // The log is new, so an operator has deleted the metadata directory. By doing that, the operator accepts the loss of
+  // the records, and the commit mark is no longer needed. The broker later moves aside and reports any partition on
+  // disk that the new metadata does not list.
   if (log.isNew) return mark.remove();
   log.abandon();
   throw new UsageError(

@@ -29,8 +29,9 @@ export function handleVoteRequest(replica: Replica, token: number, request: Vote
   if (request.replicaKey.id < 0 || request.replicaKey.id === replica.localKey.id) {
     return answer(INVALID_REQUEST, false);
   }
-  // Rejects a request that is addressed to another node id or directory id (KIP-853). For example, this node's disk may
-  // have been replaced. The node may have voted before the replacement, and that vote was lost with the old disk.
+  // Rejects a request that is addressed to another node id or directory id (KIP-853). The directory id differs after
+  // this node's disk was replaced. The node must not vote under its old identity, because it may already have voted and
+  // lost that vote with the old disk.
   if (request.voterKey.id >= 0 && !sameReplica(request.voterKey, replica.localKey)) {
     return answer(INVALID_VOTER_KEY, false);
   }
@@ -61,8 +62,8 @@ function giveWay(replica: Replica, other: ReplicaKey): void {
 
 /**
  * Whether this replica's role allows it to grant a pre-vote (KIP-996). A pre-vote is not binding, so the replica
- * refuses only if it believes that the leader is alive. A follower believes that from its first successful fetch in the
- * epoch until its fetch timeout expires.
+ * refuses only if it believes that the leader is alive. This applies to the leader itself, and to a follower that has
+ * fetched successfully in this epoch and has not timed out since.
  */
 function grantsPreVote(replica: Replica): boolean {
   const state = replica.state;
@@ -102,7 +103,7 @@ export function pollElection(replica: Replica): boolean {
 function pollUnattached(replica: Replica, electionDeadlineMs: number): boolean {
   if (!replica.canStand || replica.shutdownDeadlineMs !== null) return false;
   if (replica.isOnlyVoter) {
-    // A single voter needs no other votes, so a single node leads without waiting.
+    // The only voter needs no other votes, so it starts the election without waiting for the election timeout.
     becomeCandidate(replica);
     return true;
   }
@@ -122,7 +123,7 @@ function pollProspective(replica: Replica, state: ProspectiveState): boolean {
       becomeFollower(replica, replica.epoch, { id: replica.leaderId, endpoints: replica.leaderEndpoints });
     } else {
       // If the leader of this epoch has resigned, retries after a short back-off instead of a full election timeout.
-      // The attempt may have failed only because the other replicas do not know of the resignation yet.
+      // The other replicas may have refused the pre-vote only because they had not heard of the resignation yet.
       const isEnded = replica.endedEpoch === replica.epoch &&
         replica.lostElections++ < MAX_QUICK_ELECTIONS;
       const waitMs = isEnded ? electionBackoffMs(replica) : replica.randomElectionTimeoutMs();

@@ -87,7 +87,7 @@ class Comparison {
     this.#messages(path, reader.nestedMessages, writer.nestedMessages);
   }
 
-  /** Reports fields that the writer can set together, but that share a oneof in the reader, which keeps only one. */
+  /** Reports fields that the writer may set together but the reader has in one oneof. The reader would lose data. */
   #oneofs(path: string, reader: DescMessage, writer: DescMessage): void {
     const writers = byNumber(writer);
     for (const oneof of reader.oneofs) {

@@ -7,9 +7,12 @@ import { principalText } from "../principal.ts";
 import type { SaslLogin, SaslStep } from "./exchange.ts";
 
 /**
- * The phase of the login. In "greeting", the client may send SaslHandshake or a single ApiVersions request. In
- * "handshake", it may send only SaslHandshake. In "exchange", it sends SASL tokens. "open" means that the client is
- * authenticated, and "closed" means that it was rejected.
+ * The phase of the login:
+ * - "greeting": the client may send SaslHandshake, or a single ApiVersions request.
+ * - "handshake": the client may send only SaslHandshake.
+ * - "exchange": the client sends SASL tokens.
+ * - "open": the client is authenticated.
+ * - "closed": the client was rejected.
  */
 export type LoginPhase = "greeting" | "handshake" | "exchange" | "open" | "closed";
 
@@ -26,8 +29,8 @@ export interface LoginState {
   /** When the client last started to re-authenticate. */
   readonly againMs: number | null;
   /**
-   * An error that makes the current SASL exchange fail, whatever the client sends next; null if the exchange can
-   * succeed.
+   * Set if the current SASL exchange must fail regardless of the client's credentials, such as after a change of
+   * mechanism. Holds the error message; otherwise null.
    */
   readonly flaw: string | null;
 }

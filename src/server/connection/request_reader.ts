@@ -23,7 +23,10 @@ import {
  * socket supports `readNow`.
  */
 const DIRECT_READ_BYTES = 64 * 1024;
-/** The maximum size of one read, in bytes. Touching a megabyte of new memory can take a few milliseconds. */
+/**
+ * The maximum size of one read, in bytes. A larger read would block the event loop for too long: the first write to a
+ * megabyte of newly allocated memory can take a few milliseconds.
+ */
 const MAX_READ_BYTES = 1024 * 1024;
 
 /** The server components that the readers of all connections share. */
@@ -43,9 +46,11 @@ export interface FrameHandler {
   /** The client's address, for log messages. */
   readonly client: string;
   /**
-   * Starts the requests that are complete in the receive buffer. Returns false if the next request cannot start yet;
-   * the caller then waits for {@link room} and calls again. Pass false for `isLast` if more received data follows
+   * Starts all complete requests in the receive buffer. Set `isLast` to false if more received data follows
    * immediately.
+   *
+   * Returns false if the next request cannot start yet. The caller must then wait for {@link room} and call this method
+   * again.
    */
   handleFrames(isLast?: boolean): boolean;
   /** Resolves when the next frame may be handled, or the connection is closed. */
@@ -61,10 +66,7 @@ export class RequestReader implements Sender {
   readonly #handler: FrameHandler;
   readonly #tools: ReaderTools;
   readonly #times: ConnectionTimes;
-  /**
-   * The chunk from the network that is only partly handled, or null. The next field is the number of its bytes that are
-   * already consumed.
-   */
+  /** A received chunk that is only partly handled, or null. `#chunkAt` is the position of its first unhandled byte. */
   #chunk: Uint8Array<ArrayBuffer> | null = null;
   #chunkAt = 0;
   /** The memory reservation for the request being received; null for a small request, which needs none. */
@@ -155,8 +157,10 @@ export class RequestReader implements Sender {
 
   /**
    * Handles a chunk as soon as the socket delivers it. Returns true to receive more chunks. Returns false to pause the
-   * delivery: when a request cannot start yet or needs memory, when the connection is closed, or when the rest of a
-   * large request is to be read with `readNow` instead.
+   * socket in these cases:
+   * - A request cannot start yet, or must wait for memory.
+   * - The connection is closed.
+   * - The rest of a large request will be read with `readNow`.
    */
   readonly #onChunk = (chunk: Uint8Array<ArrayBuffer>): boolean => {
     try {
@@ -204,8 +208,8 @@ export class RequestReader implements Sender {
       this.#onFilled(count);
       if (!this.#handler.handleFrames()) yield this.#handleRest();
       if (this.#lacksMemory()) yield this.#memory();
-      // Yields to the event loop only while much of a very large request is still missing. A yield would slow down
-      // ordinary requests: on Bun, it delays the following chunks until the next iteration.
+      // Yields to the event loop only if the rest of the request needs more than one read. Smaller requests do not
+      // yield, because on Bun a yield delays the following chunks until the next event loop iteration.
       if (this.#received.missingBytes > MAX_READ_BYTES) yield;
     }
   }

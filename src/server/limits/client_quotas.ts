@@ -21,7 +21,7 @@ import type { QuotaWindows } from "../../security/quota/sampled_rate.ts";
 import { ConnectionQuota } from "./connection_quota.ts";
 import { type Handler, NO_RESPONSE, type RequestContext } from "../handlers.ts";
 
-/** An immutable map of quota entities with their limits. Only its values are used. */
+/** An immutable map whose values are the quota entities with their limits. The keys of the map are not needed here. */
 export type QuotaMap = { readonly size: number; values(): Iterable<QuotaEntity> };
 
 /** A finished request. */
@@ -106,8 +106,8 @@ export class ClientQuotas {
   #settle({ api, context, sentBytes, busyMs }: Done, body: unknown): unknown {
     const nowMs = this.#clock.monotonicMs();
     const client = clientOf(context);
-    // Divides by 10 to convert milliseconds to percent of one processor: 10 ms is 1% of a second. The throttle time is
-    // at most the length of one quota window.
+    // The request quota is a percentage of one processor. 10 ms is 1% of a second, so `busyMs` is divided by 10. The
+    // resulting throttle time is capped at the length of one quota window.
     const waitForTimeMs = Math.min(
       this.requestTime.record(client, busyMs / 10, nowMs),
       this.#windows.sizeMs,

@@ -59,7 +59,7 @@ export class Keeper {
     const reason = code === null ? messageOf(error) : this.#failure ?? exit;
     this.#failure = null;
     this.#tasks = [];
-    // A program exits without an error to request a restart. If it does so repeatedly, that counts as a failure.
+    // An exit without an error is a request for an immediate restart. Repeated exits count as a failure.
     if (reason === null && attempt === 1) return "now";
     this.#lastError = reason ?? "it exited";
     this.#tell("failing", this.#lastError);

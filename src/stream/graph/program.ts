@@ -28,11 +28,11 @@ export class Program {
   }
 
   /**
-   * Returns the name of a store or repartition topic: `chosen` if the program gave a name, and otherwise the default
-   * name `usual`. Repeated default names are numbered: "x", "x-2", "x-3".
+   * Returns the name of a store or repartition topic. This is `chosen` if the program gave a name. Otherwise it is the
+   * default name `usual`, with a number if that name repeats: "x", "x-2", "x-3".
    *
-   * A call with a chosen name also advances the numbering. Otherwise, naming one store would renumber the later stores,
-   * and they would lose their state.
+   * A store with a chosen name still uses up a number. So when a user names one store, the later stores keep their
+   * numbers, and therefore their state.
    */
   nameOf(chosen: string | undefined, usual: string): string {
     const count = (this.#counts.get(usual) ?? 0) + 1;

@@ -41,8 +41,7 @@ export class LateRecords {
   }
 
   /**
-   * Logs a warning about the records that were late since the last warning. Does so only if a warning is due or
-   * `isLast` is set.
+   * Logs a warning if more records were late since the last warning. Warnings are rate-limited, unless `isLast` is set.
    */
   tell({ isLast = false }: { readonly isLast?: boolean } = {}): void {
     if (this.count === this.#toldCount) return;

@@ -1,7 +1,9 @@
 /**
- * Converts values to text. JSON cannot represent dates, sets, maps, bytes, big integers and non-finite numbers. Stores
- * and internal topics write these values with their types; sinks write the closest JSON form. Other objects are
- * rejected.
+ * Converts keys and values to text.
+ *
+ * Plain JSON cannot represent dates, sets, maps, bytes, big integers and non-finite numbers. In stores and internal
+ * topics, such values get a type tag, so that they can be restored. In sink topics, they are written in the closest
+ * JSON form. All other objects that JSON cannot represent are rejected.
  */
 
 import { Buffer } from "node:buffer";
@@ -72,7 +74,7 @@ function typed(value: unknown, depth: number): unknown {
   if (typeof value !== "object") {
     throw new UsageError(`cannot store a value of type ${typeof value} in a state store`);
   }
-  // If the value is nested too deeply, calls `isJson` only to throw its error for that case.
+  // The value is nested too deeply. `isJson` is called here only because it throws the right error.
   if (depth > MAX_DEPTH) isJson(value, depth);
   refusePromise(value, "a key or value");
   const inner = (one: unknown) => typed(one, depth + 1);

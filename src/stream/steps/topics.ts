@@ -57,8 +57,9 @@ export const reading = (serdes: ReadingOptions): MakeStep => (task, next) => {
     const value = valueBytes === null ? null : readValue(valueBytes as Uint8Array, headers);
     if (timestampOf === undefined) return next(key, value, ownTimestamp, headers);
     const timestamp = value === null ? ownTimestamp : checkedTime(timestampOf(value, key, ownTimestamp));
-    // A tombstone does not advance stream time, because it has no value from which to extract an event time. The
-    // tombstone's own timestamp may be much later than the event times, and would close windows too early.
+    // A tombstone does not advance stream time, because it has no value from which to extract an event time. Using its
+    // record timestamp instead could close windows too early, because that timestamp may be much later than the event
+    // times.
     if (value !== null) task.see(timestamp);
     next(key, value, value === null ? Math.max(0, task.streamTimeMs) : timestamp, headers);
   };
@@ -78,7 +79,10 @@ export const reading = (serdes: ReadingOptions): MakeStep => (task, next) => {
 export type Partitioner = (value: unknown, key: unknown, count: number) => number;
 
 export interface WritingOptions extends Serdes {
-  /** Whether the key and the value are unchanged from the source record, so that its bytes can be copied. */
+  /**
+   * `hasSourceKey` and `hasSourceValue` say that the key or the value is unchanged from the source record. The source
+   * record's bytes are then copied instead of serialized again.
+   */
   readonly hasSourceKey?: boolean;
   readonly hasSourceValue?: boolean;
   /** Returns an explicit partition for a record. If it is absent, the key determines the partition. */
@@ -103,13 +107,14 @@ export const writing = (
   const fixed = typeof name === "function" ? null : task.topic(name);
   const topicFor = typeof name === "function" ? name : null;
   const topicOf = (value: unknown, key: unknown) => fixed ?? checkedTopic(topicFor!(value, key));
-  // The schema id headers to drop. If the key or value has changed, its header still names the schema of the source
-  // record, which would be wrong.
+  // The names of the schema id headers to drop. Such a header describes the source record's key or value, so it is
+  // wrong once that key or value has changed.
   const outdated = [hasSourceKey ? "" : SCHEMA_HEADERS.key, hasSourceValue ? "" : SCHEMA_HEADERS.value];
   const isInternal = typeof name !== "function" && name.repartition !== undefined;
   const inForm = isInternal ? task.keyFor(fixed!, keySerde) : null;
-  // Tracks the largest timestamp sent to a repartition topic, because the stream time of downstream tasks must be able
-  // to reach it. It can exceed this task's stream time if a processor sets its own timestamps.
+  // Tracks the largest timestamp sent to a repartition topic. The tasks that read this topic must be allowed to advance
+  // their stream time to that timestamp. This task's own stream time may be lower, because a processor can set any
+  // timestamp.
   const sent = isInternal ? task.mark("sent") : { ms: Infinity };
   const write: Step = (given, value, timestamp, headers) => {
     const key = inForm === null ? given : inForm(given);

@@ -177,9 +177,10 @@ export class TimeStore<K, V> implements Store {
   }
 
   /**
-   * The earliest time for which rows are still stored. As in Kafka Streams, expired sessions are not deleted
-   * immediately, but in segments of at least one minute. Until an expired session is deleted, it accepts no records,
-   * but its final result can still be emitted.
+   * The time of the oldest row that may still be stored.
+   *
+   * As in Kafka Streams, expired sessions are deleted in groups, and each group covers at least one minute. So an
+   * expired session may stay stored for a while. It accepts no more records, but its final result can still be emitted.
    */
   get #firstHeld(): number {
     const { retentionMs, secondBytes } = this.#options;
@@ -212,8 +213,8 @@ export class TimeStore<K, V> implements Store {
   }
 
   /**
-   * Sets `firstMs` to the time of the earliest row. While that row is not due to close or expire, no scan for such rows
-   * is needed.
+   * Sets `firstMs` to the time of the earliest row. The store uses this time to skip the search for closed or expired
+   * rows when there cannot be any.
    */
   #findFirst(): void {
     const [first] = this.#times.range(idOfNumber(this.#totals.firstMs), null);

@@ -8,8 +8,8 @@ import type { Mark } from "./task_parts.ts";
 export class OperatorTime {
   readonly #now: Mark;
   /**
-   * The largest timestamp seen, even if it is beyond the task's time limit. Without a limit, this is the same object as
-   * `#now`.
+   * The largest timestamp seen. Unlike `#now`, it is not capped at `#limit`. If there is no limit, `#seen` and `#now`
+   * are the same object.
    */
   readonly #seen: Mark;
   readonly #limit: Mark;
@@ -35,8 +35,8 @@ export class OperatorTime {
   }
 
   /**
-   * Advances the operator's time after the task's limit on stream time was raised. The new time is the largest
-   * timestamp seen, capped at that limit. If `leastMs` is later than that, the new time is `leastMs`.
+   * Advances the operator's time after the task has raised its limit on stream time. The time advances to the largest
+   * timestamp seen, but not beyond the new limit. In any case, it advances to at least `leastMs`.
    */
   catchUp(leastMs: number): void {
     const ms = Math.max(leastMs, Math.min(this.#seen.ms, this.#limit.ms));

@@ -41,8 +41,10 @@ export function encodeSummary(summary: Summary): Uint8Array {
 }
 
 /**
- * Reads a partition's summary. Returns null if the summary is missing, or if its controller term is not in `history`.
- * Returns an error message if the summary is corrupt. Throws StoreError.
+ * Reads a partition's summary. Throws StoreError. Returns one of these results:
+ * - The summary.
+ * - Null if the summary is missing, or if another cluster wrote it (its controller term is not in `history`).
+ * - An error message if the summary is corrupt.
  */
 export async function readSummary(
   store: ObjectStore,
@@ -60,10 +62,11 @@ export async function readSummary(
 }
 
 /**
- * Whether Apache Kafka uploaded any segment in `newer`, the segments that the summary does not list yet.
+ * Whether Apache Kafka has led the partition since the summary was written. This is true if Kafka uploaded any of the
+ * `newer` segments, which the summary does not list yet.
  *
- * If so, Kafka has led the partition, and its retention may have deleted older segments. Kafka does not record such
- * deletions in the store. So a segment that is in the summary but no longer in the store must not be reported as lost.
+ * Kafka's retention deletes segments without recording the deletion in the store. So after Kafka has led the partition,
+ * a missing segment must not be reported as lost.
  */
 export function isLedByKafka(newer: readonly SegmentEntry[]): boolean {
   return newer.some(({ id }) => fieldsOfId(id) === null);

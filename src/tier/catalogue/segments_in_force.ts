@@ -1,10 +1,11 @@
 /**
- * Decides which stored segment to read for each offset of a partition. Segments can overlap for three reasons. First,
- * each leader ends its segments at different offsets. Second, a former leader may still have been uploading. Third,
- * after an unclean election, some stored records no longer belong to the partition.
+ * Decides which stored segment to read for each offset of a partition. Segments can overlap for three reasons:
+ * - Each leader ends its segments at different offsets.
+ * - A former leader may still have been uploading.
+ * - After an unclean election, some stored records no longer belong to the partition.
  *
- * Leader epochs resolve the overlaps. A later leader's records replace the records of earlier leaders, starting at the
- * later leader's first offset.
+ * Leader epochs resolve the overlaps. From the first offset of a later leader on, that leader's records replace the
+ * records of earlier leaders.
  */
 
 import type { OffsetRange } from "../../log/damage/integrity.ts";
@@ -29,8 +30,8 @@ export interface Lineage {
 }
 
 /**
- * A `Lineage` for callers that have no leader's log to compare segments with. It accepts every leader epoch, so a
- * segment is cut off only where a segment with a later epoch begins.
+ * A `Lineage` that treats every leader epoch as valid and endless. Use it when there is no leader's log to compare the
+ * segments with. A segment is then shortened only if it overlaps a segment with a later epoch.
  */
 export const ANY_LINEAGE: Lineage = {
   epochs: { endOffsetFor: (epoch) => ({ epoch, endOffset: Infinity }) },
@@ -55,8 +56,8 @@ export function segmentsInForce<S extends SegmentEntry>(
   let covering: SegmentEntry | null = null;
   for (const segment of ordered) {
     const from = startOf(segment);
-    // A leader may have stored a segment twice, perhaps after a restart. Both copies then have the same records,
-    // because a leader writes each offset only once.
+    // Skips a segment that the same leader has already uploaded, perhaps before a restart. The two copies have the same
+    // records, because a leader writes each offset only once.
     const isRepeated = covering !== null && lastEpoch(covering) === lastEpoch(segment) &&
       segment.endOffset <= covering.endOffset;
     const to = Math.min(segment.endOffset, endInLog(segment, lineage));
@@ -109,8 +110,8 @@ export function lastEpoch({ epochs }: SegmentEntry): number {
 }
 
 /**
- * Returns the offset at which the segment's last epoch ends in the leader's log. Records of the segment beyond this
- * offset were lost in an unclean election.
+ * Returns the offset at which the segment's last leader epoch ends in the current leader's log. If the segment has
+ * records beyond this offset, an unclean election has removed them from the partition.
  */
 function endInLog(segment: SegmentEntry, { epochs, logEndOffset }: Lineage): number {
   return epochs.endOffsetFor(lastEpoch(segment), logEndOffset).endOffset;

@@ -76,11 +76,14 @@ export function encodeChunkIndex(index: ChunkIndex, isCompressed: boolean): obje
 }
 
 /**
- * Encodes the chunk sizes for a manifest, then applies zstd and Base64.
+ * Encodes the chunk sizes for a manifest, then applies zstd and Base64. The fields are:
+ * - The number of sizes (int32).
+ * - The base (int32): the smallest size, ignoring the last chunk.
+ * - The number of bytes in each difference (int8).
+ * - For each chunk except the last, the difference between its size and the base.
+ * - The size of the last chunk (int32).
  *
- * The layout is: the number of sizes, a base value, the byte width of a difference, the differences, and the last size
- * in full. Each size except the last is stored as its difference from the base, which is the smallest of these sizes.
- * If there is only one size, the layout is just the number 1 and that size.
+ * If there is only one chunk, only the first and the last field are written.
  */
 function encodeSizes(sizes: readonly number[]): string {
   const [last, others] = [sizes.at(-1) ?? 0, sizes.slice(0, -1)];

@@ -39,15 +39,16 @@ export interface ChunkedContentOptions extends ChunkFormat {
 }
 
 /**
- * Presents a segment as object content that consists of compressed or encrypted chunks. Each chunk is compressed twice.
- * The first pass computes the object's size, which the store needs in advance. The second pass produces the upload. The
- * result of the first pass is not kept, because a segment is too large for memory.
+ * The content of a segment's upload, as a series of compressed or encrypted chunks.
+ *
+ * The store needs the object's size before the upload starts, and a compressed segment is too large to keep in memory.
+ * So the compression runs in two passes: the first only measures the size, and the second produces the bytes to upload.
  */
 export class ChunkedContent implements ObjectContent {
   readonly index: ChunkIndex;
   readonly #content: ObjectContent;
   readonly #options: ChunkedContentOptions;
-  /** One nonce for each chunk, so that a chunk has the same bytes whenever it is read. */
+  /** The encryption nonce of each chunk. The nonces are kept, so that encrypting a chunk again gives the same bytes. */
   readonly #nonces: Uint8Array;
   #last: { readonly chunk: number; readonly bytes: Uint8Array } | null = null;
 

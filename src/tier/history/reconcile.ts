@@ -52,7 +52,10 @@ export async function discardDiverging(parts: Reconciliation): Promise<void> {
   );
 }
 
-/** The end offset of the partition, based only on the store. The newest batches may have no manifest yet. */
+/**
+ * Returns the end offset of the partition's records in remote storage. Also scans the newest uploaded segments, which
+ * may have no manifest yet.
+ */
 async function storedEnd({ store, stored, log }: Reconciliation): Promise<number> {
   let end = Math.max(stored.start, segmentsInForce(stored.all, ANY_LINEAGE).at(-1)?.to ?? 0);
   for (const [key, { objects: { [LOG]: batches }, isRepairable }] of stored.incomplete) {
@@ -64,8 +67,8 @@ async function storedEnd({ store, stored, log }: Reconciliation): Promise<number
       end = Math.max(end, (await BatchSurvey.of(store, surveyed, log.context)).segment.endOffset);
     } catch (error) {
       if (!(error instanceof DamagedObjectError)) throw error;
-      // The object is corrupt, so its end offset is unknown. The new log starts one offset after the object's base
-      // offset. This leaves a gap, so the loss is reported later. The object itself is kept.
+      // The object is corrupt, so its end offset is unknown. The object is kept, and the new log starts at its base
+      // offset plus one. That leaves a gap of one offset, which is later reported as a loss.
       end = baseOffsetOf(key) + 1;
     }
   }
@@ -73,8 +76,8 @@ async function storedEnd({ store, stored, log }: Reconciliation): Promise<number
 }
 
 /**
- * Handles a log that was lost with its disk. The new log starts where the records in remote storage end. Otherwise new
- * records would reuse the stored offsets.
+ * Continues a partition whose local log was lost with its disk. Starts the new log at the end offset of the records in
+ * remote storage, so that new records do not reuse their offsets.
  */
 export async function continueBehindStore(parts: Reconciliation): Promise<void> {
   const { log, logger } = parts;

@@ -12,8 +12,10 @@ import type { Stretch } from "./stretch.ts";
 import { LONG_STRETCH_BYTES, STRETCH_BYTES, type StretchLoader } from "./stretch_loader.ts";
 
 /**
- * The result of a read from remote storage. "coming" means that the records are being loaded. "on-disk" means that the
- * next records are at the start of the local log.
+ * The result of a read from remote storage. Besides batches, it can be:
+ * - "coming": the records are being loaded.
+ * - "failed": the read from the store has failed.
+ * - "on-disk": the next records are at the start of the local log.
  */
 export type TieredRead = TieredBatches | "coming" | "failed" | "on-disk";
 
@@ -33,8 +35,10 @@ export interface TieredReadsParts {
   readonly memory: ReadMemory;
   readonly clock: Clock;
   /**
-   * Returns the local log start offset, at which reads from remote storage end. Later records must come from the local
-   * log. The store may have them too, but a new leader may not know yet that they are committed.
+   * Returns the offset at which reads from remote storage must end. This is the local log start offset.
+   *
+   * Later records must come from the local log, even if remote storage has them too. A new leader may not know yet that
+   * these records are committed.
    */
   readonly endOffset: () => number;
   /** Called when a background read has finished or failed. */
@@ -89,8 +93,8 @@ export class TieredReads {
     const isAtEnd = bytes.byteOffset + bytes.length === stretch.bytes.byteOffset + stretch.bytes.length;
     if (isAtEnd || stretch.to > endOffset) held.isRead = true;
     const { memory } = this.#parts;
-    // Pins the buffer before calling `use`, because `use` may evict batches that were read completely and free their
-    // buffer.
+    // Pins the buffer first. Otherwise `use` could free it, because `use` may evict batches that were read to their
+    // end.
     const release = memory.lend(held);
     memory.use(held);
     const next = this.#nextRecords(stretch.to);

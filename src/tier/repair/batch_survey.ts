@@ -26,7 +26,10 @@ export interface SurveyedSegment {
    * the batches.
    */
   readonly sizeBytes: number;
-  /** Whether the segment's manifest has just been read, so that the store knows how to decode the segment. */
+  /**
+   * True if the segment's manifest has just been read. The store then already knows how the segment is compressed or
+   * encrypted.
+   */
   readonly hasManifest: boolean;
 }
 

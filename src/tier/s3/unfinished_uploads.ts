@@ -9,7 +9,7 @@ import { StoreError } from "../store/object_store.ts";
 import type { S3Client } from "./s3_client.ts";
 import { elementsIn, isAnswer, sectionsIn } from "./xml.ts";
 
-/** The listing gets one attempt with a short timeout, because reads of stored records wait for it. */
+/** The listing of uploads gets only one attempt and a short timeout, because reads from remote storage wait for it. */
 const LISTING = { tries: 1, timeoutMs: 5_000 };
 /** How long the listing of uploads is paused after a failure. */
 const PAUSE_MS = 3_600_000;

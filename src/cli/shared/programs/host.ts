@@ -59,8 +59,8 @@ export function startPrograms(
 }
 
 /**
- * Starts the process of a program. The folder with its code and its login is removed when the process has ended or
- * cannot start.
+ * Starts the process of a program. The program's code and credentials are written to a temporary folder. That folder is
+ * removed when the process exits or fails to start.
  */
 export function startProgram(
   program: Program,

@@ -1,8 +1,11 @@
 /**
- * Makes the loads of members as equal as their subscriptions allow. If no member can take a partition directly from a
- * more loaded member, a chain may help: A gives a partition to B, and B gives another partition to C. A chain helps if
- * its last member has at least two fewer partitions than its first. When no such chain exists, the sum of the squared
- * loads is minimal (Harvey et al., "Semi-matchings for bipartite graphs and load balancing", 2003).
+ * Makes the partition counts (loads) of the members as equal as their subscriptions allow.
+ *
+ * Sometimes no direct transfer between two members helps, but a chain of transfers does: A gives a partition to B, and
+ * B gives another partition to C. A chain helps if C has at least two fewer partitions than A.
+ *
+ * When no such chain is left, the sum of the squared loads is minimal (Harvey et al., "Semi-matchings for bipartite
+ * graphs and load balancing", 2003).
  */
 
 import { addTo } from "../../../core/collections/lists.ts";
@@ -36,8 +39,8 @@ export function levelLoads(dealt: Dealt, movable: readonly number[]): void {
   const { owners, loads, topics } = dealt;
   const held = Array.from(loads, () => new Map<string, number[]>());
   for (const number of movable) addTo(held[owners[number]!]!, topics[number]!, number);
-  // Marks the members that an unsuccessful search has visited. These members cannot pass a partition to a less loaded
-  // member, so later searches do not start from them.
+  // Marks the members that cannot pass a partition to a less loaded member. When a search finds no such transfer, all
+  // members that it visited are marked. Later searches do not start from marked members.
   const settled = new Uint8Array(loads.length);
   for (let giver = heaviest(loads, settled); giver !== NOBODY; giver = heaviest(loads, settled)) {
     const links = new Map<number, Link>();

@@ -34,8 +34,8 @@ export function balanceEqual(ownership: Ownership): Owners {
 }
 
 /**
- * Assigns the unowned partitions round-robin, until every member has `fair` partitions. In addition, `extras` members
- * get one partition more.
+ * Assigns the unowned partitions round-robin, until every member has at least `fair` partitions. `extras` is the number
+ * of members that are filled up to `fair + 1` partitions instead.
  */
 function dealOut(owners: Owners, loads: Int32Array, fair: number, extras: number): void {
   const targets = loads.map((load) => Math.max(load, fair));
@@ -55,9 +55,10 @@ function dealOut(owners: Owners, loads: Int32Array, fair: number, extras: number
 }
 
 /**
- * Assigns partitions as evenly as possible to members with different subscriptions. The result is optimal. This matters
- * for cooperative rebalancing: the follow-up rebalance finds nothing to improve, so it only assigns the revoked
- * partitions, and the group becomes stable.
+ * Assigns partitions as evenly as possible to members with different subscriptions.
+ *
+ * Cooperative rebalancing relies on this result being optimal. The follow-up rebalance then assigns only the revoked
+ * partitions and moves no others, so the group becomes stable.
  */
 export function balanceUnequal(ownership: Ownership): Owners {
   const { members, previous, topics } = ownership;

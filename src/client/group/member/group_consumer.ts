@@ -50,13 +50,15 @@ export class GroupConsumer {
   readonly #commits: Commits;
   #topics: readonly string[];
   /**
-   * `#news` counts the calls of {@link rejoin}. `#toldNews` is the value that `#news` had at the last JoinGroup
-   * request. If they differ, the member must join again.
+   * Two counters that show whether the member must join again, which is the case when they differ:
+   * - `#news` counts all calls of {@link rejoin}.
+   * - `#toldNews` counts the calls made before the last JoinGroup request.
    */
   #news = 0;
   #toldNews = 0;
   /**
-   * The partition counts of the topics when the member first joined: partitions added later are read from their start.
+   * The partition count of each topic at the member's first join. Partitions that were added later are read from their
+   * beginning.
    */
   #firstCounts: ReadonlyMap<string, number> | null = null;
   #owned: TopicPartitions = NO_PARTITIONS;
@@ -165,9 +167,11 @@ export class GroupConsumer {
   }
 
   /**
-   * Commits offsets and handles rebalances. Call it while processing the result of {@link next} takes a long time.
-   * Resolves with true if the caller should continue with the rest of those records, and with false if it must drop
-   * them. Rejects like {@link next}.
+   * Commits offsets and handles rebalances while the caller is still processing the records from {@link next}. Call it
+   * when that processing takes a long time.
+   *
+   * Resolves with true if the caller should process the remaining records, and with false if the caller must drop them.
+   * Rejects with the same errors as {@link next}.
    */
   async keepUp(): Promise<boolean> {
     if (this.#closed) return false;
@@ -224,8 +228,8 @@ export class GroupConsumer {
    * {@link BrokerError} if the member is not in the group.
    */
   progress(): { readonly committer: Committer; readonly offsets: readonly OffsetToCommit[] } {
-    // A valid generation is not enough here. A member that was removed and has joined again has a valid generation, but
-    // may still hold offsets of the partitions that it lost.
+    // Checking only for a valid generation would not be enough. A member that was removed and has joined again has a
+    // valid generation, but it may still hold offsets of partitions that it no longer owns.
     if (!this.#isMember) throw notAMember(this.#options.groupId);
     return { committer: this.#commits.committer(), offsets: this.#positions.uncommitted() };
   }
@@ -322,7 +326,8 @@ export class GroupConsumer {
     return encodeSubscription({
       topics: new Set(this.#topics),
       userData: assignor.userData(generationId),
-      // Claims no partitions if they were lost while joining, because they may have another owner now.
+      // If the member has lost its partitions during the join, it reports none as owned. Another member may own them
+      // now.
       owned: losses === this.#lossesSeen ? this.#owned : NO_PARTITIONS,
       generationId,
       rackId: null,
@@ -330,8 +335,8 @@ export class GroupConsumer {
   }
 
   /**
-   * Handles a failed join. Retries a temporary error until the outage timeout, but only if the member has joined
-   * before. An error in the first join is thrown.
+   * Handles a failed join. The join is retried if the error is temporary, the member has joined successfully before,
+   * and `outageTimeoutMs` has not passed yet. Otherwise the error is thrown.
    */
   async #onJoinError(): Promise<void> {
     const error = this.#joinError;
@@ -407,7 +412,10 @@ export class GroupConsumer {
     }
   }
 
-  /** Waits for open transactions that commit these offsets, however long they take (KIP-447). */
+  /**
+   * Fetches the committed offsets. If an open transaction has pending commits for these partitions, waits without a
+   * time limit until that transaction ends (KIP-447).
+   */
   async #stableOffsets(places: readonly TopicPartition[]): Promise<CommittedOffset[]> {
     while (true) {
       try {

@@ -48,7 +48,7 @@ export class ReadPositions {
     return this.#partitions.get(keyOf(place))?.leaderEpoch;
   }
 
-  /** Continues at another offset: the records in between are never processed. */
+  /** Moves a partition's position to `offset`. All records below `offset` then count as processed. */
   seek(place: TopicPartition, offset: number): void {
     const progress = this.#partitions.get(keyOf(place));
     if (progress === undefined) return;

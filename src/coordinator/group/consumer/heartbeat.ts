@@ -109,8 +109,8 @@ function leave(shard: GroupShardState, event: ConsumerHeartbeat): void {
 }
 
 /**
- * Resets the assignment epoch of each partition to 0, so that a static member's replacement may commit offsets for
- * these partitions.
+ * Sets the assignment epoch of each partition to 0. When a static member is replaced, this allows the new member to
+ * commit offsets for these partitions.
  */
 function withoutEpochs(owned: Owned): Owned {
   return new Map(Array.from(owned, ([topicId, partitions]) => [

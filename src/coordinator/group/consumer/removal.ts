@@ -32,8 +32,8 @@ function removalRecords(
 ): GroupRecord[] {
   const { groupId, members } = group;
   const records: GroupRecord[] = memberIds.flatMap((memberId) => memberTombstones(groupId, memberId));
-  // Without the topic metadata, only the group epoch can be increased. A new coordinator gets that metadata with its
-  // first request.
+  // A new coordinator has no topic metadata until its first request. Without the metadata it cannot compute an
+  // assignment, so it only bumps the group epoch.
   if (shard.topics === null) records.push(groupRecord(groupId, group.epoch + 1, group.metadataHash));
   else {
     const draft = new Draft(shard, group, shard.topics, records);
@@ -81,8 +81,9 @@ export function awaitRejoin(shard: GroupShardState, group: ConsumerGroup, member
 }
 
 /**
- * Updates a member's session and revocation deadlines after its records are committed. `hasMoved` is true if one of the
- * records stores the member's current assignment.
+ * Updates two timers of a member: its session timeout, and its deadline for giving up revoked partitions. Called after
+ * a change to the member is committed. `hasMoved` is true if that change wrote the member's current assignment, which
+ * restarts the deadline.
  */
 export function watchMember(
   shard: GroupShardState,

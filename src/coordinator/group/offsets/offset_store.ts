@@ -1,6 +1,6 @@
 /**
- * The committed offsets of all groups of a shard, of any group type. Offsets that are not yet committed in the log are
- * kept in the in-flight appends instead.
+ * Stores the committed offsets of all groups in a shard, for every group type. An offset commit appears here only after
+ * its record is committed in the log. Until then, the pending log append holds the offset.
  */
 
 import type { OffsetCommitKey, OffsetCommitValue } from "../../../protocol/records/groups/offsets.ts";

@@ -104,8 +104,8 @@ function stay(shard: GroupShardState, group: ShareGroup, before: ShareMember, ev
     const value = { memberEpoch, previousMemberEpoch, state: 0, assignedPartitions: listOf(assigned) };
     records.push({ type: "shareCurrent", key, value });
   }
-  // Sends the assignment again if the last response was lost. Kafka does not send it again, so a member on Kafka would
-  // keep its old partitions.
+  // The assignment is also sent if the member's epoch is outdated, which means that the last response was lost. Kafka
+  // does not do this, so on Kafka the member would keep its old partitions.
   const isTold = isChanged || request.memberEpoch !== before.epoch || request.subscribedTopicNames !== null;
   const response: ShareHeartbeatResponse = {
     ...{ errorCode: ErrorCode.NONE, memberId, memberEpoch },
@@ -186,7 +186,7 @@ function planGroup(
   return { ...plan, initialize: { stateEpoch: epoch, partitions } };
 }
 
-/** Whether a subscribed partition was initialized since the last assignment. */
+/** Whether a subscribed topic has a partition whose share state is initialized, but which no member is assigned. */
 function hasUnassigned(
   { partitions, targets }: ShareGroup,
   names: ReadonlySet<string>,
@@ -222,7 +222,7 @@ function remove(shard: GroupShardState, group: ShareGroup, memberId: string, onS
   shard.write(groupId, records, onSettled);
 }
 
-/** Starts the session timeout of a stored member, or cancels it for a removed member. */
+/** Restarts a member's session timeout. If the member is no longer in the group, cancels the timeout instead. */
 export function watchShareMember(shard: GroupShardState, group: ShareGroup, memberId: string): void {
   let session = group.sessions.get(memberId);
   if (!group.members.has(memberId)) {

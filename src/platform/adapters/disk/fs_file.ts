@@ -25,15 +25,18 @@ export interface FileTools {
   /** Checks whether a file range is in the page cache; null if the system does not support that. */
   readonly isCached: IsCached | null;
   /**
-   * Syncs whole file systems at once, so that the later sync of each file is quick. Returns false if this mode is not
-   * enabled or the sync failed.
+   * Syncs whole file systems with one call each. Syncing a single file afterwards is then quick. Returns false if
+   * syncing whole file systems is disabled or has failed.
    */
   syncShared(): Promise<boolean>;
   /** Whether the data at this path must survive a crash of the machine. */
   mustSync(path: string): boolean;
 }
 
-/** An open file. It may be closed while asynchronous work in other threads still uses its descriptor. */
+/**
+ * An open file. Callers may close it while asynchronous operations are still running; the descriptor stays open until
+ * they end.
+ */
 export class FsFile implements DiskFile {
   readonly path: string;
   readonly #descriptor: number;

@@ -17,8 +17,8 @@ export interface BundleOptions {
   /** The name of a module that Sluice provides. */
   readonly provided: string;
   /**
-   * The source text of the module that Sluice provides. Null if the bundle will run on other machines: the module is
-   * then not included, and the bundle imports it at run time.
+   * The source text of the module named in `provided`. Pass null if the bundle will run on other machines. The bundle
+   * then imports that module at run time instead of containing it.
    */
   readonly providedText: string | null;
   /** The source texts of virtual modules, keyed by absolute path. */

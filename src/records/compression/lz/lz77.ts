@@ -98,7 +98,7 @@ function outputAt(inputBytes: number): number {
 function compressBlock(codec: "lz4" | "snappy", source: Uint8Array, from: number, to: number): Uint8Array {
   const length = to - from;
   const out = outputAt(length);
-  // In the worst case, both formats add less than a sixth of the input plus 64 bytes.
+  // Reserves room for the worst case. In both formats, the output is smaller than 7/6 of the input plus 64 bytes.
   const { module, bytes } = moduleWith(codec, out + length + (length >>> 2) + 2 * SLACK_BYTES);
   let tableBits = MIN_TABLE_BITS;
   while (tableBits < MAX_TABLE_BITS && 1 << tableBits < length) tableBits++;

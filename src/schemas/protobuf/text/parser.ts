@@ -115,8 +115,8 @@ class Parser {
   #messageBody(message: DescriptorProto, depth: number): void {
     const tokens = this.#tokens;
     if (depth > MAX_DEPTH) tokens.fail(`at most ${MAX_DEPTH} levels of messages`);
-    // Map entries and groups generate nested messages. These are appended after the declared messages, because the
-    // order determines the message indexes that clients use.
+    // The nested messages that map fields and groups generate must come after the declared messages. The order matters,
+    // because clients identify a message by its index.
     const place: Place = { fields: message.field, messages: [] };
     const scope = { ...place, types: message.nestedType, enums: message.enumType, fields: message.extension };
     const options = this.#block(() => {

@@ -11,9 +11,10 @@ export interface WindowOptions {
   /** How long a window still accepts late records after it has ended. Defaults to 0. */
   readonly grace?: Duration;
   /**
-   * Whether a window emits every update (the default) or only its final value. As in Kafka Streams, "onClose" never
-   * emits the final value if stream time jumps forward by more than the window size plus the grace period.
-   * `suppress(untilWindowCloses())` does not have this problem.
+   * When a window emits: after every update ("onUpdate", the default), or only once with its final value ("onClose").
+   *
+   * As in Kafka Streams, "onClose" can lose a final value. This happens if stream time jumps forward by more than the
+   * window size plus the grace period. `suppress(untilWindowCloses())` does not have this problem.
    */
   readonly emit?: "onUpdate" | "onClose";
 }

@@ -33,7 +33,7 @@ const refusals: readonly number[] = [
 ];
 
 /**
- * If `error` says that a broker rejected a batch, returns a `StuckError`. Its message names `records`, the source
+ * Converts a broker's rejection of a batch into a `StuckError` whose message lists `records`. These are the input
  * records that are not committed yet. Returns other errors unchanged.
  */
 export function withRecords(error: unknown, records: readonly string[]): unknown {
@@ -47,9 +47,14 @@ export function withRecords(error: unknown, records: readonly string[]): unknown
 const MAX_TEXT_LENGTH = 8_192;
 
 /**
- * Builds a dead-letter record: the original record plus the error headers that Kafka Streams uses (KIP-1034). If the
- * record is too large (`fits` returns false), parts are dropped in this order: the stack trace, the value, and then the
- * key with the original headers. The header `omitted` names the dropped parts of the record.
+ * Builds a dead-letter record: the original record plus the error headers that Kafka Streams uses (KIP-1034).
+ *
+ * While the record is too large (`fits` returns false), parts are dropped in this order:
+ * - The stack trace.
+ * - The value.
+ * - The key and the original headers.
+ *
+ * The header `omitted` says which parts of the original record were dropped.
  */
 export function deadLetter(
   { topic, record, error }: Failure,

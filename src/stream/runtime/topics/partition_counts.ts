@@ -13,11 +13,13 @@ export function taskCount({ sources }: Subtopology, counts: PartitionCounts): nu
 }
 
 /**
- * Returns the partition counts of all sources. `existing` has the counts of existing topics. Throws `UsageError` if
- * joined topics have different counts.
+ * Returns the partition counts of all source topics. `existing` has the counts of the topics that already exist. Throws
+ * `UsageError` if joined topics have different counts.
  *
- * A new repartition topic without an explicit count gets the count of the topics that it is joined with. If it is not
- * joined, it gets the count of its upstream sources.
+ * A new repartition topic gets the first of these counts that applies:
+ * - The count that the program has set.
+ * - The count of the topics that it is joined with.
+ * - The largest count among its upstream source topics.
  */
 export function countPartitions(topology: Topology, existing: PartitionCounts): PartitionCounts {
   const { subtopologies } = topology;
@@ -32,7 +34,8 @@ export function countPartitions(topology: Topology, existing: PartitionCounts): 
     }
   }
   const countOf = (topic: string) => counts.get(topic) ?? 0;
-  // Propagates the partition counts downstream. Each round resolves at least one more level of repartition topics.
+  // A repartition topic may take its partition count from another repartition topic upstream. So the loop repeats, and
+  // each round passes the counts at least one topic further downstream.
   for (let round = 0; round <= open.size; round++) {
     for (const [topic, writer] of open) {
       const joined = groups.find((group) => group.includes(topic)) ?? [];

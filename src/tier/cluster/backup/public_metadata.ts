@@ -1,7 +1,9 @@
 /**
- * Yields the metadata records for a backup, without the secrets that readers of the bucket must not see. Passwords in
- * configs are omitted: they belong to the old nodes, and a rebuilt cluster has new nodes. Delegation tokens are omitted
- * too: they expire anyway. SCRAM credentials (salted hashes) are kept, so that clients can log in to a rebuilt cluster.
+ * Yields the metadata records for a backup, without the secrets that readers of the bucket must not see.
+ *
+ * - Passwords in configs are omitted. They belong to the old nodes, and a rebuilt cluster has new nodes.
+ * - Delegation tokens are omitted. They expire anyway.
+ * - SCRAM credentials (salted hashes) are kept, so that clients can log in to a rebuilt cluster.
  */
 
 import { baseName } from "../../../config/listeners/listener_prefix.ts";

@@ -1,7 +1,8 @@
 /**
- * Prepares the directories of a stopped node for Apache Kafka, so that Kafka finds the records in remote storage. Kafka
- * needs two things that Sluice does not maintain. One is the list of segments in `__remote_log_metadata`. The other is
- * checkpoint files that also cover the records in remote storage.
+ * Prepares the directories of a stopped node for Apache Kafka, so that Kafka finds the records in remote storage. It
+ * writes two things that Kafka needs and Sluice does not maintain:
+ * - The list of remote segments, in the topic `__remote_log_metadata`.
+ * - Checkpoint files that also cover the records in remote storage.
  *
  * The handover removes nothing, and runs all checks before its first write.
  */
@@ -128,9 +129,11 @@ async function readStore(image: MetadataImage, store: ObjectStore): Promise<Stor
 }
 
 /**
- * Opens the logs in the directories that have a clean-shutdown marker, so that no log needs recovery. Other directories
- * are skipped, because a directory that holds only metadata never has the marker. Throws if no directory has the
- * marker.
+ * Opens the logs in the directories that have a clean-shutdown marker. These logs need no recovery. Throws if no
+ * directory has the marker.
+ *
+ * It is not an error if only some directories lack the marker, because a directory that holds only metadata never has
+ * the marker.
  */
 function openLogs(directories: readonly string[], platform: Platform): Promise<LogManager> {
   const clean = directories.filter((path) => platform.disk.exists(`${path}/${CLEAN_SHUTDOWN_MARKER}`));
@@ -208,9 +211,9 @@ function append(log: PartitionLog, values: readonly Uint8Array[]): void {
 }
 
 /**
- * Extends two checkpoints back to the first record in remote storage: the leader epochs and the log start offset. Kafka
- * expects the log to start at that record. It also needs the leader epoch of an offset to find the remote segment for
- * that offset.
+ * Rewrites two checkpoint files, so that they also cover the records in remote storage:
+ * - The log start offset checkpoint. Kafka expects the log to start at the first record in remote storage.
+ * - The leader epoch checkpoint. Kafka needs the leader epoch of an offset to find the remote segment for that offset.
  */
 async function extendCheckpoints(places: readonly Place[], disk: Disk): Promise<void> {
   const longer = places.filter(({ stored, log }) => stored.startOffset < log.logStartOffset);

@@ -70,10 +70,10 @@ export class Member {
 
   /**
    * Starts the broker's process, and restarts the process whenever it exits. Resolves when the broker is ready. Throws
-   * if the initial start fails.
-   *
-   * After a failed initial start, only additional brokers are retried. If the machine's first broker fails, the whole
-   * startup fails, because that broker has the configured ports and the other brokers depend on it.
+   * if the initial start fails. What follows that failure depends on the broker:
+   * - The machine's first broker is not restarted, and the whole startup fails. That broker has the configured ports,
+   *   and the other brokers depend on it.
+   * - Any other broker is restarted.
    */
   async start(): Promise<void> {
     const { platform, closeTimeoutMs, logger } = this.#parts;

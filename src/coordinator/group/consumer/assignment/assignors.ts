@@ -120,14 +120,14 @@ function level(shares: readonly Share[], byTopic: ReadonlyMap<Uuid, Sharing<Shar
   const sharings = new Set(byTopic.values());
   for (let isLevel = false; !isLevel;) {
     isLevel = true;
-    // Computes the smallest number of partitions per member only once per round. The value stays a valid lower bound,
-    // because no move leaves a member with fewer partitions than that.
+    // The partition count of the least loaded member. Computing it once per round is enough, because no move takes a
+    // member below this count.
     const least = shares.reduce((size, share) => Math.min(size, share.size), Infinity);
     for (const share of shares.toSorted((one, other) => other.size - one.size)) {
       while (share.size >= least + 2 && share.giveOne(byTopic)) {
         isLevel = false;
-        // Resets the cached minimums. The member that gave up a partition may now have the fewest partitions among the
-        // subscribers of another topic.
+        // Each topic caches which of its subscribers have the fewest partitions. These caches are cleared, because the
+        // member that gave up a partition may now be the least loaded subscriber of another topic.
         if (sharings.size > 1) { for (const sharing of sharings) sharing.forget(); }
       }
     }

@@ -147,8 +147,8 @@ export class RecordSearch {
   }
 
   /**
-   * Restarts the search with the current values of the form. `partitions` is the topic's partition count. A search of
-   * many partitions uses a larger page, so that the page has room for one record from each partition.
+   * Restarts the search with the current values of the form. `partitions` is the topic's partition count. If a search
+   * covers many partitions, the page size is increased to fit one record from each partition.
    */
   async start(partitions: number): Promise<void> {
     this.stop();
@@ -225,8 +225,8 @@ export class RecordSearch {
   }
 
   async #follow(terms: Query, stop: AbortSignal): Promise<void> {
-    // Sends a normal search request with the same terms first. If the terms are invalid, this request fails with a
-    // useful message. The event stream would fail without one, because browsers hide its error response.
+    // Validates the search terms with a normal search request, which fails with a useful message if they are invalid.
+    // The event stream cannot do this, because browsers hide the error response of an event stream.
     await new SearchSteps(this.topic, { ...terms, from: "latest" }).next(1, stop);
     await new Promise((resolve, reject) => {
       stop.addEventListener("abort", resolve);

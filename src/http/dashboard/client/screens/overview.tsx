@@ -137,8 +137,8 @@ const charts: readonly Shown[] = [
 
 export function Overview() {
   const isEmpty = layout.value !== null && topicViews.value.every(({ isInternal }) => isInternal);
-  // Every chart except the first shows data about the node that serves the page. These charts are hidden if no node
-  // serves the page (`sluice dashboard`), or if the user may not describe the quorum.
+  // All charts except the first describe the node that serves the page. Only the first chart is shown in two cases:
+  // `sluice dashboard` serves the page instead of a node, or the user may not describe the quorum.
   const hasNode = layout.value?.nodeId !== -1 && pulse.value?.isQuorumHidden !== true;
   const node = layout.value?.nodeId ?? UNKNOWN;
   return (

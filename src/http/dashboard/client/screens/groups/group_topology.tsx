@@ -10,8 +10,8 @@ import type { GroupView } from "../../state/view.ts";
 const ASSIGNORS = "sluice-stream-";
 
 export function GroupTopology({ group: { groupId, assignor } }: { group: GroupView }) {
-  // Requests the topology only if the group is a stream program, which the name of its assignor shows. During a
-  // rebalance the group has no assignor, so no request is made until the rebalance ends.
+  // Only the group of a stream program has a topology, and such a group is recognized by its assignor's name. A group
+  // has no assignor during a rebalance, so the request is made only after the rebalance.
   const address = assignor.startsWith(ASSIGNORS) ? path("consumer-groups", groupId) : null;
   const topology = useAnswer<{ readonly topology?: string | null }>(address).answer?.topology;
   if (!topology) return null;
