@@ -81,13 +81,27 @@ async function cluster(ask: Operator): Promise<void> {
   assert.equal(brokers[0].replicas, totals.replicas);
   assert.deepEqual(await ask.done("GET", "/admin/assignment-plan"), { moves: [] });
   assert.deepEqual(await ask.done("POST", "/admin/rebalance", {}), { dryRun: false, moves: [] });
-  const { moves } = await ask.done("POST", "/admin/rebalance", {
-    moves: [{ topic: "ops", partition: 0, to: [1] }, { topic: "ops", partition: 1, to: [77] }],
-  });
-  assert.deepEqual(moves.map(({ problem }: Body) => problem?.error), [
-    undefined,
-    "INVALID_REPLICA_ASSIGNMENT",
-  ]);
+  const stay = { topic: "ops", partition: 0, to: [1] };
+  const moves = [
+    stay,
+    { topic: "ops", partition: 1, to: [77] },
+    { topic: "ops-copy", partition: 0, to: [1, 1] },
+    { topic: "ops", partition: 2, to: [1] },
+    { topic: "no-such-topic", partition: 0, to: [1] },
+  ];
+  const [invalid, unknown] = ["INVALID_REPLICA_ASSIGNMENT", "UNKNOWN_TOPIC_OR_PARTITION"];
+  for (const dryRun of [true, false]) {
+    const result = await ask.done("POST", "/admin/rebalance", { moves, dryRun });
+    assert.deepEqual(result.moves.map(({ problem }: Body) => problem?.error), [
+      undefined,
+      invalid,
+      invalid,
+      unknown,
+      unknown,
+    ]);
+  }
+  await ask.refused(422, "POST", "/admin/rebalance", { moves: [stay, stay] });
+  await ask.refused(422, "POST", "/admin/rebalance", { moves, maxMoves: 1 });
 }
 
 async function groups(ask: Operator): Promise<void> {

@@ -4,7 +4,7 @@ import { moveOf, type PlannedMove, plannedMove } from "./drain.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import { balanceFacts } from "../../client/admin/moves/balance_input.ts";
 import { balanceSteps } from "../../placement/balance_plan.ts";
-import { alterReassignments } from "../../client/admin/moves/reassignments.ts";
+import { alterReassignments, checkReassignments } from "../../client/admin/moves/reassignments.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -12,8 +12,18 @@ import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
 import { partitionIndex, topicName } from "../fields.ts";
 import { problemBody, problemOf } from "../problem.ts";
 import { problemSchema } from "../problem_schema.ts";
-import { operation } from "../operation.ts";
-import { boolean, integer, list, nullable, optional, string, struct, withDefault } from "../schema.ts";
+import { operation, OperationError } from "../operation.ts";
+import {
+  boolean,
+  type Infer,
+  integer,
+  list,
+  nullable,
+  optional,
+  string,
+  struct,
+  withDefault,
+} from "../schema.ts";
 
 const MAX_MOVES = 10_000;
 const MAX_REPLICAS = 100;
@@ -88,12 +98,13 @@ export const rebalance = operation({
   isDryRun: ({ dryRun }) => dryRun,
   hasStarted: ({ dryRun, moves }) => !dryRun && moves.length > 0,
   async run(cluster, { moves: requested, maxMoves, dryRun }) {
+    if (requested !== undefined) checkRequested(requested, maxMoves);
     const wanted = requested ?? await planned(cluster, maxMoves);
     const moves = wanted.map(({ topic, partition, to }) => ({ topic, partition, to }));
-    if (dryRun || moves.length === 0) return { dryRun, moves };
+    if (moves.length === 0) return { dryRun, moves };
     const replicas = moves.map(({ topic, partition, to }) => ({ topic, partition, replicas: to }));
     const refused = new Map(
-      (await alterReassignments(cluster, replicas))
+      (await (dryRun ? checkReassignments : alterReassignments)(cluster, replicas))
         .filter((one) => one.errorCode !== ErrorCode.NONE)
         .map((one) => [one.name, new BrokerError(`move ${one.name}`, one.errorCode, one.errorMessage)]),
     );
@@ -107,3 +118,15 @@ export const rebalance = operation({
     };
   },
 });
+
+/** Throws if the moves contradict each other or `maxMoves`. */
+function checkRequested(moves: readonly Infer<typeof requestedMove>[], maxMoves = Infinity): void {
+  if (moves.length > maxMoves) {
+    throw new OperationError("invalid", `the request has ${moves.length} moves, but maxMoves is ${maxMoves}`);
+  }
+  for (const [name, same] of Map.groupBy(moves, ({ topic, partition }) => `${topic}-${partition}`)) {
+    if (same.length > 1) {
+      throw new OperationError("invalid", `partition ${name} has ${same.length} moves; expected one`);
+    }
+  }
+}
