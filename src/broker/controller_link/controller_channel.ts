@@ -106,7 +106,7 @@ export class ControllerChannel {
     const deadlineMs = clock.monotonicMs() + (options.timeoutMs ?? requestTimeoutMs);
     for (let backoffMs = FIRST_BACKOFF_MS;; backoffMs = Math.min(backoffMs * 2, MAX_BACKOFF_MS)) {
       const link = this.#connect();
-      let reason: unknown = "the controller is unknown";
+      let reason: unknown = "no controller is active; check that a majority of the controllers is running";
       if (link !== null) {
         let connection: ClientConnection | undefined;
         try {

@@ -48,8 +48,8 @@ async function addressOf(
   } catch (error) {
     return finding(
       "wrong",
-      `it advertises ${address}, which is not reachable from here (${messageOf(error)}); set another ` +
-        "address in advertised.listeners",
+      `it advertises ${address}, which is not reachable from here (${messageOf(error)}); start the broker, ` +
+        "or set another address in advertised.listeners",
     );
   }
 }

@@ -117,8 +117,9 @@ export class CoordinatorClient {
       } catch (error) {
         const mayPass = isConnectionError(error) || (error instanceof BrokerError && error.retriable);
         if (!mayPass || this.#closed || abandoned !== this.#abandoned[lane]) throw error;
+        const brokerId = this.nodeId < 0 ? null : this.nodeId;
+        problem = error instanceof BrokerError ? error : new UnreachableError(messageOf(error), brokerId);
         this.forget();
-        problem = error instanceof BrokerError ? error : new UnreachableError(messageOf(error));
       }
       if (!await retries.next() || abandoned !== this.#abandoned[lane]) throw problem;
     }

@@ -123,7 +123,7 @@ function missingRightsText(principal: Principal, missing: readonly Need[]): stri
 }
 
 function lackOf(principal: Principal, missing: readonly Need[]): string {
-  return `${principalText(principal)} may not ${missing.map(textOf).join(" and ")}.`;
+  return `${principalText(principal)} may not ${missing.map(textOf).join(", and may not ")}.`;
 }
 
 /** Formats a required permission, such as `READ topic orders`. */

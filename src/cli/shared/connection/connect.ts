@@ -237,7 +237,7 @@ function shortTimeoutHint(timeoutMs: number): string[] {
 function wronglyAdvertised({ brokerId, message }: UnreachableError): string[] {
   return [
     `broker ${brokerId} cannot be reached at its advertised address (${message})`,
-    'Is that address reachable from here? Change it with "sluice broker --advertise HOST:PORT".',
+    'Check that the broker is running. If its address is wrong, change it with "sluice broker --advertise HOST:PORT".',
   ];
 }
 

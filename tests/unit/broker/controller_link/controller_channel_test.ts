@@ -172,7 +172,7 @@ Deno.test("a channel that is closed keeps nobody waiting", async () => {
   const world = new World(noTime);
   const answer = world.ask();
   world.channel.close();
-  await assert.rejects(answer, /the controller is unknown/);
+  await assert.rejects(answer, /no controller is active/);
   await world.stop();
 });
 
