@@ -14,3 +14,8 @@ export function totalLag(lags: readonly (number | null)[]): number | null {
   const known = lags.filter((lag) => lag !== null);
   return known.length === 0 ? null : known.reduce((sum, lag) => sum + lag, 0);
 }
+
+/** Whether {@link totalLag} covers all partitions. `lags` is undefined if the group's offsets are unavailable. */
+export function isLagComplete(lags: readonly (number | null)[] | undefined): boolean {
+  return lags !== undefined && !lags.includes(null);
+}

@@ -22,17 +22,21 @@ const expected = {
   // Two transactions, each with a marker.
   transactional: { start: 0, end: 102, lag: 92, records: 100 },
   tiered: { start: 0, end: 100, lag: 90, records: 100 },
+  // The coordinator follows one of its partitions, and a follower knows only its local log.
+  "tiered-twice": { start: 0, end: 100, lag: 90, records: 100 },
 };
 const SMALL_SEGMENTS = { "internal.segment.bytes": 2_000 };
+const TIERED = { ...SMALL_SEGMENTS, "remote.storage.enable": true, "local.retention.bytes": 1 };
 const configs: Readonly<Record<string, object>> = {
   compacted: { ...SMALL_SEGMENTS, "cleanup.policy": "compact", "min.cleanable.dirty.ratio": 0 },
-  tiered: { ...SMALL_SEGMENTS, "remote.storage.enable": true, "local.retention.bytes": 1 },
+  tiered: TIERED,
+  "tiered-twice": TIERED,
 };
 
 async function fill(rest: Rest, topic: string): Promise<void> {
   await rest.done("POST", `/topics/${topic}`, {
     partitions: 2,
-    replicationFactor: 1,
+    replicationFactor: topic === "tiered-twice" ? 2 : 1,
     configs: configs[topic] ?? {},
   });
   const recordsOf = (count: number, key: (n: number) => string, length = 20) =>
@@ -69,6 +73,8 @@ Deno.test("all views agree on offsets, lag and records", async (t) => {
     configs: {
       ...tieredNode(temporaryDirectory()),
       "log.cleaner.backoff.ms": 50,
+      // Automatic balancing would move the partitions after ten seconds.
+      "rebalance.mode": "off",
       "offsets.topic.num.partitions": 1,
       "transaction.state.log.num.partitions": 1,
     },
@@ -92,7 +98,7 @@ Deno.test("all views agree on offsets, lag and records", async (t) => {
         assert.deepEqual(new Set(described.partitions.map((one: Json) => one.leaderId)), new Set([1, 2]));
         assert.equal(
           described.partitions.every((one: Json) => one.localStartOffset > one.startOffset),
-          topic === "tiered",
+          topic.startsWith("tiered"),
         );
         assert.deepEqual(boundsOf(described), bounds, "topic describe");
         assert.deepEqual(
@@ -143,6 +149,13 @@ Deno.test("all views agree on offsets, lag and records", async (t) => {
           "metrics",
         );
         assert.deepEqual(metric("sluice_group_lag_records", { group: topic }), [2 * lag], "metrics");
+        assert.equal(
+          metric("sluice_group_partition_lag_seconds", { group: topic }).filter((age) => age > 0).length,
+          2,
+        );
+        if (topic === "tiered-twice") {
+          assert.ok(metric("sluice_partition_log_start_offset", { topic }).some((offset) => offset > 10));
+        }
       }));
   }
 
@@ -153,4 +166,66 @@ Deno.test("all views agree on offsets, lag and records", async (t) => {
         assert.equal(series[`lag:${group}`].at(-1), 2 * lag, group);
       }
     }));
+
+  await t.step("a partition whose only replica has stopped", async () => {
+    const { lag } = expected.tiered;
+    await cluster.node(2).stop();
+    await eventually(async () => {
+      const rest = new Rest(nodes[0]!);
+      const listed = await runCommand(["group", "list", "-o", "json", "-b", cluster.bootstrap]);
+      assert.match(listed.stderr, /the lag of "compacted" and 3 other groups may be higher than shown/);
+      const { pulse } = await dashboardOf(nodes[0]!);
+      const isOurs = (one: Json) => one.groupId === "tiered";
+      assert.deepEqual(new Set(pulse.groups.find(isOurs).lags), new Set([lag, null]));
+      for (
+        const group of [
+          JSON.parse(listed.stdout).find(isOurs),
+          await rest.done("GET", "/consumer-groups/tiered"),
+        ]
+      ) {
+        assert.deepEqual([group.lag, group.isLagComplete], [lag, false]);
+      }
+      const scrape = await Scrape.of(nodes[0]!);
+      const metric = (name: string) => scrape.find(name, { group: "tiered" }).map(({ value }) => value);
+      assert.deepEqual([metric("sluice_group_lag_records"), metric("sluice_group_unknown_lag_partitions")], [[
+        lag,
+      ], [1]]);
+    });
+  });
+});
+
+Deno.test("the dashboard keeps all groups, and measures what it can, without a majority of controllers", async () => {
+  await using cluster = await startCluster({
+    nodes: 3,
+    configs: { "rebalance.mode": "off", "offsets.topic.num.partitions": 3 },
+    node: () => ({ http: "127.0.0.1:0" }),
+  });
+  const url = cluster.node(1).httpUrl;
+  const rest = new Rest(url);
+  await rest.done("POST", "/topics/t", { partitions: 3, replicationFactor: 3 });
+  await rest.done("POST", "/topics/t/produce", {
+    records: [0, 1, 2].map((partition) => ({ value: "v", partition })),
+  });
+  // These ids belong to three different partitions of the offsets topic, so each broker coordinates one group.
+  const ids = ["a", "b", "c"];
+  for (const id of ids) {
+    await eventually(() =>
+      rest.done("POST", `/consumer-groups/${id}/reset`, { to: "0", topics: [{ topic: "t" }] })
+    );
+  }
+  let isBroken = false;
+  const deadlineMs = performance.now() + 60_000;
+  for await (const { data: { groups, quorum } } of eventsOf(`${url}/dashboard/events`)) {
+    if (!groups) continue;
+    const lags = groups.flatMap((one: Json) => one.lags);
+    assert.ok(performance.now() < deadlineMs, `the lags are still ${lags}`);
+    if (isBroken) {
+      assert.deepEqual(groups.map((one: Json) => one.groupId), ids);
+      if (quorum === null && lags.includes(1) && lags.includes(null)) return;
+    } else if (lags.join("") === "111111111") {
+      await Promise.all([cluster.node(2).kill(), cluster.node(3).kill()]);
+      isBroken = true;
+    }
+  }
+  assert.fail("the events ended");
 });

@@ -3,12 +3,12 @@
 import { BrokerError } from "../../client/errors.ts";
 import { DEAD, GroupAdmin, listGroups as groupsOf } from "../../client/group/group_admin.ts";
 import { lagOf } from "../../client/group/lag.ts";
-import { totalLag } from "../../core/lag.ts";
+import { isLagComplete, totalLag } from "../../core/lag.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { ClusterRight, GroupRight, TopicRight } from "../../security/acl/rights.ts";
 import { groupId, partitionIndex } from "../fields.ts";
 import { operation } from "../operation.ts";
-import { integer, list, long, named, nullable, optional, string, struct } from "../schema.ts";
+import { boolean, integer, list, long, named, nullable, optional, string, struct } from "../schema.ts";
 
 /** The partitions of a topic that are assigned to a member. */
 export const assignedPartitions = named(
@@ -101,6 +101,7 @@ export const describeGroup = operation({
     protocol: string({ description: "The assignor in use." }),
     coordinator: integer({ description: "The broker that coordinates it." }),
     lag: integer({ description: "The sum over all partitions." }),
+    isLagComplete: boolean({ description: "False if `lag` leaves out partitions that are unavailable." }),
     members: list(member),
     partitions: list(groupPartition),
     topology: nullable(
@@ -121,10 +122,12 @@ export const describeGroup = operation({
     const committed = await admin.committed(description.protocolType);
     const isVisible = ({ topic }: { readonly topic: string }) => caller.has(TopicRight.DESCRIBE, topic);
     const partitions = (await lagOf(cluster, description, committed)).filter(isVisible);
+    const lags = partitions.filter((one) => one.committedOffset !== null).map(({ lag }) => lag);
     const { members, ...facts } = description;
     return {
       ...facts,
-      lag: totalLag(partitions.map(({ lag }) => lag)) ?? 0,
+      lag: totalLag(lags) ?? 0,
+      isLagComplete: isLagComplete(lags),
       members: members.map(({ assigned, ...one }) => ({
         ...one,
         assigned: assigned &&

@@ -19,18 +19,21 @@ import type { BrokerCounters } from "../../metrics/traffic.ts";
 /** The lag of a group is computed for this many partitions at a time. Other requests run in between. */
 const PARTITIONS_AT_ONCE = 32;
 
-/** The end offset of a partition that has no local replica, as reported by its leader. */
+/** The start and end offsets of a partition, as reported by its leader. */
 export interface RemoteEnd {
   readonly startOffset: number;
   readonly highWatermark: number;
-  /** The time when the record at `offset` became readable, in Unix milliseconds; null when unknown. */
+  /**
+   * The time when the record at `offset` became readable, in Unix milliseconds. For a record that already existed at the
+   * first query, returns the time of that query.
+   */
   readableSince(offset: number): number | null;
 }
 
 export class BrokerMetrics {
   readonly broker: BrokerContext;
   readonly #history: EndOffsetHistory;
-  /** Finds the end offset of partitions that have no local replica. */
+  /** Finds the offsets of a partition whose leader is another broker. */
   remoteEnd: (topic: string, partition: number) => RemoteEnd | undefined = () => undefined;
 
   constructor(broker: BrokerContext) {
@@ -116,7 +119,7 @@ export class BrokerMetrics {
   }
 
   #lag(topic: string, index: number, committed: number, nowMs: number): { lag: number; lagSeconds: number } {
-    const partition = this.broker.replicas.find(topic, index);
+    const partition = this.#replicaWithOffsets(topic, index);
     const remote = partition === undefined ? this.remoteEnd(topic, index) : undefined;
     const bounds = partition ?? remote;
     if (bounds === undefined) return { lag: -1, lagSeconds: -1 };
@@ -125,8 +128,22 @@ export class BrokerMetrics {
     const from = bounds.highWatermark - lag;
     const sinceMs = partition === undefined
       ? remote!.readableSince(from)
-      : this.#history.readableSince(partition, from) ?? timestampBefore(partition.log, from);
+      : this.#history.readableSince(partition, from) ??
+        timestampBefore(partition.log, Math.max(from, partition.log.logStartOffset)) ??
+        this.#history.startMs(partition);
     return { lag, lagSeconds: sinceMs === null ? -1 : Math.max(0, nowMs - sinceMs) / 1000 };
+  }
+
+  /**
+   * Returns the local replica if its start and end offsets are the same as the leader's. A follower that is out of sync
+   * has an old end offset, and a follower of a tiered topic knows only the start of its local log.
+   */
+  #replicaWithOffsets(topic: string, index: number): Partition | undefined {
+    const { replicas, nodeId } = this.broker;
+    const partition = replicas.find(topic, index);
+    if (partition === undefined || partition.toldStartOffset < 0) return undefined;
+    const { leader, isr } = partition.state;
+    return leader >= 0 && isr.includes(nodeId) ? partition : undefined;
   }
 
   /** Returns the age in seconds of the open transaction that blocks read_committed consumers, or 0 if there is none. */

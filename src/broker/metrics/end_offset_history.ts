@@ -26,6 +26,8 @@ interface Moved {
 interface History {
   /** The first offset that the history covers. */
   startOffset: number;
+  /** The time at which the history began. */
+  readonly startMs: number;
   moves: Moved[];
 }
 
@@ -60,11 +62,16 @@ export class EndOffsetHistory {
     return move.fromMs + share * (move.toMs - move.fromMs);
   }
 
+  /** The time of a partition's first sample; null before that sample. Records older than the history existed by then. */
+  startMs(partition: Followed): number | null {
+    return this.#histories.get(partition)?.startMs ?? null;
+  }
+
   #lookAt(partition: Followed, nowMs: number): void {
     const { highWatermark } = partition;
     const history = this.#histories.get(partition);
     if (history === undefined) {
-      this.#histories.set(partition, { startOffset: highWatermark, moves: [] });
+      this.#histories.set(partition, { startOffset: highWatermark, startMs: nowMs, moves: [] });
       return;
     }
     const end = history.moves.at(-1)?.endOffset ?? history.startOffset;

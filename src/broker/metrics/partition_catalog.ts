@@ -168,12 +168,19 @@ export const groupMetrics = labelled<CoordinatedGroup>(["group"], [
     read: ({ group }) => group.epoch,
   }),
   gauge("sluice_group_lag_records", {
-    help: "The lag of a consumer group, in records, over all partitions led by this broker.",
+    help:
+      "The lag of a consumer group, in records, over all its partitions. The group's coordinator reports it.",
     read: ({ group, partitions }) =>
       group.type === "share" ? null : partitions.reduce((sum, { lag }) => sum + Math.max(0, lag), 0),
   }),
+  gauge("sluice_group_unknown_lag_partitions", {
+    help: "Partitions that are missing from a group's lag, because their leader has not responded.",
+    read: ({ group, partitions }) =>
+      group.type === "share" ? null : partitions.filter(({ lag }) => lag < 0).length,
+  }),
   gauge("sluice_group_max_lag_seconds", {
-    help: "Age of the oldest record that a group has not consumed.",
+    help:
+      "Age of the oldest record that a group has not consumed; a lower bound if that record is not on this broker.",
     read: ({ partitions }) =>
       ifKnown(partitions.reduce((most, { lagSeconds }) => Math.max(most, lagSeconds), -1)),
   }),

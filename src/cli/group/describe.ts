@@ -42,9 +42,24 @@ export const describeCommand = defineCommand({
         await printGroup(group, context);
       }
     }
+    await warnOfIncompleteLag(context, groups);
     return await complain(context, ...missing);
   },
 });
+
+/** Says on standard error which total lags leave out partitions. The exit code does not change. */
+export async function warnOfIncompleteLag(
+  context: CliContext,
+  groups: readonly Pick<Described, "groupId" | "isLagComplete">[],
+): Promise<void> {
+  const [first, ...others] = groups.filter((one) => !one.isLagComplete);
+  if (first === undefined) return;
+  const more = others.length === 0 ? "" : ` and ${counted(others.length, "other group")}`;
+  await complain(
+    context,
+    `the lag of "${first.groupId}"${more} may be higher than shown, because some partitions are unavailable`,
+  );
+}
 
 type Described = OutputOf<typeof describeGroup>;
 

@@ -2,8 +2,10 @@
 
 import { listGroups } from "../../client/group/group_admin.ts";
 import { lagsOf } from "../../client/group/lag.ts";
-import { totalLag } from "../../core/lag.ts";
+import { isLagComplete, totalLag } from "../../core/lag.ts";
 import { defineCommand } from "../command.ts";
+import { complain } from "../context.ts";
+import { warnOfIncompleteLag } from "./describe.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { choice, message, multiple, option } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
@@ -31,18 +33,32 @@ export const listCommand = defineCommand({
     ],
   ],
   async run(options, context) {
-    const groups = await withCluster(options, context, async (cluster) => {
-      const found = await listGroups(cluster, options);
-      const lags = await lagsOf(cluster, found);
-      return found.map((group, index) => ({ ...group, lag: totalLag(lags[index]!.map(({ lag }) => lag)) }));
-    });
-    await printResult(context, groups, {
-      GROUP: (one) => one.groupId,
-      STATE: (one) => one.state,
-      PROTOCOL: (one) => one.protocolType || "none",
-      TYPE: (one) => one.type,
-      COORDINATOR: (one) => one.coordinator,
-      LAG: (one) => one.lag ?? "-",
+    await withCluster(options, context, async (cluster) => {
+      const failures: unknown[] = [];
+      const found = await listGroups(cluster, {
+        ...options,
+        onUnreachable: (_, error) => failures.push(error),
+      });
+      // Fails at once if no group was found, because an empty list would look like a result.
+      if (found.length === 0 && failures.length > 0) throw failures[0];
+      const lags = (await lagsOf(cluster, found)).map((one) => one?.map(({ lag }) => lag));
+      const groups = found.map((group, index) => ({
+        ...group,
+        lag: totalLag(lags[index] ?? []),
+        isLagComplete: isLagComplete(lags[index]),
+      }));
+      await printResult(context, groups, {
+        GROUP: (one) => one.groupId,
+        STATE: (one) => one.state,
+        PROTOCOL: (one) => one.protocolType || "none",
+        TYPE: (one) => one.type,
+        COORDINATOR: (one) => one.coordinator,
+        LAG: (one) => one.lag ?? "-",
+      });
+      await warnOfIncompleteLag(context, groups);
+      if (failures.length === 0) return;
+      await complain(context, "the list is incomplete: the groups of unreachable brokers are missing");
+      throw failures[0];
     });
   },
 });

@@ -78,7 +78,7 @@ export interface ListGroupsOptions {
   /** Only groups in one of these states. */
   readonly states?: readonly string[];
   /** Called for brokers that do not respond; without this callback, such a broker causes an error. */
-  readonly onUnreachable?: (brokerId: number) => void;
+  readonly onUnreachable?: (brokerId: number, error: unknown) => void;
 }
 
 /** Lists the groups of all brokers, sorted by name. */
@@ -94,7 +94,7 @@ export async function listGroups(
       return await askUntilServed(cluster, () => listAt(cluster, id, states));
     } catch (error) {
       if (onUnreachable === undefined || !isConnectionError(error)) throw error;
-      onUnreachable(id);
+      onUnreachable(id, error);
       return [];
     }
   }));

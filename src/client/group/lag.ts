@@ -74,10 +74,13 @@ export type CommittedLag = Omit<CommittedOffset, "lag"> & Pick<PartitionLag, "en
 
 /**
  * Returns the committed offsets and lags of many groups, in the order of `groups`. It sends only a few requests per
- * broker, plus one request per share group.
+ * broker, plus one request per share group. The result for a group is null if its offsets could not be fetched.
  */
-export async function lagsOf(cluster: Cluster, groups: readonly GroupListing[]): Promise<CommittedLag[][]> {
-  const committed = new Map<string, CommittedOffset[]>();
+export async function lagsOf(
+  cluster: Cluster,
+  groups: readonly GroupListing[],
+): Promise<(CommittedLag[] | null)[]> {
+  const committed = new Map<string, CommittedOffset[] | null>();
   await Promise.all(
     [...Map.groupBy(groups, ({ coordinator }) => coordinator)].map(async ([broker, listed]) => {
       const found = await fetchOffsetsOfGroups(cluster, broker, listed.map(({ groupId }) => groupId)).catch(
@@ -89,33 +92,34 @@ export async function lagsOf(cluster: Cluster, groups: readonly GroupListing[]):
       if (found === null) return;
       await Promise.all(listed.map(async (group) => {
         const known = group.protocolType === SHARE_PROTOCOL ? undefined : found.get(group.groupId);
-        committed.set(group.groupId, known ?? await committedOrNothing(cluster, group));
+        committed.set(group.groupId, known ?? await committedIfAvailable(cluster, group));
       }));
     }),
   );
-  const places = new Map([...committed.values()].flat().map((one) => [keyOf(one), one]));
+  const places = new Map([...committed.values()].flatMap((one) => one ?? []).map((one) => [keyOf(one), one]));
   // The end offsets are fetched after the committed offsets, so that a committed offset never exceeds its end offset.
   const boundsAt = await boundsOf(cluster, [...places.values()]);
   return groups.map(({ groupId }) =>
-    (committed.get(groupId) ?? []).map((one) => {
+    committed.get(groupId)?.map((one) => {
       const bounds = boundsAt(one);
       return { ...one, endOffset: bounds?.end ?? null, lag: one.lag ?? knownLag(one.offset, bounds) };
-    })
+    }) ?? null
   );
 }
 
 /**
- * Fetches a group's committed offsets, or returns none if the request fails. The group may have been deleted, or the
- * user may not be authorized to see its offsets.
+ * Fetches a group's committed offsets. Returns no offsets if the group was deleted or the user may not see them, and
+ * null if the coordinator is unavailable.
  */
-async function committedOrNothing(
+async function committedIfAvailable(
   cluster: Cluster,
   { groupId, protocolType }: GroupListing,
-): Promise<CommittedOffset[]> {
+): Promise<CommittedOffset[] | null> {
   try {
     return await new GroupAdmin(cluster, groupId).committed(protocolType);
   } catch (error) {
-    if (error instanceof BrokerError || error instanceof UnreachableError) return [];
+    if (error instanceof BrokerError) return error.retriable ? null : [];
+    if (error instanceof UnreachableError) return null;
     throw error;
   }
 }
@@ -131,7 +135,7 @@ function knownLag(committedOffset: Long | null, bounds: Bounds | undefined): num
 }
 
 /** Finds the start and end of the partitions that exist and whose leader answers. */
-async function boundsOf(
+export async function boundsOf(
   cluster: Cluster,
   places: readonly TopicPartition[],
 ): Promise<(place: TopicPartition) => Bounds | undefined> {

@@ -577,6 +577,9 @@ function totalLag(lags) {
   const known = lags.filter((lag) => lag !== null);
   return known.length === 0 ? null : known.reduce((sum, lag) => sum + lag, 0);
 }
+function isLagComplete(lags) {
+  return lags !== undefined && !lags.includes(null);
+}
 
 class Speed {
   #intervals;
@@ -808,8 +811,9 @@ function gaugesOf({ local, quorum, groups }) {
   }
   for (const { id, lag } of quorum?.replicas ?? [])
     put(\`quorumLag:\${id}\`, lag);
-  for (const { groupId, lags } of groups ?? [])
-    put(\`lag:\${groupId}\`, totalLag(lags));
+  for (const { groupId, lags } of groups ?? []) {
+    put(\`lag:\${groupId}\`, isLagComplete(lags) ? totalLag(lags) : null);
+  }
   return sample;
 }
 
@@ -1041,6 +1045,9 @@ function padded(part, width = 2) {
 function plural(amount, one, many = \`\${one}s\`) {
   return \`\${whole.format(amount)} \${amount === 1 ? one : many}\`;
 }
+function lagText({ lag, isLagComplete }, format = count) {
+  return isLagComplete || lag === null ? format(lag) : \`at least \${format(lag)}\`;
+}
 
 var topicViews = computed(() => topicsOf(layout.value, pulse.value, storage.value));
 var brokerViews = computed(() => brokersOf(layout.value, pulse.value, storage.value));
@@ -1117,6 +1124,7 @@ function groupsOf(known) {
   return (known ?? []).map((group) => ({
     ...group,
     lag: totalLag(group.lags) ?? 0,
+    isLagComplete: isLagComplete(group.lags),
     topics: [...new Set(group.committed.map(({ topic }) => topic))].sort()
   }));
 }
@@ -3731,7 +3739,7 @@ function Picture({ width }) {
           /* @__PURE__ */ jsx(Label, {
             box,
             text: shortened(box.id, isNarrow),
-            note: isNarrow ? null : \`lag \${compact(groups[index].lag)}\`,
+            note: isNarrow ? null : \`lag \${lagText(groups[index], compact)}\`,
             end: true
           })
         ]
@@ -4235,7 +4243,7 @@ var columns = [
       id: groupId
     })
   },
-  { id: "lag", head: "Lag", class: "number", value: ({ lag }) => lag, cell: ({ lag }) => count(lag) },
+  { id: "lag", head: "Lag", class: "number", value: ({ lag }) => lag, cell: (group) => lagText(group) },
   { id: "state", head: "State", value: ({ state }) => state, cell: GroupState },
   { id: "type", head: "Type", value: ({ type }) => type },
   { id: "members", head: "Members", class: "number", value: ({ members }) => members.length },
@@ -4343,7 +4351,7 @@ function Positions({ group }) {
           if (lag === 0)
             return "";
           const ageMs = history.ageOf(topic, partition, offset);
-          return ageMs === null ? "longer than the recorded history" : duration(ageMs);
+          return ageMs === null ? "unknown; the record is older than the charts" : duration(ageMs);
         }
       },
       {
@@ -4395,13 +4403,13 @@ function Members({ group: { members } }) {
   });
 }
 function GroupBody({ group }) {
-  const { groupId, lag, members, assignor, coordinator } = group;
+  const { groupId, members, assignor, coordinator } = group;
   return /* @__PURE__ */ jsxs("div", {
     class: "stack",
     children: [
       /* @__PURE__ */ jsx(Figures, {
         items: [
-          { label: "Lag", value: compact(lag), unit: "records" },
+          { label: "Lag", value: lagText(group, compact), unit: "records" },
           { label: "Consumes", value: rate(latestRate(\`out:\${groupId}\`)) },
           { label: "Members", value: members.length },
           { label: "Assignor", value: assignor === "" ? UNKNOWN : visible(assignor), tone: "words" },
@@ -5080,6 +5088,7 @@ function Totals() {
   const brokers = brokerViews.value.length;
   const stored = topics.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   const lag = groupViews.value.reduce((sum, group) => sum + group.lag, 0);
+  const isLagComplete = groupViews.value.every((group) => group.isLagComplete);
   return /* @__PURE__ */ jsx(Figures, {
     items: [
       {
@@ -5090,7 +5099,7 @@ function Totals() {
       },
       { label: "Records in", value: rate(latestRate("in")) },
       { label: "Records to groups", value: rate(latestRate("out")) },
-      { label: "Lag of all groups", value: compact(lag) },
+      { label: "Lag of all groups", value: lagText({ lag, isLagComplete }, compact) },
       { label: "Stored, one copy", value: bytes(stored) },
       ...now?.local ? [{ label: "Clients here", value: count(now.local.totals.connections) }] : []
     ]
@@ -5118,7 +5127,7 @@ function Lagging() {
           id: groupId
         })
       },
-      { head: "Lag", class: "number", cell: ({ lag }) => count(lag) },
+      { head: "Lag", class: "number", cell: (group) => lagText(group) },
       { head: "State", cell: ({ state }) => state },
       { head: "Members", class: "number", cell: ({ members }) => members.length }
     ]
@@ -5451,7 +5460,7 @@ function Readers({ topic }) {
   const rows = groupViews.value.flatMap(({ groupId, state, members, committed, lags }) => {
     const own = lags.filter((_, index) => committed[index].topic === topic);
     const reading = members.filter(({ assigned }) => assigned.some((one) => one.topic === topic)).length;
-    return own.length + reading === 0 ? [] : [{ groupId, state, reading, lag: totalLag(own) }];
+    return own.length + reading === 0 ? [] : [{ groupId, state, reading, lag: totalLag(own), isLagComplete: isLagComplete(own) }];
   });
   if (rows.length === 0)
     return /* @__PURE__ */ jsx(Empty, {
@@ -5468,7 +5477,7 @@ function Readers({ topic }) {
           id: groupId
         })
       },
-      { head: "Lag", class: "number", cell: ({ lag }) => count(lag) },
+      { head: "Lag", class: "number", cell: (group) => lagText(group) },
       { head: "State", cell: GroupState },
       { head: "Members", class: "number", cell: ({ reading }) => reading },
       {

@@ -1,12 +1,12 @@
 /**
- * Fetches the end offsets of partitions that have no replica on this broker, in order to compute consumer lag. The
+ * Fetches the end offsets of partitions whose offsets this broker does not know, to compute consumer lag. The
  * partition leaders are queried only while somebody is viewing the lag.
  */
 
 import { EndOffsetHistory, type Followed } from "../../broker/metrics/end_offset_history.ts";
 import type { RemoteEnd } from "../../broker/metrics/broker_metrics.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { EARLIEST, findOffsets, LATEST } from "../../client/offsets.ts";
+import { boundsOf } from "../../client/group/lag.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
 import type { Clock } from "../../platform/platform.ts";
@@ -18,7 +18,6 @@ export interface RemoteEndsParts {
 }
 
 const INTERVAL_MS = 5_000;
-const TIMEOUT_MS = 3_000;
 /** A partition's end offset is no longer refreshed if nobody has viewed its lag for this many milliseconds. */
 const UNUSED_MS = 120_000;
 
@@ -38,7 +37,7 @@ class Wanted implements Followed, RemoteEnd {
   }
 
   readableSince(offset: number): number | null {
-    return this.#history.readableSince(this, offset);
+    return this.#history.readableSince(this, offset) ?? this.#history.startMs(this);
   }
 }
 
@@ -83,24 +82,16 @@ export class RemoteEnds {
   }
 
   async #askAll(): Promise<void> {
-    const byTopic = Map.groupBy(this.#wanted.values(), ({ topic }) => topic);
-    for (const [topic, wanted] of byTopic) {
-      try {
-        const find = (timestamp: number) =>
-          findOffsets(this.#parts.cluster(), wanted, { timestamp, timeoutMs: TIMEOUT_MS });
-        const [starts, ends] = await Promise.all([find(EARLIEST), find(LATEST)]);
-        for (const [index, one] of wanted.entries()) {
-          [one.startOffset, one.highWatermark] = [starts[index]!, ends[index]!];
-        }
-      } catch (error) {
-        for (const one of wanted) one.highWatermark = -1;
-        this.#parts.logger.debug("failed to list the end offsets of partitions", {
-          topic,
-          reason: messageOf(error),
-        });
-      }
+    const wanted = [...this.#wanted.values()];
+    const boundsAt = await boundsOf(this.#parts.cluster(), wanted).catch((error) => {
+      this.#parts.logger.debug("failed to list the end offsets of partitions", { reason: messageOf(error) });
+      return () => undefined;
+    });
+    for (const one of wanted) {
+      const { start = 0, end = -1 } = boundsAt(one) ?? {};
+      [one.startOffset, one.highWatermark] = [start, end];
     }
-    const known = [...this.#wanted.values()].filter((one) => one.highWatermark >= 0);
+    const known = wanted.filter((one) => one.highWatermark >= 0);
     this.#history.look(known, this.#parts.clock.wallMs());
   }
 }

@@ -225,6 +225,8 @@ export interface Operations<Options> {
     readonly coordinator: number;
     /** The sum over all partitions. */
     readonly lag: number;
+    /** False if `lag` leaves out partitions that are unavailable. */
+    readonly isLagComplete: boolean;
     readonly members: ReadonlyArray<{
       readonly memberId: string;
       /** The instance id of a static member (KIP-345). */

@@ -6,7 +6,7 @@
  * Record rates are computed from partition offsets, so they cover the whole cluster, whichever broker serves the page.
  */
 
-import { totalLag } from "../../../core/lag.ts";
+import { isLagComplete, totalLag } from "../../../core/lag.ts";
 import type { GroupPicture, Layout, Past, Pulse } from "../picture.ts";
 import { Speed } from "./speed.ts";
 
@@ -234,6 +234,8 @@ function gaugesOf({ local, quorum, groups }: Pulse): Map<string, number> {
     }
   }
   for (const { id, lag } of quorum?.replicas ?? []) put(`quorumLag:${id}`, lag);
-  for (const { groupId, lags } of groups ?? []) put(`lag:${groupId}`, totalLag(lags));
+  for (const { groupId, lags } of groups ?? []) {
+    put(`lag:${groupId}`, isLagComplete(lags) ? totalLag(lags) : null);
+  }
   return sample;
 }

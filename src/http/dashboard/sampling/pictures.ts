@@ -32,12 +32,24 @@ export async function offsetsOf(cluster: Cluster, layout: Layout, timestamp: num
   );
 }
 
-export async function groupsOf(cluster: Cluster): Promise<GroupPicture[]> {
-  const listed = (await listGroups(cluster, { onUnreachable: () => {} })).slice(0, MAX_GROUPS);
+/**
+ * Describes the groups with their lag. If the coordinator of a group does not respond, the group is copied from
+ * `before`, with an unknown lag.
+ */
+export async function groupsOf(cluster: Cluster, before: readonly GroupPicture[]): Promise<GroupPicture[]> {
+  const unreachable = new Set<number>();
+  const listed = (await listGroups(cluster, { onUnreachable: (id) => unreachable.add(id) })).slice(
+    0,
+    MAX_GROUPS,
+  );
   const [described, lags] = await Promise.all([describeGroups(cluster, listed), lagsOf(cluster, listed)]);
-  return listed.map(({ groupId, state, type, coordinator }, index) => {
+  const old = new Map(before.map((one) => [one.groupId, one]));
+  const found = listed.map(({ groupId, state, type, coordinator }, index): GroupPicture => {
     const description = described.get(groupId);
-    const committed = lags[index]!;
+    const last = old.get(groupId);
+    old.delete(groupId);
+    if (lags[index] === null && last !== undefined) return withUnknownLag(last);
+    const committed = lags[index] ?? [];
     return {
       groupId,
       state: description?.state || state,
@@ -57,6 +69,20 @@ export async function groupsOf(cluster: Cluster): Promise<GroupPicture[]> {
       lags: committed.map(({ lag }) => lag),
     };
   });
+  // A group whose coordinator has left the cluster may have moved to an unreachable broker.
+  const mayExist = ({ coordinator }: GroupPicture) =>
+    unreachable.has(coordinator) || unreachable.size > 0 && !cluster.brokers.has(coordinator);
+  const missing = [...old.values()].filter(mayExist);
+  if (missing.length === 0) return found;
+  return [...found, ...missing.map(withUnknownLag)].sort((a, b) => a.groupId < b.groupId ? -1 : 1).slice(
+    0,
+    MAX_GROUPS,
+  );
+}
+
+function withUnknownLag(group: GroupPicture): GroupPicture {
+  const unknown = group.committed.map(() => null);
+  return { ...group, ends: unknown, lags: unknown };
 }
 
 export async function storageOf(cluster: Cluster): Promise<StoragePicture> {

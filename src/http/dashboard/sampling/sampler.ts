@@ -108,7 +108,7 @@ export class Sampler {
     this.#groups = new Part<readonly GroupPicture[]>(
       clock,
       { ...INTERVALS.groups, itemsOf: positions },
-      () => groupsOf(cluster),
+      () => groupsOf(cluster, this.#groups.value ?? []),
     );
     this.#storage = new Part(
       clock,
@@ -120,7 +120,7 @@ export class Sampler {
       { ...INTERVALS.transactions, itemsOf: partitions },
       async () => await openTransactions(cluster, await placesOf(cluster, this.#layout!)),
     );
-    this.#quorum = new Part(clock, INTERVALS.quorum, () => quorumOf(cluster));
+    this.#quorum = new Part(clock, INTERVALS.quorum, () => quorumOf(cluster.forSlowRequests));
     this.#local = new Part(
       clock,
       { ...INTERVALS.local, itemsOf: (local) => local?.totals.partitions ?? 0 },

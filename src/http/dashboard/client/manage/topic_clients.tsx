@@ -5,9 +5,9 @@ import { useSignal } from "@preact/signals";
 import type { OutputOf } from "../../../../admin/operation.ts";
 import type { listProducers } from "../../../../admin/topics/describe.ts";
 import { plainNumber, printExact } from "../../../../core/text/exact_json.ts";
-import { totalLag } from "../../../../core/lag.ts";
+import { isLagComplete, totalLag } from "../../../../core/lag.ts";
 import { path, request } from "../api.ts";
-import { count, rate, timestamp } from "../format.ts";
+import { lagText, rate, timestamp } from "../format.ts";
 import { Empty, GroupLink, Loaded, Panel } from "../parts/basics.tsx";
 import { FormDialog } from "../parts/dialog.tsx";
 import { Choice, TextField } from "../parts/fields.tsx";
@@ -24,7 +24,9 @@ function Readers({ topic }: { topic: string }) {
   const rows = groupViews.value.flatMap(({ groupId, state, members, committed, lags }) => {
     const own = lags.filter((_, index) => committed[index]!.topic === topic);
     const reading = members.filter(({ assigned }) => assigned.some((one) => one.topic === topic)).length;
-    return own.length + reading === 0 ? [] : [{ groupId, state, reading, lag: totalLag(own) }];
+    return own.length + reading === 0
+      ? []
+      : [{ groupId, state, reading, lag: totalLag(own), isLagComplete: isLagComplete(own) }];
   });
   if (rows.length === 0) return <Empty title="No group reads this topic" />;
   return (
@@ -37,7 +39,7 @@ function Readers({ topic }: { topic: string }) {
           head: "Group",
           cell: ({ groupId }) => <GroupLink id={groupId} />,
         },
-        { head: "Lag", class: "number", cell: ({ lag }) => count(lag) },
+        { head: "Lag", class: "number", cell: (group) => lagText(group) },
         { head: "State", cell: GroupState },
         { head: "Members", class: "number", cell: ({ reading }) => reading },
         {

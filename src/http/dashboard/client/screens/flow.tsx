@@ -5,7 +5,7 @@ import { useEffect, useRef } from "preact/hooks";
 import { useSignal } from "@preact/signals";
 import { visible } from "../../../../core/text/visible.ts";
 import { type FlowBand, type FlowBox, flowLayout, type FlowTopicBox } from "../flow/flow_layout.ts";
-import { compact, plural, rate } from "../format.ts";
+import { compact, lagText, plural, rate } from "../format.ts";
 import { GroupLink, PageHead, Panel } from "../parts/basics.tsx";
 import { beat, latestRate, layout } from "../state/live.ts";
 import { goTo, hrefOf } from "../state/route.ts";
@@ -131,7 +131,7 @@ function Picture({ width }: { width: number }) {
           <Label
             box={box}
             text={shortened(box.id, isNarrow)}
-            note={isNarrow ? null : `lag ${compact(groups[index]!.lag)}`}
+            note={isNarrow ? null : `lag ${lagText(groups[index]!, compact)}`}
             end
           />
         </g>

@@ -4,7 +4,7 @@
 import { Chart, type ChartProps, SpanChoice } from "../parts/chart.tsx";
 import { Chip, Empty, Figures, GroupLink, PageHead, Panel } from "../parts/basics.tsx";
 import { ColumnTable } from "../parts/table.tsx";
-import { byteRate, bytes, compact, count, duration, rate, UNKNOWN } from "../format.ts";
+import { byteRate, bytes, compact, count, duration, lagText, rate, UNKNOWN } from "../format.ts";
 import { beat, latestRate, layout, pulse } from "../state/live.ts";
 import { brokerViews, groupViews, topicShapes, topicViews, troubles, withInternal } from "../state/view.ts";
 import { FirstRecord } from "./first_record.tsx";
@@ -42,6 +42,7 @@ function Totals() {
   const brokers = brokerViews.value.length;
   const stored = topics.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   const lag = groupViews.value.reduce((sum, group) => sum + group.lag, 0);
+  const isLagComplete = groupViews.value.every((group) => group.isLagComplete);
   return (
     <Figures
       items={[
@@ -53,7 +54,7 @@ function Totals() {
         },
         { label: "Records in", value: rate(latestRate("in")) },
         { label: "Records to groups", value: rate(latestRate("out")) },
-        { label: "Lag of all groups", value: compact(lag) },
+        { label: "Lag of all groups", value: lagText({ lag, isLagComplete }, compact) },
         { label: "Stored, one copy", value: bytes(stored) },
         ...now?.local ? [{ label: "Clients here", value: count(now.local.totals.connections) }] : [],
       ]}
@@ -80,7 +81,7 @@ function Lagging() {
           head: "Group",
           cell: ({ groupId }) => <GroupLink id={groupId} />,
         },
-        { head: "Lag", class: "number", cell: ({ lag }) => count(lag) },
+        { head: "Lag", class: "number", cell: (group) => lagText(group) },
         { head: "State", cell: ({ state }) => state },
         { head: "Members", class: "number", cell: ({ members }) => members.length },
       ]}

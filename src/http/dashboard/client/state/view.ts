@@ -11,7 +11,7 @@ import type {
   StoragePicture,
   TopicLayout,
 } from "../../picture.ts";
-import { totalLag } from "../../../../core/lag.ts";
+import { isLagComplete, totalLag } from "../../../../core/lag.ts";
 import { PROGRAMS_TOPIC } from "../../../../protocol/records/stream_programs.ts";
 import { count, plural } from "../format.ts";
 import { connection, groups, layout, pulse, storage } from "./live.ts";
@@ -60,6 +60,8 @@ export interface TopicView {
 export interface GroupView extends GroupPicture {
   /** The group's total lag, in records. */
   readonly lag: number;
+  /** False if `lag` leaves out partitions that are unavailable. */
+  readonly isLagComplete: boolean;
   readonly topics: readonly string[];
 }
 
@@ -161,6 +163,7 @@ function groupsOf(known: readonly GroupPicture[] | null): readonly GroupView[] {
   return (known ?? []).map((group) => ({
     ...group,
     lag: totalLag(group.lags) ?? 0,
+    isLagComplete: isLagComplete(group.lags),
     topics: [...new Set(group.committed.map(({ topic }) => topic))].sort(),
   }));
 }

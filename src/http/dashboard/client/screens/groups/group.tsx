@@ -3,7 +3,7 @@
 
 import { useSignal } from "@preact/signals";
 import { visible } from "../../../../../core/text/visible.ts";
-import { compact, count, duration, plural, rate, UNKNOWN } from "../../format.ts";
+import { compact, count, duration, lagText, plural, rate, UNKNOWN } from "../../format.ts";
 import { Chip, Empty, Figures, PageHead, Panel } from "../../parts/basics.tsx";
 import { Chart, SpanChoice } from "../../parts/chart.tsx";
 import { DialogButton } from "../../parts/dialog.tsx";
@@ -50,7 +50,7 @@ function Positions({ group }: { group: GroupView }) {
           cell: ({ topic, partition, offset, lag }) => {
             if (lag === 0) return "";
             const ageMs = history.ageOf(topic, partition, offset);
-            return ageMs === null ? "longer than the recorded history" : duration(ageMs);
+            return ageMs === null ? "unknown; the record is older than the charts" : duration(ageMs);
           },
         },
         {
@@ -103,12 +103,12 @@ function Members({ group: { members } }: { group: GroupView }) {
 }
 
 function GroupBody({ group }: { group: GroupView }) {
-  const { groupId, lag, members, assignor, coordinator } = group;
+  const { groupId, members, assignor, coordinator } = group;
   return (
     <div class="stack">
       <Figures
         items={[
-          { label: "Lag", value: compact(lag), unit: "records" },
+          { label: "Lag", value: lagText(group, compact), unit: "records" },
           { label: "Consumes", value: rate(latestRate(`out:${groupId}`)) },
           { label: "Members", value: members.length },
           { label: "Assignor", value: assignor === "" ? UNKNOWN : visible(assignor), tone: "words" },

@@ -2,7 +2,7 @@
 /** All consumer groups. */
 
 import { MAX_GROUPS } from "../../../picture.ts";
-import { count, plural, rate } from "../../format.ts";
+import { count, lagText, plural, rate } from "../../format.ts";
 import { Chip, Empty, GroupLink, PageHead, Panel, type Tone } from "../../parts/basics.tsx";
 import { TextField } from "../../parts/fields.tsx";
 import { type SortableColumn, SortedTable } from "../../parts/table.tsx";
@@ -24,7 +24,7 @@ const columns: readonly SortableColumn<GroupView>[] = [
     value: ({ groupId }) => groupId,
     cell: ({ groupId }) => <GroupLink id={groupId} />,
   },
-  { id: "lag", head: "Lag", class: "number", value: ({ lag }) => lag, cell: ({ lag }) => count(lag) },
+  { id: "lag", head: "Lag", class: "number", value: ({ lag }) => lag, cell: (group) => lagText(group) },
   { id: "state", head: "State", value: ({ state }) => state, cell: GroupState },
   { id: "type", head: "Type", value: ({ type }) => type },
   { id: "members", head: "Members", class: "number", value: ({ members }) => members.length },
