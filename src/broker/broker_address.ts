@@ -31,9 +31,10 @@ export function brokerAddress(broker: BrokerContext, id: NodeId, context: Reques
 }
 
 /**
- * Returns true if the broker `other` runs on this machine and the listener has no advertised address. A client may be
- * unable to resolve this machine's host name. So the caller gives the client the host that the client used to reach
- * this broker.
+ * Returns true if the broker `other` runs on this machine and the listener has no advertised address.
+ *
+ * In that case, a client is told to reach `other` at the host that it already uses for this broker. The client may be
+ * unable to resolve the machine's own host name.
  */
 function isBeside(broker: BrokerContext, other: BrokerImage, listener: string): boolean {
   if (broker.config.get("broker.cores") === "1" || broker.advertised.has(listener)) return false;

@@ -1,6 +1,9 @@
 /**
- * A ballast file that reserves disk space for the metadata log and for restarts. Other programs may fill the disk
- * completely. The node could then not write its metadata log, and would keep running with stale metadata.
+ * Reserves disk space for the metadata log and for restarts, with a dummy file called the ballast. The file is emptied
+ * when the disk is almost full.
+ *
+ * Without this reserve, other programs could fill the disk. The node could then not write its metadata log, and would
+ * keep running with stale metadata.
  */
 
 import type { Logger } from "../core/logger.ts";
@@ -12,12 +15,12 @@ import type { Timer, Timers } from "../platform/platform.ts";
 const FILE = ".sluice_ballast";
 const LOOK_INTERVAL_MS = 500;
 /**
- * The ballast file takes this fraction of `log.reserved.disk.bytes`, but at most the fraction `PART_OF_DISK` of the
- * disk.
+ * The size of the ballast file is the smaller of two values: `log.reserved.disk.bytes` times `PART_OF_RESERVE`, and the
+ * disk's size times `PART_OF_DISK`.
  */
 const PART_OF_RESERVE = 1 / 16;
 const PART_OF_DISK = 1 / 50;
-/** The ballast file is filled again only when the free disk space exceeds the file's target size times this factor. */
+/** The ballast file grows only while the free disk space is more than this many times the file's full size. */
 const FREE_SPACE_FACTOR = 4;
 const PIECE_BYTES = 1024 * 1024;
 

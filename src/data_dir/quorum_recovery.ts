@@ -1,8 +1,9 @@
 /**
- * Makes one controller the only voter of its cluster, after the majority of the voters is permanently lost. Raft cannot
- * detect that a loss is permanent, so the operator declares that the other voters will not come back. This module
- * appends two things to the metadata log, in the same records that a leader would write: a new epoch, and a voter set
- * with only this controller.
+ * Recovers a quorum that has permanently lost the majority of its voters, by making one controller the only voter. The
+ * operator must ask for this, because Raft cannot detect that a loss is permanent.
+ *
+ * The recovery appends a new epoch and the new voter set to the metadata log. It uses the same record types as a
+ * leader.
  */
 
 import { UsageError } from "../core/errors.ts";
@@ -80,8 +81,8 @@ export async function voteAlone(machine: Machine, directory: string, logger: Log
   const { own, meta, endEpoch } = await readRemains(machine, directory, logger);
   const voter = { ...own, directoryId: meta.directoryId };
   await withMetadataLog(machine, { directory, logger }, async (log) => {
-    // Removes the file that stores the committed offset, because this log may end before that offset. The operator
-    // accepts the loss of the committed records that are missing here.
+    // Removes the file that stores the quorum's committed offset, because this controller's log may end before that
+    // offset. The committed records after the log's end are lost; the operator has accepted that.
     machine.disk.remove(`${directory}/${COMMIT_MARK}`);
     const stateFile = new QuorumStateFile(machine.disk, log.directory);
     const epoch = Math.max(stateFile.read().leaderEpoch, endEpoch) + 1 as LeaderEpoch;

@@ -60,8 +60,8 @@ export class Circle {
   send(kind: MessageKind, to: NodeId, about: NodeId, number: number): void {
     const { config, incarnation, members, rumours } = this;
     const member = members.get(to);
-    // If the recipient is suspected or declared dead, puts that update first in the message, so that the recipient can
-    // announce that it is alive.
+    // If this node considers the recipient suspect or dead, the message tells the recipient that first. The recipient
+    // can then announce that it is alive.
     const accusation = member === undefined || member.standing === "alive" ? null : newsOf(member);
     const news = rumours.take(members.size, accusation);
     const message: GossipMessage = { kind, from: config.localId, to, incarnation, number, about, news };

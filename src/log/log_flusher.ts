@@ -1,7 +1,8 @@
 /**
- * Syncs a log to disk. Concurrent callers share one sync. Callers do not wait for the indexes, the producer snapshots
- * or the leader epoch checkpoint, because these files only speed up recovery. These files are synced afterwards, and
- * then the recovery point advances.
+ * Syncs a log to disk. Concurrent callers share one sync.
+ *
+ * Callers wait only for the records. The indexes, producer snapshots and leader epoch checkpoint are synced afterwards,
+ * because recovery can rebuild them. Then the recovery point advances.
  */
 
 import { DiskError } from "../platform/disk.ts";
@@ -50,7 +51,7 @@ export class LogFlusher {
   flushedOffset: number;
   /** Everything below this offset survives a crash together with its indexes, so recovery need not check it. */
   recoveryPoint: number;
-  /** The closed segments below this offset are durable with their indexes and epochs. */
+  /** The closed segments below this offset are synced to disk, and so are their indexes and leader epochs. */
   settledOffset: number;
   /** The time of the log's last flush, on the monotonic clock. */
   lastFlushMs: number;
@@ -144,9 +145,10 @@ export class LogFlusher {
   }
 
   /**
-   * Stops flushing, because the log is closed or offline. All waiting callers get the result false. The recovery point
-   * stops advancing, because indexes and producer snapshots may be unsaved. The next recovery rebuilds these files from
-   * the batches, including the aborted-transaction indexes.
+   * Stops flushing, because the log is closed or offline. All pending {@link flushedTo} calls resolve to false.
+   *
+   * The recovery point stays where it is, because some indexes and producer snapshots may be unsaved. The next recovery
+   * rebuilds those files, including the aborted-transaction indexes.
    */
   stop(): void {
     this.#isStopped = true;
@@ -203,9 +205,10 @@ export class LogFlusher {
       if (!(error instanceof DiskError)) throw error;
       // Ignores errors about files that were removed during this flush. The next flush does not include those files.
       if (isAboutRemoved(error)) return;
-      // A retry is safe in two cases: the sync succeeded and a later step failed with a temporary error, or a file
-      // could not be opened. In all other cases the log goes offline. After a failed sync, the operating system may
-      // have discarded the unsynced records.
+      // A failed sync is not retried, because the operating system may have discarded the unsynced records. The log
+      // goes offline instead. Only these errors are retried:
+      // - a temporary error after a successful sync;
+      // - too many open files.
       if (isSynced ? error.isPassing : error.code === "too-many-files") this.#rest();
       else this.#log.fail(error);
     }
@@ -276,8 +279,8 @@ export class LogFlusher {
     if (this.#isStopped) return;
     if (this.#sealed.length === 0 || this.#sealed[0]!.endOffset > target) {
       this.settledOffset = Math.max(this.settledOffset, Math.min(target, this.flushedOffset));
-      // Saves the inventory file, which lists the closed segments, before the recovery point advances. Startup ignores
-      // an inventory that lacks a segment below the recovery point.
+      // The inventory file, which lists the closed segments, must be saved before the recovery point advances. At
+      // startup, the inventory is ignored unless it lists every segment below the recovery point.
       if (this.recoveryPoint <= this.#log.active.baseOffset) await this.#log.saveInventory();
       if (this.#isStopped) return;
       this.recoveryPoint = Math.max(this.recoveryPoint, Math.min(target, this.flushedOffset));

@@ -56,8 +56,10 @@ export class PartitionLog {
   readonly context: LogContext;
   readonly directory: string;
   /**
-   * True if damage in this log is repaired. The log then records its segments and damaged offset ranges in an inventory
-   * file. False for the metadata log, which Raft manages: recovery truncates that log at the first damage.
+   * Whether this log supports the repair of damage. Such a log lists its segments and its damaged offset ranges in an
+   * inventory file.
+   *
+   * False for the metadata log, which Raft manages. Recovery truncates that log at the first damage.
    */
   readonly isRepairable: boolean;
   readonly integrity: LogIntegrity;
@@ -72,11 +74,13 @@ export class PartitionLog {
    */
   copiedTo = 0;
   /**
-   * If set, retention calls this function instead of {@link expireTo}. The function checks that remote storage still
-   * has the segments before it deletes the local copies.
+   * With tiered storage, retention calls this function instead of {@link expireTo}. The function deletes local segments
+   * only after checking that remote storage still has them.
    */
   giveUpCopied: ((offset: number) => void) | null = null;
-  /** An additional size limit for segments. It applies if it is lower than `segment.bytes`. */
+  /**
+   * A second limit for the size of a segment, set by retention. The lower of this limit and `segment.bytes` applies.
+   */
   segmentBytesLimit = Infinity;
   readonly #parts: LogParts;
   readonly #state: LogState;
@@ -176,7 +180,7 @@ export class PartitionLog {
   get sizeBytes(): number {
     return this.#parts.segments.sizeBytes;
   }
-  /** The exclusive end offset of a segment. All its batches end below this offset. */
+  /** Returns the exclusive end offset of a segment: the base offset of the next segment, or else the log end offset. */
   endOf(segment: Segment): number {
     return this.#parts.segments.after(segment)?.baseOffset ?? this.logEndOffset;
   }
@@ -256,9 +260,10 @@ export class PartitionLog {
   }
 
   /**
-   * Appends batches that a leader has written, with their offsets and epochs unchanged. If the log already holds a
-   * batch, the append is rejected as "unexpected-offset"; the batch is not skipped. All batches of one fetch go into
-   * one segment, even if they span several segments on the leader.
+   * Appends batches that were fetched from the leader, and keeps their offsets and epochs. A batch that the log already
+   * holds is not skipped: it fails the append with "unexpected-offset".
+   *
+   * All batches of one call go into the same segment, even if the leader has them in several segments.
    */
   appendAsFollower(records: Uint8Array): AppendResult {
     return this.#appender.appendAsFollower(records);
@@ -369,7 +374,8 @@ export class PartitionLog {
     if (range.from >= offset || this.isBusy) return;
     this.integrity.add(range);
     try {
-      // Saves the missing range before creating the gap, so that a crash cannot leave an unrecorded gap.
+      // Saves the missing range first, and only then skips its offsets. Otherwise a crash could leave a gap in the log
+      // that is not marked as missing.
       await this.saveInventory();
       if (this.isBusy) return;
       state.logEndOffset = offset;
@@ -445,8 +451,8 @@ export class PartitionLog {
   }
 
   /**
-   * Makes this log the replacement of `log`. This log must be a complete copy of `log`. Takes over all state that is
-   * not stored in the batches.
+   * Prepares this log to replace `log`, by copying all state that is not stored in the batches. This log must already
+   * have all batches of `log`.
    */
   succeed(log: PartitionLog): void {
     assert(this.logEndOffset === log.logEndOffset, "a log succeeds another when it has everything");
@@ -522,8 +528,8 @@ export class PartitionLog {
       if (offset > this.active.baseOffset) this.roll();
     } catch (error) {
       refuseFailure(this, error);
-      // The roll failed, so removes only the segments before the active segment. On a full disk, that frees space for a
-      // later roll.
+      // The active segment could not be rolled, so only the older segments are removed. If the disk is full, that frees
+      // space for the next attempt to roll.
       end = this.active.baseOffset;
     }
     this.raiseLogStartOffset(end, { deleteDelayMs });
@@ -554,8 +560,8 @@ export class PartitionLog {
 
   /** Removes the segments before the log start offset. */
   *#removeOld(deleteDelayMs: number): Steps<void> {
-    // Yields once before the first removal, because the generator's runner measures its time slice only from the first
-    // yield. Even a few removals can block the event loop for a whole time slice.
+    // The code that runs this generator limits how long it blocks the event loop, but measures only from the first
+    // `yield`. So that `yield` must come before the removals, which can be slow.
     yield;
     try {
       for (const _ of this.#parts.segments.removeBefore(() => this.logStartOffset, deleteDelayMs)) {

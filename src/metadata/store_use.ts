@@ -1,6 +1,6 @@
 /**
- * The metadata about a cluster's remote storage. It is stored as the configs of a dummy broker, whose id no real broker
- * can have. Kafka keeps and ignores such configs, and no request can change them.
+ * The cluster metadata about remote storage. The metadata log stores it as configs of broker -1, which does not exist.
+ * Kafka preserves such configs but ignores them, and clients cannot change them.
  */
 
 import { brokerConfigs, ConfigResourceType, type MetadataImage } from "./image.ts";
@@ -10,8 +10,8 @@ const RESOURCE = -1;
 
 export interface StoreUse {
   /**
-   * The ids of the cluster's remote storage terms, oldest first. Each active controller begins a new term. The list
-   * distinguishes this cluster from a restored copy of it; see `store_terms.ts`.
+   * The ids of the cluster's terms, oldest first. A term is the period in which one controller is active. A restored
+   * copy of the cluster has different terms, so the two clusters can be told apart; see `store_terms.ts`.
    */
   readonly terms: readonly string[];
   /** The leader epoch of the controller that added the last entry of `terms`; -1 if there is none. */
@@ -32,8 +32,7 @@ const NAMES = {
 const parsed = new WeakMap<ReadonlyMap<string, string>, StoreUse>();
 
 /**
- * Reads the remote storage metadata from `image`. The result is cached, so it is the same object until the values
- * change.
+ * Reads the remote storage metadata from `image`. Returns the same cached object as long as that metadata is unchanged.
  */
 export function storeUseOf(image: MetadataImage): StoreUse {
   const configs = brokerConfigs(image, RESOURCE);

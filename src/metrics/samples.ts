@@ -200,8 +200,8 @@ export interface HttpSample {
 }
 
 /**
- * The source of all metrics of a node. The caller computes the sums over all partitions step by step, and passes them
- * in as `totals`.
+ * The source of all metrics of a node. Sums over all partitions (`totals`) are computed by the caller, which can spread
+ * that work over several event loop iterations.
  */
 export interface MetricsSource {
   apis(): Iterable<ApiSample>;

@@ -1,6 +1,9 @@
 /**
- * Runs the gossip of a node over UDP. Gossip uses the port number of the inter-broker listener. A controller-only node
- * uses the port number of its controller listener instead. The other nodes and their addresses come from the metadata.
+ * Runs the gossip protocol of a node over UDP. The other nodes and their addresses come from the metadata.
+ *
+ * The UDP port has the same number as the inter-broker listener, or as the controller listener on a controller-only
+ * node.
+ *
  * Each datagram ends with an HMAC that only nodes of this cluster can compute. Datagrams without a valid HMAC are
  * counted and dropped.
  */
@@ -29,9 +32,10 @@ import type { PeerListener, QuorumPart } from "./quorum_part.ts";
 const CODE_BYTES = 16;
 
 /**
- * How long a node counts as unreachable after gossip declares it dead, in milliseconds. Gossip can be wrong: a firewall
- * may block only the UDP traffic of a healthy node. So after this time the node no longer counts as unreachable, and
- * only the normal timeouts can detect its failure.
+ * How long a node counts as unreachable after gossip declares it dead, in milliseconds. Afterwards, only the normal
+ * timeouts can detect that the node has failed.
+ *
+ * The time is limited because gossip can be wrong, for example if a firewall blocks UDP to a healthy node.
  */
 const DEATH_VALID_MS = 10_000;
 
@@ -152,8 +156,8 @@ export class GossipPart {
       const socket = await datagrams.open(this.#place.address, (bytes) => this.#onDatagram(bytes));
       if (this.#isStopped) return socket.close();
       this.#socket = socket;
-      // Removes and adds all members to restart gossip, because the messages created before the socket was open were
-      // dropped.
+      // Gossip messages were dropped until the socket was open. So gossip is restarted now, by removing all members and
+      // adding them again.
       this.#setMembers([]);
       this.#setMembers([...this.#peers.keys()]);
     } catch (error) {

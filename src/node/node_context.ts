@@ -41,7 +41,7 @@ export interface NodeOptions {
   readonly usage?: Pick<Process, "memory" | "cpu">;
   /** Lets the dashboard control the nodes of a demo cluster; absent in other clusters. */
   readonly demo?: DemoControl;
-  /** The other brokers of this machine that share its HTTP port; none by default. */
+  /** The other brokers on this machine that share this node's HTTP port; none by default. */
   readonly neighbours?: Neighbours;
   /**
    * Creates the remote storage component. Normally its module is imported dynamically; simulations pass this factory
@@ -88,7 +88,7 @@ export class NodeContext {
    * The networks for connections to brokers and to controllers. Each network uses TLS if the target listener uses TLS.
    */
   readonly towards: { readonly brokers: Network; readonly controllers: Network };
-  /** The dynamic config, which follows the metadata once the node knows its id. */
+  /** The node's current config. Once the node knows its id, this includes the dynamic configs from the metadata. */
   config: BrokerConfig;
   /** The newest metadata, once this node has any. */
   image: () => MetadataImage = () => emptyImage("");
@@ -138,7 +138,8 @@ export class NodeContext {
   controllerLoginOf(config: BrokerConfig, listener: string): ListenerLogin | null {
     const { accounts, platform, logger, logins } = this;
     const { who = null } = logins.controllers ?? {};
-    // Accepts this node's own credentials from peers only if they are a user name and password, not a delegation token.
+    // Other nodes may log in with this node's own user name and password. If this node uses a delegation token instead,
+    // there is no such rule.
     const peer = who?.isToken === true ? null : who;
     return listenerLogin(config, listener, { accounts, platform, logger, peer });
   }

@@ -1,7 +1,9 @@
 /**
  * Runs the active leader's appends to the metadata log, one at a time. Each append is built from the metadata image
- * that includes all earlier appends. A large append is built in steps. Meanwhile later appends wait, but the driver
- * continues its other work.
+ * that includes all earlier appends.
+ *
+ * Building a large append is spread over several event loop iterations. Later appends wait for it, but other Raft work
+ * continues.
  */
 
 import { Deque } from "../core/collections/deque.ts";
@@ -21,9 +23,11 @@ export interface AppendPoint {
 }
 
 /**
- * Builds the records to append at the log position `at`. If the list is empty, nothing is written, and the append only
- * waits until the existing records are committed. The function may be asynchronous. If the log has grown by the time it
- * finishes, which is rare, it is called again with the new position.
+ * Builds the records to append at the log position `at`. If it returns no records, the append only waits until the
+ * existing records are committed.
+ *
+ * The function may be asynchronous. In rare cases the log grows while the function runs; the function is then called
+ * again with the new position.
  */
 export type MakeRecords = (
   at: AppendPoint,
@@ -43,8 +47,8 @@ export interface AppendsOptions {
 interface Append {
   readonly make: MakeRecords;
   /**
-   * Called when the records are in the log. `written` is null if the append had no records and only waits for earlier
-   * ones.
+   * Called when the records are in the log. `written` is null for an append without records, which only waits for
+   * earlier appends.
    */
   appended(lastOffset: Offset, written: PreparedBatch | null): void;
   refused(reason: AppendRefusal): void;
@@ -90,8 +94,8 @@ export class Appends {
   }
 
   /**
-   * Proposes an append. `made` holds the records if they were already built in steps. The log end offset may have moved
-   * since they were built.
+   * Proposes an append. `made` is null, or holds records that were built asynchronously in advance. Such records may
+   * have been built for an older log end offset.
    */
   #propose(append: Append, made: PreparedBatch | null): void {
     let written = made;

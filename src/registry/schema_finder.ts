@@ -1,6 +1,6 @@
 /**
- * Finds the schemas of records. Defines the look-up interface for commands, the REST API and the dashboard. Also
- * implements the look-up for a known registry state.
+ * The interface with which commands, the REST API and the dashboard find the schema of a record. This file also
+ * implements the interface on top of a local registry state.
  */
 
 import type { SchemaType } from "../schemas/schema.ts";

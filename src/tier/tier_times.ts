@@ -7,9 +7,11 @@ export interface TierTimes {
   /** The timeout of a segment upload. */
   readonly copyMs: number;
   /**
-   * The interval at which a leader lists all objects of a partition. An object is removed if it belongs to no segment
-   * in two such listings. The interval must be longer than the upload timeout plus one more request. Otherwise the
-   * objects of an upload in progress could be removed.
+   * The interval at which a leader lists the remote objects of a partition, to find objects that belong to no segment.
+   * An object is removed after two listings have found it.
+   *
+   * The interval must exceed the upload timeout plus the time of one request. Otherwise the objects of a running upload
+   * could be removed.
    */
   readonly sweepMs: number;
   /** The maximum delay before a stored object appears in listings. */

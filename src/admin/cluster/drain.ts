@@ -41,8 +41,9 @@ const nameOf = ({ topic, index }: Pick<BalancePartition, "topic" | "index">) => 
 /**
  * Plans the moves that take all replicas off the broker `node`. The partitions in `givenUp` are skipped.
  *
- * If no other broker can take a replica, the result has an `obstacle` and no moves. With the option `fewerReplicas`,
- * the plan drops that replica instead. The last replica of a partition is never dropped.
+ * If no other broker can take one of the replicas:
+ * - By default, the result has an `obstacle` and no moves.
+ * - With `fewerReplicas`, the plan drops the replica. The only replica of a partition is still an `obstacle`.
  */
 export function drainPlan(
   facts: BalanceFacts,

@@ -74,7 +74,7 @@ async function sendEnvelope<A extends Api>(
     requestData: writer.written,
     ...describeClient(context.connection),
   }, { timeoutMs });
-  // Returns NOT_CONTROLLER as the response, so that the channel retries with another controller.
+  // Passes NOT_CONTROLLER on as if it were the response. The caller then retries with another controller.
   if (errorCode === ErrorCode.NOT_CONTROLLER) return { errorCode } as unknown as Decoded<A["response"]>;
   if (responseData === null) {
     const reason = `The controller rejects forwarded requests from this broker: ${

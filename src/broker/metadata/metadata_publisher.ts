@@ -24,8 +24,8 @@ export class MetadataPublisher {
   /** Settles when the last queued image is applied; null when no image is queued. */
   #applying: Promise<void> | null = null;
   /**
-   * The newest metadata image, which is held back until an image contains this broker's registration. Null from then
-   * on.
+   * Holds the newest metadata image during startup. No image is applied until one contains this broker's registration.
+   * After that, this field is null.
    */
   #behind: MetadataImage | null;
 
@@ -41,9 +41,10 @@ export class MetadataPublisher {
   }
 
   /**
-   * Applies the newest image as soon as it contains this broker's registration. Older images are skipped, because they
-   * can contradict the local logs. For example, if a topic was recreated, an older image shows the deleted topic, but
-   * the log belongs to the new topic.
+   * Applies the first metadata image after startup, as soon as an image contains this broker's registration.
+   *
+   * Older images are skipped, because they can be older than the local logs. For example, an old image may show a topic
+   * that was later deleted and recreated, while the local log already belongs to the new topic.
    */
   catchUp(): void {
     const { epoch, context: { metadata } } = this.#options;

@@ -62,8 +62,8 @@ export async function findCopy(
 }
 
 /**
- * Looks for a copy of the missing offset range in remote storage. A segment that is missing completely is not
- * downloaded, because consumers can read that segment from remote storage.
+ * Looks in remote storage for a copy of the missing offset range. If the whole local segment is missing, nothing is
+ * downloaded, because consumers can read that segment directly from remote storage.
  */
 async function fromStore(partition: Partition, range: OffsetRange): Promise<Copy> {
   const { log, tier } = partition;

@@ -15,8 +15,8 @@ export interface ShareConfig extends ShareSettings {
   /** Whether a dead letter has the key and value of its record. */
   readonly copiesRecords: boolean;
   /**
-   * Whether a dead letter also contains the record's headers and the failure reason that the consumer gave. In this
-   * mode, a record is kept until its dead letter is written.
+   * Whether a dead letter also contains the record's headers and the consumer's failure reason. If true, a record is
+   * also kept until its dead letter is written.
    */
   readonly hasWholeLetters: boolean;
 }

@@ -1,8 +1,10 @@
 /**
- * Asks a transaction's coordinator whether the transaction may write to a partition (KIP-890). The coordinator may be
- * on this broker or on another one. With transaction protocol 1, the coordinator only verifies the partition. With
- * protocol 2, it adds the partition to the transaction. Verifications for the same broker are batched into one request
- * per iteration of the event loop.
+ * Asks a transaction's coordinator whether the transaction may write to a partition (KIP-890).
+ * - With transaction version 1, the coordinator checks that the partition is already in the transaction.
+ * - With version 2, the coordinator adds the partition to the transaction.
+ *
+ * The coordinator may be on this broker or on another one. Checks for the same broker are batched into one request per
+ * event loop iteration.
  */
 
 import type { Long } from "../../core/bytes/long.ts";

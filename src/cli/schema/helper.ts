@@ -1,4 +1,7 @@
-/** `sluice schema-helper MS BYTES`: the isolated helper process of src/registry/fence. Only Sluice starts it. */
+/**
+ * `sluice schema-helper MS BYTES`: the helper process that parses schemas under time and memory limits (see
+ * src/registry/fence). Only Sluice itself starts this command.
+ */
 
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { systemClock } from "../../platform/adapters/system_time.ts";

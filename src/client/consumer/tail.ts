@@ -15,8 +15,8 @@ import type { StartingPoint } from "./positions.ts";
 /** The maximum size of one fetch, in bytes. */
 const PIECE_BYTES = 262_144;
 /**
- * Limits the bytes read in the search for the last N records. Each partition may read an equal share of `all`, or
- * `each` bytes if that is more.
+ * How many bytes the search for the last N records may read. `all` is divided equally among the partitions, but every
+ * partition gets at least `each`.
  */
 const MAX_BYTES = { all: 33_554_432, each: 1_048_576 } as const;
 /** Upper limit of backward steps in the search. Each step covers twice as many offsets as the previous one. */
@@ -38,8 +38,8 @@ interface SearchOptions extends TailOptions {
 }
 
 /**
- * Corrects each starting point so that `count` visible records follow it. Each input point is only an estimate: `count`
- * offsets before the end.
+ * Finds, for each partition, the offset at which its last `count` visible records begin. The offsets in `points` are
+ * first estimates: the end offset minus `count`.
  */
 export async function withTails(
   cluster: Cluster,
@@ -113,9 +113,10 @@ class Tail {
   }
 
   /**
-   * Returns true if the offsets from `from` to `to` have no gaps and no transactional records. For a long range, only
-   * the beginning is checked. Most topics pass this check, and the caller then need not read the whole range to count
-   * its records.
+   * Returns true if the offsets from `from` to `to` have no gaps and no transactional records. In a long range, only
+   * the beginning is checked.
+   *
+   * If the result is true, the caller assumes one record per offset, and does not read the range to count the records.
    */
   async beginsDense(from: number, to: number): Promise<boolean> {
     for (let next = from; next < to && this.#bytes < PIECE_BYTES;) {
@@ -127,8 +128,8 @@ class Tail {
   }
 
   /**
-   * Counts the records in the offset range from `from` to `to`. This range ends where the previously counted range
-   * begins. Returns false if the byte limit is exceeded.
+   * Counts the records from offset `from` to offset `to`. The search moves backward, so `to` is the `from` of the
+   * previous call. Returns false if the search has reached its byte limit.
    */
   async read(from: number, to: number): Promise<boolean> {
     let offsets: number[] = [];

@@ -1,7 +1,9 @@
 /**
- * Sends requests to the coordinator of a group or transactional id. It finds the coordinator, and looks again when the
- * coordinator has moved. Group members use their own connections, because a waiting JoinGroup or Fetch would delay all
- * requests behind it.
+ * Sends requests to the coordinator of a group or transactional id. Finds the coordinator, and finds it again after it
+ * has moved.
+ *
+ * A group member opens its own connections to the coordinator. On a shared connection, a waiting JoinGroup or Fetch
+ * would delay all later requests.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -16,7 +18,7 @@ import { Connections } from "../connection/connections.ts";
 import { BrokerError, isConnectionError, mustSucceed, UnreachableError } from "../errors.ts";
 
 /**
- * Names one of the separate connections to the coordinator. Requests on one lane are answered in order, and do not
+ * A client has two connections to the coordinator, called lanes. Requests on one lane are answered in order, and do not
  * delay the other lane.
  */
 export type Lane = "membership" | "offsets";
@@ -131,7 +133,7 @@ export class CoordinatorClient {
     this.#connections.closeAll();
   }
 
-  /** Rejects the pending request of a lane. The next request opens a new connection. */
+  /** Closes the connection `lane` and rejects its pending request. The next request opens a new connection. */
   abandon(lane: Lane): void {
     this.#abandoned[lane]++;
     this.#connections.close(lane);

@@ -89,10 +89,13 @@ export async function commitOffsets(
 }
 
 /**
- * Fetches the committed offsets of a group for `places`, or for all partitions if `places` is null. Partitions without
- * a committed offset are omitted. By default the call waits for open transactions that commit offsets (KIP-447),
- * because a consumer that resumes reading needs stable offsets. To only inspect the offsets, pass `requireStable:
- * false`. Throws {@link BrokerError} for a rejection, and the errors of {@link CoordinatorClient.ask}.
+ * Fetches a group's committed offsets for the partitions in `places`, or for all partitions if `places` is null.
+ * Partitions without a committed offset are omitted.
+ *
+ * By default, the call waits while an open transaction has pending offset commits (KIP-447). A consumer needs that
+ * before it resumes reading. With `requireStable: false`, the call does not wait.
+ *
+ * Throws {@link BrokerError} if the coordinator rejects the request, and the errors of {@link CoordinatorClient.ask}.
  */
 export async function fetchOffsets(
   cluster: Cluster,
@@ -141,9 +144,10 @@ async function fetchOnce(
 }
 
 /**
- * Fetches the committed offsets of several groups from their common coordinator in one request (KIP-709). The result
- * omits a group if it got a temporary error, or if the broker is too old. Call {@link fetchOffsets} for such a group. A
- * group that got a permanent error has an empty list.
+ * Fetches the committed offsets of several groups with the same coordinator, in one request (KIP-709).
+ * - A group with a permanent error gets an empty list.
+ * - A group with a temporary error is missing from the result. If the broker is too old, all groups are missing. Call
+ *   {@link fetchOffsets} for each missing group.
  */
 export async function fetchOffsetsOfGroups(
   cluster: Cluster,

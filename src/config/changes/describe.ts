@@ -90,9 +90,10 @@ function documentationOf(definition: Definition): string {
 }
 
 /**
- * Lists the synonyms of a broker config: its dynamic, static and default values, highest precedence first. A synonym
- * may have another name, such as `log.retention.ms` for `log.retention.hours`. Synonyms that come before the first
- * entry called `name` are omitted.
+ * Lists the synonyms of a broker config: its dynamic, static and default values, highest precedence first.
+ *
+ * A synonym may have another name. For example, `log.retention.ms` is a synonym of `log.retention.hours`. The list
+ * starts at the first entry that is called `name`.
  */
 function brokerSynonyms(config: BrokerConfig, name: string): ConfigSynonym[] {
   const base = baseName(name);

@@ -8,8 +8,8 @@ const mechanism = /^(?:gssapi|plain|scram-sha-256|scram-sha-512|oauthbearer)\.(.
 const keyPair = /^(rsm\.config\.encryption\.key\.pairs)\.[^.]+\.((?:public|private)\.key\.file)$/;
 
 /**
- * Removes the listener prefix and the SASL mechanism prefix from a config name. If the name contains the id of a key
- * pair, that id is replaced with the placeholder "ID".
+ * Removes the listener prefix and the SASL mechanism prefix from a config name. In the name of a config for an
+ * encryption key pair, replaces the pair's id with "ID".
  */
 export function baseName(name: string): string {
   if (name.startsWith("rsm.")) return name.replace(keyPair, "$1.ID.$2");

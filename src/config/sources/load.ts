@@ -33,7 +33,7 @@ export interface ConfigSources {
    * priority than `file`.
    */
   readonly defaults?: ConfigFile;
-  /** Reads the files that are named in KAFKA_OPTS and in variables of the config file. */
+  /** Reads a file that the configuration refers to, in KAFKA_OPTS or in a variable inside the config file. */
   readonly readFile?: (path: string) => Uint8Array;
 }
 
@@ -156,8 +156,8 @@ class Layers {
     }
     if (added.has("node.id")) this.settings.delete("broker.id");
     if (added.has("broker.id")) this.settings.delete("node.id");
-    // If the added settings change `listeners`, drops the `advertised.listeners` that came from the defaults file.
-    // Those addresses are only correct for the default listeners.
+    // The `advertised.listeners` of the defaults file match only the `listeners` of that file. So they are dropped when
+    // another source sets `listeners`.
     const advertised = this.settings.get("advertised.listeners");
     if (added.has("listeners") && advertised !== undefined && advertised === this.#advertisedByDefault) {
       this.settings.delete("advertised.listeners");
@@ -231,8 +231,10 @@ export async function loadConfig(sources: ConfigSources = {}): Promise<LoadedCon
 }
 
 /**
- * Returns a predicate that says whether the quotes around a config value may be part of the value. That is possible for
- * a password. It is also possible for a log directory, if a data directory with quotes in its name already exists.
+ * Returns a predicate that tells whether the quotes around a config value may be a real part of that value. This is
+ * possible for:
+ * - a password;
+ * - a log directory, if a data directory with the quoted name already exists.
  */
 function mayHaveQuotes({ readFile }: ConfigSources) {
   const hasData = (directory: string) => {

@@ -1,9 +1,10 @@
 /**
  * UnregisterBroker (64), version 0: removes the registration of a broker; its replicas stay offline (KIP-631).
  *
- * The broker may register again at its next start. The request field `staysOut` forbids that. Such a request fails if
- * the broker still has a replica, for example one that was assigned after the broker was drained. Replicas of
- * leaderless partitions are ignored in this check.
+ * The broker may register again at its next start, unless the request sets `staysOut`.
+ *
+ * A request with `staysOut` fails if the broker still has a replica of a partition that has a leader. For example, a
+ * replica may have been assigned to the broker after it was drained.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -39,7 +40,7 @@ export function unregisterBrokerHandler(controller: ControllerContext): Handler 
   }, { needs: controller.access.onCluster(ClusterRight.ALTER) });
 }
 
-/** Finds a partition that has a replica on this broker and is not leaderless. Returns the partition's name, or null. */
+/** Finds a partition that has a leader and has a replica on the broker `id`. Returns the partition's name, or null. */
 function ledPartitionOn({ topics }: MetadataImage, id: NodeId): string | null {
   for (const { name, partitions } of topics.byName.values()) {
     const index = partitions.findIndex(({ leader, replicas }) => leader >= 0 && replicas.includes(id));

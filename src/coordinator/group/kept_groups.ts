@@ -1,7 +1,9 @@
 /**
- * Preserves the streams groups (KIP-1071) that other broker software has written to the log. Sluice does not support
- * streams groups yet, but keeps their records and reserves their group ids. To reuse such an id, delete the group with
- * DeleteGroups. (Kafka also lets a classic member take over the id of an empty streams group.)
+ * Preserves the records of streams groups (KIP-1071) that other broker software, such as Kafka, has written to the log.
+ * Sluice does not support streams groups yet.
+ *
+ * The id of such a group stays reserved until the group is deleted with DeleteGroups. Kafka differs: there, a classic
+ * consumer can take over the id of an empty streams group.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -16,7 +18,10 @@ export interface KeptRecord {
   readonly memberId: string | null;
   /** The whole key as it is in the log. */
   readonly keyBytes: Uint8Array;
-  /** Null for a tombstone. Otherwise only a placeholder, because the value's bytes are needed only in the log. */
+  /**
+   * Null for a tombstone. Any other record has a placeholder here: its real value stays in the log and is not kept in
+   * memory.
+   */
   readonly value: Uint8Array | null;
 }
 
@@ -46,8 +51,8 @@ export class KeptGroup implements Group {
   }
 
   /**
-   * The group's state. Sluice does not accept heartbeats for streams groups, so the members from the log always time
-   * out. The group becomes Empty one session timeout after it was loaded.
+   * The group's state. A group that was loaded with members is Stable for one session timeout, and then becomes Empty.
+   * Its members always time out, because Sluice does not accept heartbeats for streams groups.
    */
   get state(): "Empty" | "Stable" {
     const { now, loadedAtMs } = this.#shard;
@@ -56,8 +61,8 @@ export class KeptGroup implements Group {
   }
 
   /**
-   * Accepts only commits that do not come from a member: commits to an empty group, and transactional commits without a
-   * member id.
+   * Rejects offset commits from members. Two kinds of commit are accepted: a commit without an epoch while the group is
+   * empty, and a transactional commit without a member id.
    */
   checkCommit({ type, request }: Commit): number {
     const { generationIdOrMemberEpoch: epoch, memberId, groupInstanceId } = request;

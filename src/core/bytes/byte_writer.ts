@@ -18,9 +18,10 @@ export interface BytesSource {
   /** Fills exactly `byteLength` bytes of `target` from its start. */
   writeTo(target: Uint8Array): void;
   /**
-   * An optional method for large data. Returns a reference to the bytes instead of a copy, or null if that is
-   * impossible. The reference stays valid until it is released. If `mayBeFile` is true, the reference may point to a
-   * file. If `ratherFile` is true, the file is preferred even when the bytes are also in memory.
+   * Returns a reference to the bytes, so that large data need not be copied. Returns null if that is impossible. The
+   * reference stays valid until it is released.
+   * - `mayBeFile`: the reference may point to a file.
+   * - `ratherFile`: the reference should point to the file even if the bytes are also in memory.
    */
   hold?(mayBeFile: boolean, ratherFile: boolean): HeldBytes | null;
 }
@@ -99,8 +100,8 @@ export class ByteWriter {
   ensure(length: number): void {
     const needed = this.position + length;
     if (needed <= this.#bytes.length) return;
-    // Grows to a power of two. Only buffers up to a maximum size are pooled for reuse. With powers of two, a growing
-    // buffer reaches exactly that size instead of skipping it.
+    // The new size is a power of two, like the maximum size of a pooled buffer. With other sizes, a buffer could grow
+    // past that maximum unnecessarily, and could then not be reused.
     const grown = new Uint8Array(2 ** Math.ceil(Math.log2(needed)));
     grown.set(this.#bytes.subarray(0, this.position));
     this.#bytes = grown;

@@ -117,7 +117,7 @@ export class Watch {
 
   #tell(sampler: Sampler, pulse: Pulse): void {
     const whole = { ...pulse, ...sampler.known };
-    // Caches the encoded events. Most users may see all data, so their pages can share the same encoded bytes.
+    // Encodes each event only once. Most users have permission to see all data, so their pages get identical events.
     const encoded = new Map<object, Uint8Array<ArrayBuffer>>();
     const send = ({ sink }: Watcher, name: string, data: object) => {
       if (!encoded.has(data)) encoded.set(data, eventBytes(name, data));

@@ -106,7 +106,7 @@ export class Site {
    * it would wrongly report that no transaction hangs.
    */
   async #demandAllTopics(): Promise<void> {
-    // Ignores a failure of this check, because the route itself reports an unreachable cluster.
+    // If the check itself fails, the request continues. Its handler will report that the cluster is unreachable.
     if (await isHidden(this.#cluster, "__consumer_offsets").catch(() => false)) {
       throw new Problem(
         403,

@@ -1,12 +1,14 @@
 /**
  * Compacts a log (`cleanup.policy=compact`): only the last record of each key stays, with its offset, timestamp and
- * headers. A pass first reads the dirty records and builds a map from each key to its last offset. Then the pass copies
- * every segment. It leaves out a record if the map has a later offset for the record's key. If the map becomes full,
- * the remaining dirty records wait for the next pass. Compaction works in steps, so that appends and fetches continue
- * meanwhile.
+ * headers. Compaction works in small steps, so that appends and fetches can continue.
  *
- * The last batch of a segment always stays, even if it has no records left. So a copy ends at the same offset as its
- * original. Otherwise recovery and verification would mistake removed records for lost ones.
+ * A pass has two phases:
+ * - It reads the dirty records and maps each key to its last offset. If the map becomes full, the remaining dirty
+ *   records wait for the next pass.
+ * - It copies every segment, and leaves out each record whose key has a later offset in the map.
+ *
+ * The last batch of a segment always stays, even if it has no records left. The copy then ends at the same offset as
+ * the original. Otherwise recovery and verification would report the removed records as lost.
  */
 
 import type { ByteQuota } from "../../core/work/byte_quota.ts";
@@ -196,9 +198,8 @@ class Compaction {
    */
   *#putBatch(batch: BatchView): Steps<boolean> {
     const { firstDirtyOffset } = this.#plan;
-    // Skips batches that are already compacted, control batches and empty batches. For an empty batch, the outcome of
-    // its transaction may be impossible to find: earlier versions of compaction removed the marker but kept the empty
-    // batch.
+    // Skips batches that are already compacted, control batches and empty batches. An empty batch must be skipped
+    // before its transaction is looked up, because earlier releases could remove its marker during compaction.
     if (batch.lastOffset < firstDirtyOffset || batch.isControl || batch.recordsCount === 0) return true;
     if (batch.isTransactional) {
       this.#outcomes ??= yield* TxnOutcomes.load(this.#log, firstDirtyOffset, this.#options.quota);
@@ -217,8 +218,8 @@ class Compaction {
         yield;
       }
     } catch (error) {
-      // Skips a batch whose records cannot be decoded. The producer sent it in this form, so consumers cannot read it
-      // either. The batch stays in the log. Its keys do not cause the removal of earlier records.
+      // The batch's records cannot be decoded. This is not disk damage: the producer sent the batch in this form. The
+      // batch stays in the log, but is skipped here, so it does not replace earlier records with the same keys.
       if (!(error instanceof DecodeError)) throw error;
       return true;
     }
@@ -301,8 +302,8 @@ class Compaction {
   }
 
   /**
-   * Returns whether a batch is the first of a leader epoch. Returns false for the first batch of the log. Must be
-   * called once for each batch, in order.
+   * Returns true if a batch begins a leader epoch, unless it is the first batch of the log. The method keeps state, so
+   * it must be called once for each batch, in order.
    */
   #beginsEpoch({ baseOffset, partitionLeaderEpoch }: BatchView): boolean {
     if (partitionLeaderEpoch === this.#copiedEpoch) return false;
@@ -320,7 +321,7 @@ class Compaction {
     const reader = new BatchReader(this.#log, segment, { from: 0, windowBytes: this.#bufferBytes });
     while (yield* this.#fill(reader)) {
       while (reader.next()) {
-        // The loop yields after each call to the filter, because each call can be slow for a large batch.
+        // Yields after each call to the filter, because a call can take long for a large batch.
         const { batch } = reader;
         yield;
         yield* outcomeOf(filter.begin(batch));

@@ -1,7 +1,9 @@
 /**
- * Reads the transaction markers in a part of a log, to tell which transactions were aborted. Compaction removes aborted
- * records at once, and keeps the earlier values of their keys. A marker counts only when it is durable, because the
- * transaction could end differently if a crash lost the marker.
+ * Tells compaction which transactions were aborted, by reading the transaction markers in the log. Compaction removes
+ * an aborted record immediately, and keeps the earlier value of that record's key.
+ *
+ * Markers that are not durable yet are ignored. A crash could lose such a marker, and the transaction could then end
+ * with a different outcome.
  */
 
 import { addTo, partitionPoint } from "../../core/collections/lists.ts";
@@ -29,7 +31,8 @@ export class TxnOutcomes {
   }
 
   /**
-   * Reads all markers of `log` from `offset` on, because a transaction may end long after it began. Throws DiskError.
+   * Reads the transaction markers from `offset` on. It does not stop where the compacted range ends, because a marker
+   * may come long after the records of its transaction. Throws DiskError.
    */
   static *load(log: PartitionLog, offset: number, quota: ByteQuota | undefined): Steps<TxnOutcomes> {
     const outcomes = new TxnOutcomes(offset);
@@ -70,8 +73,8 @@ export class TxnOutcomes {
   }
 
   /**
-   * Returns true if `batch` holds transactional records and lies in the range for which markers were loaded. An earlier
-   * pass has already handled the batches before that range.
+   * Returns true if `batch` holds transactional records that have not been compacted yet. Markers are loaded only for
+   * those records.
    */
   #isOfTxn(batch: BatchView): boolean {
     return batch.isTransactional && !batch.isControl && batch.lastOffset >= this.#from;

@@ -16,7 +16,10 @@ import { baseName, join } from "../files/paths.ts";
 import { isAboutRemoved, type Segment } from "../segments/segment.ts";
 import { checkSegment, firstDamage, type SegmentFindings } from "./segment_check.ts";
 
-/** The minimum read speed within a segment, in bytes per millisecond, so that no file stays open for long. */
+/**
+ * The scrubber reads a segment at least this fast, in bytes per millisecond. A slower read would keep the file open for
+ * too long.
+ */
 const MIN_BYTES_PER_MS = 4096;
 /** The shortest throttling pause while one segment is being read. */
 const PAUSE_MS = 100;
@@ -52,7 +55,7 @@ export class Scrubber {
     this.#creditedMs = context.clock.monotonicMs();
   }
 
-  /** Checks the segments that have become due since the last call. Throws DiskError. */
+  /** Checks the next segments, as many as the read budget allows. The budget grows with time. Throws DiskError. */
   async run(options: ScrubOptions): Promise<void> {
     const nowMs = this.#context.clock.monotonicMs();
     const passedMs = nowMs - this.#creditedMs;

@@ -45,8 +45,8 @@ export interface SegmentFindings {
 
 export interface SegmentCheckOptions {
   /**
-   * Returns true if a gap that only skips offsets, without invalid bytes, should be reported. The filter is needed
-   * because a compacted segment may have millions of harmless gaps.
+   * Selects which offset gaps without invalid bytes are reported; by default none. A compacted segment may have
+   * millions of such gaps, which are harmless.
    */
   readonly isWanted?: (gap: OffsetRange) => boolean;
   /** Called with the position that the check has reached. */
@@ -73,8 +73,8 @@ export function* checkSegment(
       if (log.integrity.hasGivenUp({ from, to })) placeholders.push({ from, to });
       else fault ??= WRONG_OFFSET;
     }
-    // Batches that only repeat earlier offsets (KAFKA-3919) do not count as a fault, because no records are missing. A
-    // repair leaves these batches in the file.
+    // `fault` is null if the batches only repeat earlier offsets (KAFKA-3919), because no records are missing then. A
+    // repair leaves such batches in the file.
     if (fault !== null) gaps.push({ from, to, position, endPosition, fault });
     else if (from < to && isWanted({ from, to })) {
       gaps.push({ from, to, position, endPosition: position, fault });

@@ -41,8 +41,8 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Returns whether the file's entries differ from the current ones. If `logEndOffset` is given, the comparison ignores
-   * epochs without records. Such epochs are dropped anyway when the log is opened.
+   * Returns true if the entries differ from those in the checkpoint file. Epochs that start at or after `logEndOffset`
+   * are ignored: they have no records, so they are dropped anyway when the log is opened.
    */
   isUnsaved(logEndOffset = Infinity): boolean {
     const written = (entries: readonly EpochEntry[]) =>
@@ -69,8 +69,10 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Records that `epoch` begins at `startOffset`. Does nothing if that epoch is already known to begin earlier.
-   * Replaces conflicting entries. An entry conflicts if it has the same or a later epoch, or if it begins at or after
+   * Records that `epoch` begins at `startOffset`. Does nothing if `epoch` is already the latest epoch and begins at or
+   * before that offset.
+   *
+   * Conflicting entries are removed first: those with an epoch >= `epoch`, and those with a start offset >=
    * `startOffset`.
    */
   assign(epoch: number, startOffset: number): void {
@@ -96,8 +98,8 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Sets the epoch of an offset range (`from` up to `to`) in the middle of the log. Does nothing if an entry after that
-   * range has a lower epoch.
+   * Changes the epoch of the offsets from `from` to `to`, in the middle of the log. Does nothing if later offsets have
+   * a lower epoch, because epochs must not decrease.
    */
   correct({ epoch, from, to }: { readonly epoch: number; readonly from: number; readonly to: number }): void {
     const following = { epoch: this.epochAt(to), startOffset: to };
@@ -109,8 +111,8 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Inserts `entries` before the existing entries. Does nothing if the last epoch in `entries` is newer than the first
-   * existing epoch. If an epoch is in both lists, the start offset from `entries` is used.
+   * Inserts `entries` before the existing entries. Does nothing if the epochs would then decrease. If `entries` ends
+   * with the first existing epoch, that epoch gets its start offset from `entries`.
    */
   prepend(entries: readonly EpochEntry[]): void {
     const known = this.#entries;
@@ -131,7 +133,7 @@ export class LeaderEpochCache {
     if (requestedEpoch > last.epoch) return UNKNOWN_EPOCH_END;
     let next = entries.length - 1;
     while (next > 0 && entries[next - 1]!.epoch > requestedEpoch) next--;
-    // An epoch that is older than all known ones ends where the oldest known epoch begins.
+    // If `requestedEpoch` is older than all known epochs, its end offset is the start offset of the oldest known epoch.
     const epoch = next === 0 ? requestedEpoch : entries[next - 1]!.epoch;
     return { epoch, endOffset: entries[next]!.startOffset };
   }

@@ -8,8 +8,8 @@ import type { PartitionLog } from "../partition_log.ts";
 
 const CLOSED_AT_ONCE = 16;
 /**
- * The minimum number of logs for which shutdown shares syncs between logs, which is faster. In this mode, up to
- * `CLOSED_TOGETHER` logs are closed at a time.
+ * With at least this many logs, shutdown uses one sync for many logs, which is faster. It then closes up to
+ * `CLOSED_TOGETHER` logs at a time.
  */
 const SHARED_SYNC_LOGS = 200;
 const CLOSED_TOGETHER = 1024;
@@ -66,8 +66,8 @@ export async function closeDirectories(
 }
 
 /**
- * Switches the disk to a mode in which many logs share one sync. Returns false if there are too few logs, or if the
- * disk cannot enter that mode in time.
+ * Calls `Disk.syncTogether`, after which one sync covers the files of many logs. Returns false if there are too few
+ * logs to benefit, or if the disk cannot enable this by `endMs`.
  */
 async function syncTogether(
   { clock, disk, timers }: LogContext,

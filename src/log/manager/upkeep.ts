@@ -23,8 +23,8 @@ export interface UpkeepIntervals {
    */
   readonly checkpointIntervalMs?: number;
   /**
-   * The recovery point checkpoint is saved early, without waiting for its interval, after this many bytes of rolled
-   * segments have been synced; 256 MiB by default.
+   * After this many bytes of rolled segments have been synced, the recovery points are saved without waiting for
+   * `checkpointIntervalMs`. Default: 256 MiB.
    */
   readonly checkpointBytes?: number;
   /** `replica.high.watermark.checkpoint.interval.ms`; 5 s by default. */
@@ -59,8 +59,8 @@ export function startUpkeep(
     log.rollIfOld();
     if (unflushedMs(log, clock) >= log.config.flushMs) void log.flush();
   });
-  // Saves the recovery points early when much data was written. A busy node writes tens of gigabytes in one checkpoint
-  // interval, and recovery would have to read all of it.
+  // Saves the recovery points before their interval has passed if much data was written. A busy node writes tens of
+  // gigabytes per interval, and after a crash, recovery would have to read all of that data.
   let savedBytes = 0;
   const saveRecoveryPointsEarly = async () => {
     if (activity.settledBytes - savedBytes < checkpointBytes) return;
@@ -87,9 +87,11 @@ function* eachLog(logs: OpenLogs, task: (log: PartitionLog) => void): PlainSteps
 }
 
 /**
- * Flushes logs that were not flushed for a while. This limits how much data recovery must scan after a power cut.
- * Flushing one log at a time is fast enough: the operating system has already written most of the data, and no client
- * is waiting. Also saves each log's list of segments (its inventory file) if that list is out of date.
+ * Flushes the logs that were not flushed for a while, so that recovery has less data to scan after a power cut. Also
+ * saves each outdated inventory file (a log's list of segments).
+ *
+ * Logs are flushed one at a time. That is fast enough, because the operating system has already written most of the
+ * data, and no client is waiting.
  */
 async function flushOld({ context, logs, scheduler }: UpkeepParts): Promise<void> {
   for (const log of logs.values()) {

@@ -92,8 +92,8 @@ export class ProducerEntry {
   }
 
   /**
-   * Reconstructs the state that the producer had before `offset`, from its remembered batches. Returns null if it has
-   * remembered batches but none of them ends before `offset`. The producer may not have existed at that point.
+   * Reconstructs the state that the producer had before `offset`, from the batches in `batches`. Returns null if there
+   * are batches and all of them end at or after `offset`, because the producer may not have existed earlier.
    */
   before(offset: number): ProducerEntry | null {
     const then = this.copy();
@@ -114,9 +114,10 @@ export class ProducerEntry {
   }
 
   /**
-   * Writes the producer to a snapshot, with one entry per remembered batch, oldest first. So a retry of any of these
-   * batches is still detected after a restart. Kafka itself writes only one entry per producer. When Kafka reads
-   * several entries for a producer, it uses the last one.
+   * Writes the producer to a snapshot, with one entry for each batch in `batches`, oldest first. After a restart, a
+   * retry of any of these batches is then still detected as a duplicate.
+   *
+   * Kafka writes only one entry per producer, but it can read this snapshot: it uses the producer's last entry.
    */
   writeTo(snapshot: ProducerSnapshotWriter): void {
     const { producerId, producerEpoch, coordinatorEpoch, currentTxnFirstOffset, lastTimestampMs } = this;

@@ -32,9 +32,10 @@ export interface CompletedTxn {
 }
 
 /**
- * Tracks a pending verification request. The request asks the transaction coordinator whether the partition is part of
- * the transaction (KIP-890). If a marker arrives before the response, this guard becomes invalid. Otherwise the batch
- * that waits for the response would begin a transaction that never ends.
+ * Tracks a batch that waits for the coordinator to confirm that this partition is part of its transaction (KIP-890).
+ *
+ * If the transaction's end marker arrives during the wait, the guard becomes invalid and the batch is rejected.
+ * Appending the batch after the marker would open a transaction that never ends.
  */
 export interface VerificationGuard {
   readonly producerId: Long;
@@ -198,8 +199,10 @@ export class ProducerState {
   }
 
   /**
-   * Starts or joins the verification of a producer's transaction, and returns its guard. Returns null if the
-   * transaction is already open in this log, because no verification is needed then.
+   * Registers that a batch waits for the coordinator to verify its transaction. Returns the guard to pass to {@link
+   * checkVerified} afterwards. Batches with the same producer id and epoch share one guard.
+   *
+   * Returns null if the transaction is already open in this log, and so needs no verification.
    */
   startVerification(
     producerId: Long,
@@ -221,8 +224,8 @@ export class ProducerState {
   }
 
   /**
-   * Checks a transactional batch after the coordinator has verified it. Returns the error, or null if the batch may be
-   * appended. `guard` is null if verification was skipped because the transaction was open.
+   * Checks a transactional batch after the coordinator has verified its transaction. Returns the error, or null if the
+   * batch may be appended. `guard` is the result of {@link startVerification}.
    */
   checkVerified(batch: BatchView, guard: VerificationGuard | null): ProducerFault | null {
     const { producerId, producerEpoch, baseSequence } = batch;
@@ -290,8 +293,8 @@ export class ProducerState {
     entry.addBatch(batch, lastOffset);
     if (!batch.isTransactional) return null;
     if (this.#guards.size > 0) this.#guards.delete(producerId);
-    // An empty batch does not open a transaction. Earlier versions of compaction could keep an empty transactional
-    // batch but remove its marker, so that transaction would never end.
+    // An empty batch must not open a transaction, because its end marker may be missing. Earlier releases could remove
+    // the marker during compaction and keep the empty batch. The transaction would then stay open forever.
     if (entry.currentTxnFirstOffset < 0 && batch.recordsCount > 0) {
       entry.currentTxnFirstOffset = firstOffset;
       this.#ongoing.set(producerId, firstOffset);
@@ -367,9 +370,9 @@ export class ProducerState {
   }
 
   /**
-   * Encodes the producer state as it was before `offset`. This is used for a copy of the log that starts at that
-   * offset. With this state, the copy can detect duplicates of earlier batches. The copy derives all later state from
-   * its own batches. Returns no bytes if no producer wrote before `offset`.
+   * Encodes the producer state as it was before `offset`. Returns an empty array if no producer wrote before `offset`.
+   *
+   * A copy of the log that starts at `offset` needs this state to detect duplicates of earlier batches.
    */
   encodeBefore(offset: number): Uint8Array {
     const earlier = [...this.#producers.values()].flatMap((entry) => entry.before(offset) ?? []);
@@ -401,9 +404,11 @@ const NOT_SEARCHED = -2;
 const LAST_EPOCH = 32767;
 
 /**
- * Called for a marker that has the producer's current epoch. Returns true if the marker is late and would end the wrong
- * transaction. In transaction version 2, a marker has a higher epoch than the transaction that it ends. So an open
- * transaction with the marker's epoch is a later transaction. If no transaction is open, the marker is a harmless
+ * Returns true if a marker arrives late and would end the wrong transaction. Call this only if the marker's epoch
+ * equals the producer's current epoch.
+ *
+ * In transaction version 2, a marker has a higher epoch than the transaction that it ends. An open transaction with the
+ * same epoch as the marker must therefore be a later transaction. If no transaction is open, the marker is just a
  * retry.
  */
 function isOfLaterTxn(entry: ProducerEntry): boolean {

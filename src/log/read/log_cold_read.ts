@@ -34,7 +34,8 @@ export async function loadRecords(
       log.noteDamage(`at offset ${fetchOffset}: ${bytes.fault}`, bytes.offset ?? fetchOffset);
       return CORRUPT;
     }
-    // Reads again if damage was found or repaired meanwhile, because this read may have skipped the damaged records.
+    // Damage was found or repaired while this read was running. The read may have skipped the damaged records, so it is
+    // repeated.
     if (
       repairs !== log.integrity.repairs ||
       (log.integrity.unreadableFrom(fetchOffset)?.from ?? Infinity) < options.upTo

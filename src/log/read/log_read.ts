@@ -11,9 +11,11 @@ export interface ReadOptions {
   /** Return the first batch even when it alone is larger than `maxBytes` (KIP-74). */
   readonly minOneBatch: boolean;
   /**
-   * Whether to skip the empty batches that compaction leaves; false by default. Consumers need this: if a response has
-   * only empty batches, some consumers fail, and others advance by just one offset. Followers must not use it, because
-   * they need the empty batches. Empty batches are skipped only if a batch with records follows.
+   * Whether to skip the empty batches that compaction leaves; false by default. They are skipped only if a batch with
+   * records follows.
+   * - Set it for consumers. If a response has only empty batches, some consumers fail, and others advance by just one
+   *   offset.
+   * - Do not set it for followers, which must copy the empty batches too.
    */
   readonly skipEmptyBatches?: boolean;
   /**

@@ -1,7 +1,8 @@
 /**
- * Validates data from a file before it is sent, because a disk may return different bytes than were written. Consumers
- * cannot be relied on for this. Some of Kafka's consumers never check the checksum, and no checksum covers offsets and
- * leader epochs.
+ * Validates the batches that were read from a file before they are sent, because a disk can return corrupt data.
+ *
+ * Consumers would not always notice the corruption: some of them never verify the checksum, and the checksum does not
+ * cover base offsets and leader epochs.
  */
 
 import { BatchView, checkFrame, headerBytes, verifyBatch } from "../../records/batch.ts";
@@ -25,9 +26,10 @@ export interface BatchesWanted {
 }
 
 /**
- * Verifies the batches in `bytes`. Returns the position where they end, or a description of the damage. One damaged
- * batch fails the whole read, including the valid batches before it. The damaged batch may be an abort marker, and
- * those earlier batches may belong to the aborted transaction.
+ * Verifies the batches in `bytes`. Returns the position where they end, or a description of the damage.
+ *
+ * If one batch is damaged, the valid batches before it are not returned either. The damaged batch could be an abort
+ * marker, and a consumer would then read the aborted records as if they were committed.
  */
 export function endOfSound(bytes: Uint8Array, wanted: BatchesWanted): number | string {
   const { from, upTo, remaining, endOffset, epochs } = wanted;
@@ -41,9 +43,8 @@ export function endOfSound(bytes: Uint8Array, wanted: BatchesWanted): number | s
     if (end > from) {
       const leavesGap = firstOffsetOf(batch, nextOffset) > nextOffset;
       const following = leavesGap ? offsetAt(bytes, end + batch.sizeBytes, remaining) : null;
-      // A batch after an offset gap may have a corrupt base offset, and only the next batch's header can reveal that.
-      // If that header is not in the buffer, the result ends before this batch. The next read starts at this batch and
-      // checks it.
+      // This batch follows an offset gap, so checking its base offset needs the header of the next batch. If that
+      // header is not in the buffer, the result ends before this batch, and the next read checks it.
       if (following === undefined) break;
       if (isMisplaced(batch, { from: nextOffset, to: endOffset }, following)) break;
     }
@@ -56,9 +57,11 @@ export function endOfSound(bytes: Uint8Array, wanted: BatchesWanted): number | s
 }
 
 /**
- * Returns the base offset of the batch at position `at`. Returns null if no batch is there. Returns undefined if the
- * batch's header is not in `bytes`. `remaining` is the number of bytes from the start of `bytes` to the end of the
- * segment.
+ * Returns the base offset of the batch at position `at`, or:
+ * - null if no batch is there;
+ * - undefined if the batch's header is not in `bytes`.
+ *
+ * `remaining` is the number of bytes from the start of `bytes` to the end of the segment.
  */
 export function offsetAt(bytes: Uint8Array, at: number, remaining: number): number | null | undefined {
   if (at < remaining && bytes.length - at < headerBytes(remaining - at)) return undefined;

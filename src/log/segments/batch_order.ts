@@ -1,7 +1,7 @@
 /**
- * Detects batches with wrong offsets. No checksum covers a batch's base offset, so a checksum cannot reveal corruption
- * of that field. Some logs also have decreasing offsets because of KAFKA-3919. A batch with wrong offsets stays on the
- * disk, and all readers skip it.
+ * Detects batches with wrong offsets. Such a batch stays on the disk, and all readers skip it. There are two causes:
+ * - The batch's base offset is corrupt. The checksum does not cover that field.
+ * - The offsets in the log decrease, because of the Kafka bug KAFKA-3919.
  */
 
 import type { BatchView } from "../../records/batch.ts";
@@ -26,9 +26,11 @@ export function firstOffsetOf({ baseOffset, isWrapper }: BatchOffsets, from: num
 }
 
 /**
- * Returns true if a batch has wrong offsets. Correct offsets lie after the preceding batches and before the end of the
- * segment. `followingOffset` is the base offset of the next batch, or null. It is used only if there is an offset gap
- * before the checked batch.
+ * Returns true if a batch has wrong offsets. Correct offsets lie between `from` (the end of the preceding batches) and
+ * `to` (the end of the segment).
+ *
+ * `followingOffset` is the base offset of the next batch, or null. It is needed only if `batch` does not start at
+ * `from`.
  */
 export function isMisplaced(
   batch: BatchOffsets,
@@ -38,8 +40,9 @@ export function isMisplaced(
   const { baseOffset, lastOffset, lastOffsetDelta } = batch;
   if (baseOffset < from || lastOffsetDelta < 0 || lastOffset >= to) return true;
   if (firstOffsetOf(batch, from) === from) return false;
-  // There is an offset gap before this batch. Its base offset is wrong if the next batch goes back to an offset at or
-  // below `lastOffset`, and this batch would fit between `from` and the next batch.
+  // The batch starts after an offset gap, so its base offset may be too high. It counts as wrong if both are true:
+  // - The next batch starts at or below this batch's last offset.
+  // - This batch's records would fit between `from` and the start of the next batch.
   return followingOffset !== null && followingOffset <= lastOffset &&
     lastOffsetDelta < followingOffset - from;
 }
@@ -66,8 +69,8 @@ export class MisplacedBatches {
   }
 
   /**
-   * Returns true if one of the collected batches may hold the records of `gap`: its offsets overlap the gap, or it is
-   * small enough to fit into the gap. Also clears the collected batches.
+   * Returns true if the offsets of `gap` may belong to one of the collected batches. That is possible if a batch
+   * overlaps the gap, or is small enough to fit into it. The call also clears the collection.
    */
   mayFill({ from, to }: OffsetGap): boolean {
     const hasRoom = this.#smallestDelta < to - from;

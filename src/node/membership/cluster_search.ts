@@ -40,7 +40,9 @@ export interface ClusterSearchOptions extends ClientConnectionOptions {
   readonly logger: Logger;
   /** The name of the config that lists the nodes to contact, for error messages. Default: `cluster.join`. */
   readonly setting?: string;
-  /** The network and login to use if a contacted node is a broker. By default, the same as for controllers. */
+  /**
+   * The network and login for contacting a broker. By default, brokers are contacted in the same way as controllers.
+   */
   readonly brokers?: PeerAccess;
 }
 

@@ -85,8 +85,8 @@ export async function findMembership(
 }
 
 /**
- * Returns the name of the config that lists the nodes to ask about the cluster. This is normally `cluster.join`. It is
- * `controller.quorum.bootstrap.servers` if the node has to get the cluster id from those controllers.
+ * Returns the name of the config that lists the nodes to contact at startup. Normally this is `cluster.join`. A new
+ * node that has no other way to learn the cluster id uses `controller.quorum.bootstrap.servers`.
  */
 function memberSetting(config: BrokerConfig, existing: MetaProperties | null) {
   const isToldApart = existing !== null || config.get("cluster.id") !== null ||
@@ -95,9 +95,9 @@ function memberSetting(config: BrokerConfig, existing: MetaProperties | null) {
 }
 
 /**
- * Asks the nodes in `members` about their cluster. On the first start, it waits for a response and throws after a
- * timeout. On later starts, it tries once and returns null on failure, because the node can rely on its own metadata
- * log.
+ * Asks the nodes in `members` about their cluster.
+ * - On this node's first start, retries until a node responds. Throws after a timeout.
+ * - On later starts, tries once and returns null if no node responds. This node can then use its own metadata log.
  */
 async function lookFor(
   members: readonly Address[],
@@ -115,8 +115,10 @@ async function lookFor(
 }
 
 /**
- * Returns the node's roles. If no roles are configured, the node is both broker and controller, with two exceptions. It
- * is only a broker if a configured voter list does not contain it, or if the cluster already has enough voters.
+ * Returns the node's roles. If no roles are configured, the node is both broker and controller. In two cases it is only
+ * a broker:
+ * - A voter list is configured, and the node is not in it.
+ * - No voter list is configured, and the cluster already has enough voters.
  */
 function rolesOf(config: BrokerConfig, joining: ClusterFacts | null): readonly string[] {
   const roles = config.get("process.roles");
@@ -128,9 +130,10 @@ function rolesOf(config: BrokerConfig, joining: ClusterFacts | null): readonly s
 }
 
 /**
- * Returns the id of this node. If no id is configured or stored, uses the highest id in the cluster plus one. A new
- * broker registers with the controller at once, and tries the next id if that id is taken. So two brokers that join at
- * the same time get different ids.
+ * Returns the id of this node. If no id is configured or stored, the node takes the highest id in the cluster plus one.
+ *
+ * Two brokers that join at the same time may choose the same id. So a new broker registers with the controller
+ * immediately, and tries the next id if its choice is taken.
  */
 export async function nodeIdOf(
   config: BrokerConfig,
@@ -214,8 +217,8 @@ function hasJoined({ joining, notes }: Membership): boolean {
 
 /** Returns the controller port and addresses to save for the next start. */
 export function notesOf(membership: Membership, controllerPort: number): NodeNotes {
-  // Saves controller addresses only if this node joined an existing cluster. A node that created its cluster finds the
-  // other controllers in its metadata log. It must ignore a --join option on a later start.
+  // A node that created its cluster saves no controller addresses. It finds the other controllers in its metadata log,
+  // and must ignore a --join option on a later start.
   const controllers = hasJoined(membership) ? membership.controllers : [];
   return { ...membership.notes, controllerPort, controllers };
 }

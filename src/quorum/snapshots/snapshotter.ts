@@ -39,8 +39,8 @@ export class Snapshotter {
   }
 
   /**
-   * Adds the size of a committed batch to the bytes written since the last snapshot. Also stores the voter set and
-   * kraft.version from `control`. This method is called for a loaded snapshot, too.
+   * Called for each committed batch and for a loaded snapshot. Counts `sizeBytes` toward the next snapshot, and
+   * remembers the latest voter set and kraft.version from `control`.
    */
   onCommitted(sizeBytes: number, control: ControlSummary | null): void {
     this.#bytesSince += sizeBytes;
@@ -86,11 +86,11 @@ export class Snapshotter {
     const id: OffsetAndEpoch = { offset: (image.offset + 1) as Offset, epoch: image.epoch };
     const content = { records: snapshotRecords(image), control: this.#controlRecords() };
     const bytes = await encodeSnapshot(image, platform, content);
-    // Flushes the log up to the snapshot's offset before the snapshot is written. Recovery at startup does not check
-    // the log below a snapshot. So records lost there in a crash would leave an undetected gap, which would make the
-    // later records unusable.
+    // The log must be flushed up to the snapshot's offset before the snapshot is written. Otherwise a crash could leave
+    // a gap below that offset, where recovery does not check the log. The undetected gap would make the later records
+    // unusable.
     //
-    // The records are committed, but may still be unflushed on this node: the other voters can commit without it.
+    // Even committed records may be unflushed here, because the other voters can commit them without this node.
     if (!await log.flushedTo(id.offset)) {
       throw new Error(`the metadata log is not flushed to disk up to offset ${id.offset}`);
     }

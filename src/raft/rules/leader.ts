@@ -116,15 +116,17 @@ export function pollLeader(replica: Replica, leader: LeaderState): boolean {
 }
 
 /**
- * Advances the high watermark to the offset that is durable on a majority of the voters. The majority must have a
- * record of the current epoch. Until then, a later leader could still overwrite the records of earlier epochs (Raft
- * section 5.4.2, figure 8). The leader counts its own flushed offset only if it is a voter (KIP-853).
+ * Advances the high watermark to the offset that is durable on a majority of the voters. The leader's own log counts
+ * only if the leader is a voter (KIP-853).
+ *
+ * Nothing is committed until the majority has a record of the current epoch. Before that, a later leader could still
+ * overwrite the records of earlier epochs (Raft section 5.4.2, figure 8).
  */
 function advanceCommit(replica: Replica, leader: LeaderState): void {
   const { others, isVoting } = voterProgress(replica, leader);
   const areNamed = replica.voters.kraftVersion.version > 0;
-  // A voter does not count toward the commit while its directory id is unknown. Without that id, nobody would notice if
-  // the voter lost its disk. It could then vote for a candidate that lacks the committed records.
+  // A voter whose directory id is unknown does not count toward the majority. The directory id is what reveals that a
+  // voter has lost its disk. After an unnoticed loss, the voter could elect a leader that lacks committed records.
   const ends = others.map(({ voter, progress }) =>
     areNamed && voter.directoryId === ZERO_UUID ? offset(-1) : progress.logEndOffset
   );
@@ -139,8 +141,10 @@ function advanceCommit(replica: Replica, leader: LeaderState): void {
 }
 
 /**
- * Returns the latest time T such that a majority of the voters has contacted this leader at or after T. If the leader
- * is a voter, it counts toward the majority. Returns Infinity if the leader alone is a majority.
+ * Returns the last time at which this leader was in contact with a majority of the voters. That is, each voter of that
+ * majority has contacted the leader at or after this time.
+ *
+ * A leader that is a voter counts toward the majority. Returns Infinity if the leader alone is a majority.
  */
 export function majorityHeardMs(replica: Replica, leader: LeaderState): number {
   const { others, isVoting } = voterProgress(replica, leader);
@@ -203,9 +207,10 @@ export function leaderDeadlineMs(replica: Replica, leader: LeaderState): number 
 }
 
 /**
- * Sends EndQuorumEpoch to each voter that has not acknowledged it yet (KIP-595). The replica becomes unattached at the
- * role's deadline. During a shutdown, it does so as soon as all voters have acknowledged. Returns true if the role has
- * changed.
+ * Runs the periodic work of a leader that has resigned. Returns true if the replica's role has changed.
+ * - Sends EndQuorumEpoch to each voter that has not acknowledged it yet (KIP-595).
+ * - Changes to the Unattached role at `state.deadlineMs`. During a shutdown, the change happens as soon as all voters
+ *   have acknowledged.
  */
 export function pollResigned(replica: Replica, state: ResignedState): boolean {
   const isOver = state.unacknowledged.size === 0 && replica.shutdownDeadlineMs !== null;

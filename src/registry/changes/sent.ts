@@ -19,8 +19,9 @@ export interface SentSchema extends Omit<StoredSchema, "id" | "version" | "delet
   /** The schema id that the client specifies in import mode; null otherwise. */
   readonly id: number | null;
   /**
-   * The requested version number. With -1, the schema must match the newest version, or it becomes a new version. With
-   * null, it may match any version.
+   * The version number that the client requests. There are two special values:
+   * - null: any existing version with the same schema is a match.
+   * - -1: only the newest version can be a match. If its schema differs, a new version is created.
    */
   readonly version: number | null;
   /** Whether to normalize the schema's text. */
@@ -103,8 +104,8 @@ async function findNormalized(
 }
 
 /**
- * Like `find`, but for normalized Avro it treats 0.0 and 0 as equal. An earlier release normalized the default value
- * 0.0 to 0.
+ * Like `find`, but treats the numbers 0.0 and 0 as equal in a normalized Avro schema. This is needed for schemas from
+ * an earlier release, which normalized the default value 0.0 to 0.
  */
 export function findRegistered(
   text: SentSchema,

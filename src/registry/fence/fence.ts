@@ -17,8 +17,8 @@ import type { Job, JobLimits, Message, Reply, Task } from "./messages.ts";
 
 const MAX_HELPERS = 3;
 /**
- * The maximum number of helper processes that the jobs of one topic or subject may use at a time. All topics and
- * subjects whose jobs recently exceeded a time or memory limit share one such quota.
+ * The maximum number of helper processes that one topic or subject may use at a time. Topics and subjects that recently
+ * exceeded a time or memory limit are treated as a single topic: together, they get only this many.
  */
 const MAX_OF_PARTY = 2;
 const SUSPECT_MS = 60_000;

@@ -11,7 +11,9 @@ import type { TagEdit } from "./tag_edits.ts";
  * executable since the parent process started.
  */
 export const GREETING = `sluice ${VERSION} schema helper 1\n`;
-/** The prefix of the line that a helper prints on standard error when it exits at a limit. */
+/**
+ * A helper process that exceeds its time or memory limit prints a line with this prefix on standard error, and exits.
+ */
 export const LIMIT_MARK = "limit ";
 
 /** The limits of one job. */
@@ -39,7 +41,7 @@ export type RecordTask =
   /** Encodes the item from JSON. `messages` names the Protobuf message type for each schema of the job. */
   | { readonly kind: "encode"; readonly messages: readonly (string | null)[] };
 
-/** A task that runs on the job's first schema. A comparison task compares the first schema with the second. */
+/** The work that a job does. Most tasks use the job's first schema. Comparisons use its first and second schemas. */
 export type Task =
   | { readonly kind: "facts" | "tags" | "isSameInFull" | "incompatibilities" }
   | { readonly kind: "form"; readonly form: Form }

@@ -71,8 +71,8 @@ function messageAt(file: DescFile, path: readonly number[]): DescMessage {
 }
 
 /**
- * Finds the message type at an index that a client sent. If the index points to a map entry type, which no client
- * sends, then the client counts map entries differently. In that case, looks only at the other message types.
+ * Finds the message type for an index that a client sent. Clients never send map entry types. So if the index selects
+ * one, the client must count map entry types differently, and the index is applied to the list without them.
  */
 function messageFor(index: number, messages: readonly DescriptorProto[]): DescriptorProto | undefined {
   if (messages[index]?.options?.mapEntry !== true) return messages[index];

@@ -24,8 +24,8 @@ const NORMAL_BYTES = 64 * 1024;
  */
 const BUSY_BYTES = 512 * 1024;
 /**
- * The largest buffer, in bytes, that is allocated just because a frame's length field asks for it. For a larger frame,
- * the client must first send half this many bytes; then the buffer grows to the frame's full size.
+ * How many bytes the buffer may allocate for a frame whose content has not arrived yet. A larger frame gets its full
+ * size only after the client has sent `TRUSTED_BYTES / 2` bytes of it.
  */
 const TRUSTED_BYTES = 1024 * 1024 + 64 * 1024;
 /** Chunks up to this size, in bytes, are copied, which costs less than using them in place. */
@@ -71,10 +71,12 @@ export class ReceiveBuffer {
   }
 
   /**
-   * Takes ownership of a chunk from the network, and adds its bytes from position `from` to the received data. Returns
-   * the number of bytes added. If the buffer holds an incomplete frame, the method may add only the bytes that this
-   * frame needs. The caller then handles frames until {@link nextFrame} returns false, and calls this method again for
-   * the rest of the chunk.
+   * Adds the bytes of `chunk`, from position `from` on, to the received data. The buffer takes ownership of the chunk.
+   * Returns the number of bytes added.
+   *
+   * If the buffer already holds an incomplete frame, the method may add only the missing bytes of that frame. The
+   * caller must then handle frames until {@link nextFrame} returns false, and pass the rest of the chunk in another
+   * call.
    */
   accept(chunk: Uint8Array<ArrayBuffer>, from = 0): number {
     const held = this.#to - this.#from;
@@ -97,12 +99,13 @@ export class ReceiveBuffer {
   }
 
   /**
-   * Stops reading from the current network chunk, so that the chunk can be freed. Copies its unhandled bytes to the
-   * connection's reusable buffer, and returns false.
+   * Stops using the current network chunk. Normally, copies the chunk's unhandled bytes to the connection's reusable
+   * buffer and returns false. The caller may then free the chunk.
    *
-   * `isHeldBack` means that reading from the socket is paused. The buffer then gets no extra space for the rest of an
-   * incomplete frame. If more than half of the chunk is also unhandled, the method keeps the chunk as the new reusable
-   * buffer and returns true. The caller must then not free the chunk.
+   * `isHeldBack` means that reading from the socket is paused. It has two effects:
+   * - No space is allocated for the missing part of an incomplete frame.
+   * - If more than half of the chunk is unhandled, nothing is copied. The chunk becomes the reusable buffer, and the
+   *   method returns true. The caller must not free the chunk.
    */
   leaveChunk(isHeldBack = false): boolean {
     if (this.#own === null) return false;
@@ -125,8 +128,8 @@ export class ReceiveBuffer {
   }
 
   /**
-   * Returns the current buffer, so that it can be reused later. If the buffer is oversized, releases it to the pool and
-   * returns an empty buffer instead.
+   * Returns the buffer to keep for later reuse. That is normally the current buffer. An oversized buffer goes back to
+   * the pool instead, and the result is empty.
    */
   #spare(): Uint8Array<ArrayBuffer> {
     if (this.bytes.length <= NORMAL_BYTES) return this.bytes;
@@ -218,7 +221,7 @@ export class ReceiveBuffer {
   #wantedBytes(held: number, capacity: number): number {
     const frameBytes = held >= 4 ? 4 + this.frameLength : 0;
     if (frameBytes > capacity) {
-      // Grows the buffer to the frame's size with at most two allocations. Many small increases would allocate and copy
+      // The buffer reaches the frame's size in one or two steps. Growing it in many small steps would allocate and copy
       // several times as much memory.
       return held < TRUSTED_BYTES / 2 ? Math.min(frameBytes, TRUSTED_BYTES) : frameBytes;
     }

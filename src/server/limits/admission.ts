@@ -1,7 +1,9 @@
 /**
- * Decides which connections a server accepts when it has reached its connection limits. Other brokers must still be
- * able to connect, or their replicas would fall out of sync. The server can recognize a broker only by its first
- * request. So it accepts a few connections beyond the limits, and closes them if that request is not from a broker.
+ * Decides which connections a server accepts after it has reached its connection limits.
+ *
+ * Other brokers must still be able to connect, or their replicas would fall out of sync. But the server learns only
+ * from the first request whether a connection comes from a broker. So it accepts a few extra connections, and closes
+ * each one that turns out not to be from a broker.
  */
 
 import type { ByteReader } from "../../core/bytes/bytes.ts";

@@ -1,4 +1,4 @@
-/** The form in which an application writes object keys to its stores and repartition topics. */
+/** Normalizes record keys that are objects, before an application writes them to its stores and repartition topics. */
 
 import { isJson, jsonOf, sortedKey, storedText } from "./values.ts";
 
@@ -15,15 +15,16 @@ export function asJson(key: unknown): unknown {
 
 export class KeyForm {
   /**
-   * Whether the properties of object keys are sorted by name. If an application first ran without sorting, sorting must
-   * stay off. Sorting would change the bytes of keys, and so the partitions of existing rows.
+   * Whether the properties of a key object are sorted by name. This must stay false for an application that has already
+   * run without sorting. Sorting would change the bytes of its keys, and existing rows would then be in the wrong
+   * partitions.
    */
   isSorted = true;
   /** Called once, when sorting is off and the properties of a key have appeared in two different orders. */
   onTwoOrders: (key: string) => void = () => {};
   /**
-   * Maps each sorted list of property names to the order in which those properties were first seen. Null after a key
-   * with a different order was found, because no more checks are needed.
+   * For each set of property names, the order in which they first appeared in a key. The map's keys are the sorted
+   * names. Null once a different order was found, because the check then stops.
    */
   #orders: Map<string, string> | null = new Map();
 
@@ -33,8 +34,8 @@ export class KeyForm {
   }
 
   /**
-   * Normalizes a key that is serialized as JSON. If sorting is off, also checks whether its property order differs from
-   * earlier keys.
+   * Normalizes a key that is serialized as JSON. If properties are not sorted, also checks that the key has its
+   * properties in the same order as earlier keys.
    */
   ofJson(key: unknown): unknown {
     if (this.isSorted || typeof key !== "object" || key === null) return this.of(key);

@@ -71,7 +71,8 @@ export class VersionedStore<K, V> implements Store {
   get(key: K, asOfMs = Infinity): Timed<V> | null {
     const keyId = this.keys.idOf(key);
     let [version] = this.#until(keyId, Infinity);
-    // The latest value of a key never expires. So the history retention is checked only if an older version is needed.
+    // `asOfMs` is checked against the history retention only if the latest version is too new. The latest version
+    // itself never expires.
     if (version !== undefined && version.timestamp > asOfMs) {
       if (asOfMs < Math.max(0, this.#earliestMs)) return null;
       [version] = this.#until(keyId, asOfMs);
@@ -89,8 +90,8 @@ export class VersionedStore<K, V> implements Store {
     if (!this.#set(keyId, held, timestamp)) return "expired";
     this.#log(keyId, { held, timestamp });
     if (last === undefined || last.timestamp <= timestamp) return "latest";
-    // Writes the latest value to the changelog again, after the late value. Compaction keeps only the last record of a
-    // key, so that record must hold the latest value.
+    // The value just written is older than the key's latest value. Compaction keeps only the last record of each key in
+    // the changelog, so the latest value is written again to be that last record.
     this.#log(keyId, last);
     return "late";
   }

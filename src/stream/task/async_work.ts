@@ -6,7 +6,9 @@ export class AsyncWork {
   #openCount = 0;
   #wake = Promise.withResolvers<void>();
   #finishedCount = 0;
-  /** The value of `#finishedCount` at the last call of {@link isStuck}; -1 when the steps were idle. */
+  /**
+   * The value of `#finishedCount` at the last call of {@link isStuck}; -1 if no record was in progress at that call.
+   */
   #finishedBefore = -1;
 
   /** The timeouts of the steps that are running. */
@@ -33,7 +35,7 @@ export class AsyncWork {
     if (open < 0 || full < 0) this.wake();
   }
 
-  /** Whether the steps have had records in progress since the last call, but have finished none of them. */
+  /** True if records were already in progress at the previous call, and no record has finished since then. */
   isStuck(): boolean {
     const isStuck = !this.isIdle && this.#finishedBefore === this.#finishedCount;
     this.#finishedBefore = this.isIdle ? -1 : this.#finishedCount;

@@ -1,4 +1,4 @@
-/** Problems that do not fail a record, but may make results wrong. Hosts count them and warn. */
+/** Problems that do not fail a record, but may make results wrong. They are counted and reported as warnings. */
 
 import { textOf } from "../../core/bytes/bytes.ts";
 import { type AnySerde, jsonSerde, serdeOf, textSerde } from "../serdes/serde.ts";

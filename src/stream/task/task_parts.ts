@@ -9,8 +9,8 @@ import type { KeyValueStore } from "../stores/key_value_store.ts";
 import type { Store, StoreSpec } from "../stores/store.ts";
 
 /**
- * A saved time that is committed with the task's offsets, so that another instance can continue the task. It is -1
- * initially.
+ * A timestamp that is committed together with the task's offsets. An instance that takes over the task continues with
+ * this value. The initial value is -1.
  */
 export interface Mark {
   ms: number;
@@ -22,7 +22,8 @@ export interface TaskParts {
   readonly streamTimeMs: number;
   readonly wallMs: number;
   /**
-   * The source record that is being processed, and its topic. While a wall-clock timer runs, the record has no bytes.
+   * The source record that is being processed; `sourceTopic` is its topic. During the callback of a wall-clock timer,
+   * this is an empty record.
    */
   readonly source: SourceRecord;
   readonly sourceTopic: string;
@@ -32,7 +33,7 @@ export interface TaskParts {
   /** Returns the store of the {@link GlobalTable} with this name. */
   global<K, V>(name: string): KeyValueStore<K, V>;
   mark(name: string): Mark;
-  /** Returns the stream time of an operator. It is saved under `name` with the task's offsets. */
+  /** Returns the stream time of the operator `name`. This time is committed together with the task's offsets. */
   time(name: string): OperatorTime;
   /** Observes the timestamp of the record that a source has read. Throws when the timestamp is invalid. */
   see(timestamp: number): void;
@@ -57,11 +58,11 @@ export interface TaskParts {
   schedule(everyMs: number, clock: "stream" | "wall", act: (nowMs: number) => void): () => void;
   send(topic: string, record: SinkRecord): void;
   readonly work: AsyncWork;
-  /** Runs `act` on behalf of an earlier record. If `act` throws, the error counts as a failure of that record. */
+  /** Runs `act`, which continues the processing of an earlier record. If `act` throws, that record counts as failed. */
   resume(topic: string, record: SourceRecord, act: () => void): void;
   /**
-   * Wraps a step so that its failures are reported to the host. The caller can then continue with other records. The
-   * wrapper throws only if the failure ends the task.
+   * Wraps a step so that an error is reported as a failed record, and the caller can continue with other records. The
+   * wrapper throws only if the error must end the task.
    */
   guarded(step: Step): Step;
 }

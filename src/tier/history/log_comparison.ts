@@ -1,7 +1,9 @@
 /**
- * Compares stored segments with a local log. For a segment from the current controller term, comparing offsets and
- * leader epochs is enough. A segment from an earlier term may predate a restore of the cluster, and a restored cluster
- * reuses leader epochs for different records. So for such a segment, the CRC of a batch is compared too.
+ * Compares the segments in remote storage with a local log.
+ * - For a segment that was stored in the current controller term (see `store_terms.ts`), it is enough to compare
+ *   offsets and leader epochs.
+ * - For an older segment, the CRC of one batch is compared too. The cluster may have been restored since that segment
+ *   was stored, and a restored cluster reuses leader epochs for different records.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -29,8 +31,8 @@ export interface Divergence {
 }
 
 /**
- * Returns the stored segments whose records differ from the leader's log or lie beyond its end. `isCut` tells whether
- * the end of a segment has already been discarded. Throws StoreError.
+ * Returns the remote segments that diverge from the leader's log: their records differ, or they extend beyond the log's
+ * end. `isCut` must return true for a segment whose last records were already discarded. Throws StoreError.
  */
 export async function divergingSegments(
   segments: readonly SegmentEntry[],
@@ -43,8 +45,8 @@ export async function divergingSegments(
   const { log } = comparison;
   const found: Divergence[] = [];
   /**
-   * The controller terms whose stored records are known to match the log. Segments are checked newest first. If one
-   * batch matches, all earlier records from the same term match too, and need no CRC check.
+   * The controller terms whose remote records are known to match the log. Segments are checked newest first. Once one
+   * batch of a term has a matching CRC, the older segments of that term need no CRC check.
    */
   const matching = new Set([currentTerm]);
   const overlapping = segments.filter(({ endOffset }) => endOffset > log.logStartOffset);

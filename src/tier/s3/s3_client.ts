@@ -84,8 +84,8 @@ const CREDENTIALS_ENDED: ReadonlySet<string> = new Set([
   "TokenRefreshRequired",
 ]);
 /**
- * The client corrects its time if its clock differs from the service's clock by at least this much. Services tolerate
- * smaller differences.
+ * If the local clock and the service's clock differ by at least this much, the client adjusts the time in its requests.
+ * Services tolerate smaller differences.
  */
 const SKEW_MS = 60_000;
 const BACKOFF = { firstMs: 200, maxMs: 5_000 };

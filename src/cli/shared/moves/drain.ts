@@ -20,7 +20,10 @@ import { type Move, movesOfPlan } from "./moves.ts";
 export interface DrainOptions extends ValuesOf<typeof drainFlags> {
   /** Whether the broker is down. Such a broker is not cordoned, because cordoning needs a running broker. */
   readonly isDown?: boolean;
-  /** Partitions, as `topic-partition`, that cannot be moved because no replica is available. */
+  /**
+   * The partitions that the drain skips, because none of their replicas is available. Each is written as
+   * `topic-partition`.
+   */
   readonly givenUp?: ReadonlySet<string>;
 }
 

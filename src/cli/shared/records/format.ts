@@ -86,8 +86,8 @@ function templateParts(template: string, nullMarker: Uint8Array): RecordPrinter[
 }
 
 /**
- * Replaces the printers of the most common template, `%v`, by a single faster printer. Returns `parts` unchanged for
- * other templates.
+ * Optimizes the most common template, `%v`: returns one printer that writes both the value and the line break. For
+ * other templates, returns `parts` unchanged.
  */
 function joined(parts: RecordPrinter[], template: string, nullMarker: Uint8Array): RecordPrinter[] {
   if (template !== "%v") return parts;
@@ -140,8 +140,10 @@ function jsonPrinter(show: ShowBytes): RecordPrinter {
 
 /**
  * Embeds a record's value as JSON if the value is a JSON object, array, number or boolean. Any other value is printed
- * as text. This includes the JSON texts `"abc"` and `null`: if they were embedded, `sluice produce` would read them
- * back as `abc` without quotes and as a tombstone.
+ * as text.
+ *
+ * JSON strings and `null` are not embedded, because `sluice produce` would read them back as different values: `"abc"`
+ * would lose its quotes, and `null` would become a tombstone.
  */
 function embeddedJson(name: string, bytes: Uint8Array | null): object {
   const fields = jsonBytes(name, bytes);

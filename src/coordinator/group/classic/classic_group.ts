@@ -26,8 +26,8 @@ export interface MemberProtocol {
 }
 
 /**
- * Returns the size in bytes of the smallest metadata among a member's protocols. The member needs at least this much
- * space, whichever protocol the group selects.
+ * Each protocol of a member has its own metadata. Returns the size of the smallest metadata, in bytes. This is the
+ * minimum that the group must store for the member.
  */
 export function leastBytesOf(protocols: readonly MemberProtocol[]): number {
   let least = Infinity;
@@ -93,7 +93,7 @@ export function newMember(
 export interface InitialRebalance {
   /** The length of the current waiting period, in milliseconds. */
   delayMs: number;
-  /** The time by which the initial delay may still be extended when new members join. */
+  /** How much longer the initial delay may be extended for new members, in milliseconds. */
   remainingMs: number;
   newMemberAdded: boolean;
 }
@@ -120,7 +120,7 @@ export class ClassicGroup implements Group {
   awaitingJoinCount = 0;
   /** How many members support each protocol. */
   readonly protocolSupport = new Map<string, number>();
-  /** A lower bound for the total size of all members' metadata in bytes, whichever protocol is selected. */
+  /** The sum of {@link leastBytesOf} for all members: the minimum size of their metadata, in bytes. */
   leastMetadataBytes = 0;
   /** The topics that the members subscribe to; null if the broker cannot read the subscriptions. */
   subscribedTopics: ReadonlySet<string> | null = null;
@@ -154,7 +154,10 @@ export class ClassicGroup implements Group {
     return this.protocolType === CONSUMER_PROTOCOL_TYPE;
   }
 
-  /** Whether every member has a waiting JoinGroup request, and no issued member id is still waiting to be used. */
+  /**
+   * True if all members have sent their JoinGroup request and wait for the response. A client that got a member id with
+   * MEMBER_ID_REQUIRED must also have joined with that id.
+   */
   get hasAllMembersJoined(): boolean {
     return this.awaitingJoinCount === this.members.size && this.pendingJoin.size === 0;
   }

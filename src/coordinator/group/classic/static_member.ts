@@ -1,7 +1,9 @@
 /**
- * Handles a restarted static member, which rejoins without a member id (KIP-345). The member gets a new id and replaces
- * its old entry in the group. If nothing changes for the other members, there is no rebalance. A rejoining leader is
- * then told not to compute a new assignment (KIP-814).
+ * Handles a static member that has restarted and rejoins without a member id (KIP-345). The member gets a new id and
+ * replaces its old entry in the group.
+ *
+ * There is no rebalance if nothing changes for the other members. If the member is the leader, it is then told to skip
+ * the assignment (KIP-814).
  */
 
 import { assert } from "../../../core/assert.ts";
@@ -106,8 +108,9 @@ function persistReplacement(
     group,
     records: [groupMetadataRecord(group, assignments)],
     onSettled: (errorCode) => {
-      // Sends no response in two cases. If a rebalance has begun in the meantime, that rebalance sends the response. If
-      // the member was replaced again, it has already been fenced.
+      // The JoinGroup request needs no response from here in two cases:
+      // - A rebalance has begun during the append. The rebalance sends the response.
+      // - The member was replaced again during the append. It has already received a fencing error.
       if (group.state !== "Stable" || replacement.awaitingJoin !== waiting) return;
       if (errorCode === ErrorCode.NONE) {
         answerJoin(shard, group, replacement, () => replacedResponse(group, change, leaderBefore));
@@ -129,8 +132,8 @@ function replacedResponse(
   if (waiting.apiVersion >= SKIP_ASSIGNMENT_FROM) {
     return { ...response, skipAssignment: leads, members: leads ? joinedMembers(group) : [] };
   }
-  // Reports the leader's old member id as the leader, so that a restarted leader believes that it is a follower. Older
-  // clients do not support `skipAssignment`. As the leader, such a client would compute a new assignment that the group
-  // would ignore.
+  // This client is too old for `skipAssignment`. If it learned that it is the leader, it would compute a new
+  // assignment, which the group would ignore. So the response names the leader by its id from before the restart. A
+  // restarted leader has a new id, and therefore acts as a follower.
   return { ...response, leader: leaderBefore, members: [] };
 }

@@ -21,9 +21,10 @@ import { contentOf, newerFieldsOf, tagsJson, textOf, versionJson } from "../sche
 import { matchingSubjects, pageOf } from "./subjects.ts";
 
 /**
- * Returns the schema versions that have this `id`, from the context that `subject` specifies. If `subject` specifies no
- * context, all contexts are searched. A context counts as a match only if the id is registered there under the
- * subject's name.
+ * Returns the schema versions that have this `id`. `subject` selects the context to search:
+ * - If `subject` has no name part, its context is used.
+ * - Otherwise, the id must be registered under that name. If `subject` is in the default context, all contexts are
+ *   searched for the name.
  */
 function versionsWith(state: RegistryState, id: number, subject: string): readonly StoredSchema[] {
   const { context, name } = parseSubject(subject);

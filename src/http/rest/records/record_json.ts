@@ -153,8 +153,8 @@ export const storedRecord = named(
 export type RecordJson = Infer<typeof storedRecord>;
 
 /**
- * Converts a record to the JSON value that `jsonPieceSteps` serializes. The fields decoded with a schema are not
- * included. Long keys and values are not copied.
+ * Converts a record to a JSON value, without the fields that need decoding with a schema. Long keys and values are not
+ * copied, so the result must be serialized with `jsonPieceSteps`.
  */
 export function recordJson(record: FetchedRecord, place: TopicPartition, format: ValueFormat): RecordJson {
   const { offset, timestamp, key, value, headers } = record;

@@ -1,10 +1,11 @@
 /**
- * Runs callbacks after Deno has polled the network. Deno polls when its event loop is idle, and otherwise only every 61
- * iterations. The loop stays busy during long work, and while I/O threads keep returning results, for example when
- * thousands of small files are written.
+ * Runs callbacks after Deno has polled the network.
  *
- * To force a poll, this module runs 61 empty iterations, which takes half a millisecond. Waiting for a timer would take
- * four times as long. A timer would also not make the loop idle while I/O results keep arriving.
+ * While its event loop is busy, Deno polls only every 61 iterations. The loop is busy during long computations, and
+ * while I/O results keep arriving, for example when thousands of small files are written.
+ *
+ * This module forces a poll by running 61 empty iterations, which takes half a millisecond. A timer is not used: it
+ * would take four times as long, and arriving I/O results could still keep the loop busy.
  */
 
 /** After this many iterations of the event loop, Deno has certainly polled the network. */

@@ -23,9 +23,10 @@ export function makeEphemeralDirectory(disk: Disk): string {
 }
 
 /**
- * Removes a temporary directory if its broker was killed. A running broker holds the lock and has its process id in the
- * lock file. A broker that stops cleanly empties the file. So an unlocked file that still has a process id means that
- * the broker was killed.
+ * Removes a temporary directory if its broker was killed. The lock file shows the broker's state:
+ * - locked: the broker is running;
+ * - unlocked and empty: the broker stopped cleanly;
+ * - unlocked and with a process id: the broker was killed.
  */
 function removeAbandoned(path: string, disk: Disk): void {
   try {

@@ -69,8 +69,8 @@ class ServedConnection {
   }
 
   close(): void {
-    // Clears `isIdle`, so that the server does not close and count this connection again as an idle one. The connection
-    // stays in the server's list until its pending read fails.
+    // A closed connection stays in the server's list until its pending read fails. If it still looked idle, the server
+    // could close it and count it a second time.
     this.isIdle = false;
     this.#onLeft();
     this.#connection.close();

@@ -130,15 +130,15 @@ export function nodeProcess(): Process {
  * because a listener replaces the inherited signal setting.
  */
 function ignoresHangup(): boolean {
-  // Detects nohup through the environment variable `_`, in which a shell stores the program that it started. Node
-  // resets inherited signal settings, so they do not show whether SIGHUP was ignored.
+  // Node resets the signal settings that it inherits, so they may not reveal nohup. The environment variable `_` does:
+  // the shell sets it to the program that the shell started.
   if (/(^|\/)nohup$/.test(process.env["_"] ?? "")) return true;
   try {
     const [, mask] = /^SigIgn:\s*([0-9a-f]+)$/m.exec(fs.readFileSync("/proc/self/status", "utf8"))!;
     return (BigInt(`0x${mask}`) & 1n) === 1n;
   } catch {
-    // Only Linux has /proc/self/status, which lists the signals that a process ignores. Other systems use a guess:
-    // nohup redirects standard output and standard error, so nohup is assumed if neither is a terminal.
+    // This system has no /proc/self/status, which exists only on Linux. So guess: nohup redirects standard output and
+    // standard error. If neither is a terminal, assume that the process runs under nohup.
     return !isatty(1) && !isatty(2);
   }
 }

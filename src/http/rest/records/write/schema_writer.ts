@@ -141,8 +141,8 @@ function* partsOf(
       const writer = writers[part].get(choice)!;
       const original = originalOf(record, part);
       if (writer instanceof Problem) {
-        // The schema cannot be used, for example because this cluster lacks it. That is no error for a record that was
-        // read and is sent again, because its original bytes can be stored.
+        // The schema cannot be used, for example because this cluster does not have it. If the client sends back a
+        // record that it has read, the record includes its original bytes, and those are stored instead.
         if (original === null) throw writer;
         continue;
       }
