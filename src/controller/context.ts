@@ -88,12 +88,13 @@ export class ControllerContext {
   readonly random = (bound: number): number => this.platform.random.below(bound);
 
   /**
-   * Calls `plan`, which reads the metadata and returns the records to write, and then writes those records. If `plan`
-   * returns an error, nothing is written. Only one `plan` function runs at a time, even if it yields to the event loop.
-   * Each sees the records of all earlier calls.
+   * Changes the metadata. Calls `plan`, which reads the metadata and returns either records to write or an error.
+   * Resolves when these records and all earlier records are committed.
    *
-   * Resolves when the new records and all earlier records are committed. `what` is the name under which the metrics
-   * report the time that `plan` takes.
+   * Calls of `plan` never overlap, even if they yield to the event loop. Each call sees the records of all earlier
+   * calls.
+   *
+   * `what` is the metric label for the time spent in `plan`.
    */
   async write<T>(
     plan: (at: PlanPoint) => Plan<T> | Refusal | PlainSteps<Plan<T> | Refusal>,

@@ -69,7 +69,10 @@ function isSamePath(one: string, other: string): boolean {
   return one.replace(/\/+$/, "") === other.replace(/\/+$/, "");
 }
 
-/** Checks a directory that had replicas. Returns why it cannot be used, or null if it is usable. */
+/**
+ * Checks a directory that held replicas in an earlier run. Returns the reason why it is unusable now, or null if it is
+ * usable.
+ */
 function problemOf(disk: Disk, path: string): string | null {
   if (!disk.exists(`${path}/${META_PROPERTIES}`) && !hasLogs(disk, path)) return `it is empty now: ${HINT}`;
   try {
@@ -77,8 +80,8 @@ function problemOf(disk: Disk, path: string): string | null {
     return null;
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    // A lock held by another process is not a disk failure. Startup still fails later, when this node tries to take the
-    // lock.
+    // If another process holds the lock, the disk itself works, so this is not reported here. Startup fails later, when
+    // this node takes the lock.
     return error.code === "locked" ? null : error.message;
   }
 }
@@ -89,8 +92,8 @@ export function hasLogs(disk: Disk, directory: string): boolean {
 }
 
 /**
- * The advice in the message about a log directory that is unexpectedly empty. The disk may just be unmounted. Any data
- * that the node wrote to the empty mount point would be hidden when the disk is mounted again.
+ * The advice to the operator when a log directory is unexpectedly empty. The node does not simply use the directory,
+ * because its disk may only be unmounted. Mounting the disk later would then hide the newly written data.
  */
 const HINT =
   `mount its disk and start again; if the disk is lost, create an empty file ${META_PROPERTIES} in it`;
@@ -149,9 +152,10 @@ export async function openMetas(
 }
 
 /**
- * Checks that the metadata log is in the configured directory. A node that started without its metadata log would not
- * recognize the topics on its own disks. Throws {@link UsageError} if the metadata log is in another log directory.
- * Logs an error if partitions exist but the metadata log is missing.
+ * Checks that the metadata log is in the configured directory. Without that log, the node would not recognize the
+ * topics on its own disks.
+ * - Throws {@link UsageError} if the metadata log is in another log directory.
+ * - Logs an error if the metadata log is missing although partitions exist.
  */
 export function checkMetadataPlace({ logs, metadata }: NodeDirectories, disk: Disk, logger: Logger): void {
   if (disk.exists(`${metadata}/${METADATA_LOG}`)) return;

@@ -19,9 +19,12 @@ import type { NodeId } from "../core/ids.ts";
 import type { News, Standing } from "./types.ts";
 
 /**
- * The kinds of gossip messages. A `ping` requests an `answer`. An `answer` reports that the node in the field `about`
- * has responded; a helper node may forward it. An `ask` requests a helper to ping the node `about`. A `silence` reports
- * that the helper got no response. A `news` message carries only membership updates.
+ * The kinds of gossip messages:
+ * - `ping` requests an `answer`.
+ * - `ask` requests the recipient to ping the node `about` on the sender's behalf.
+ * - `answer` reports that the node `about` has responded. The recipient of an `ask` forwards it.
+ * - `silence` reports that the ping for an `ask` got no response.
+ * - `news` carries only membership updates.
  */
 export type MessageKind = "ping" | "answer" | "ask" | "silence" | "news";
 

@@ -21,7 +21,7 @@ const HELPER_TIMEOUT_FACTOR = 1.5;
  */
 const MAX_PINGED_SUSPECTS = 4;
 /**
- * The limit on pings in flight. At this limit, first pings to new members are delayed. Otherwise all responses of a
+ * New members get their first ping only while fewer than this many pings are in flight. Otherwise all responses of a
  * large cluster would arrive at once.
  */
 const MAX_FIRST_PINGS = 16;
@@ -59,8 +59,10 @@ function isPinged(circle: Circle, id: NodeId): boolean {
 }
 
 /**
- * Pings new members at once, outside the round-robin order. A member can be suspected only after it has responded once.
- * Without this early ping, a member that freezes right after its start would never be suspected.
+ * Pings new members at once, without waiting for their round-robin turn.
+ *
+ * The failure detector suspects only members that have responded at least once. This early ping gets that first
+ * response quickly. Otherwise a member that freezes soon after its start would never be suspected.
  */
 export function greet(circle: Circle): void {
   for (const member of circle.members) {
@@ -85,8 +87,8 @@ export function pursue(circle: Circle): void {
   for (const [number, probe] of circle.probes) {
     if (circle.nowMs < probe.deadlineMs) continue;
     if (probe.asker !== null) {
-      // Reports the timeout to the node that asked for this ping. The timeout is reported even if this node has never
-      // reached the target, because the asking node has reached the target before.
+      // Another node asked for this ping, so reports the timeout to that node. It does not matter whether the target
+      // has ever responded to this node: the asking node already knows that the target was reachable.
       circle.probes.delete(number);
       circle.send("silence", probe.asker.id, probe.target, probe.asker.number);
     } else if (probe.isIndirect) {
@@ -112,15 +114,15 @@ function askHelpers(circle: Circle, number: number, probe: Probe): void {
 function conclude(circle: Circle, { target, helperCount, witnesses }: Probe): void {
   const member = circle.members.get(target);
   if (member === undefined || !member.hasAnswered || member.standing === "dead") return;
-  // Helpers send a report even when they get no response. So if no helper reports, this node may be the one that is cut
-  // off.
+  // The nodes that were asked to ping the target report back even if their ping fails. If no report has arrived, this
+  // node's own network may be the problem.
   if (helperCount > 0 && witnesses.size === 0) circle.onSlow();
   suspect(circle, member, [circle.config.localId, ...witnesses]);
 }
 
 /**
- * Keeps pinging the suspected nodes that this node has failed to reach. A quorum voter (one of the `deciders`) also
- * pings the nodes that only other nodes suspect.
+ * Keeps pinging suspected nodes. An ordinary node pings only the suspects that it has itself failed to reach. A quorum
+ * voter (listed in `deciders`) also pings the nodes that others suspect.
  */
 export function pingSuspects(circle: Circle): void {
   const { config: { localId }, deciders } = circle;

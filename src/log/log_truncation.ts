@@ -52,7 +52,8 @@ export class LogTruncation {
   truncateTo(offset: number): Promise<void> {
     const { epochs, state } = this.#parts;
     if (offset >= state.logEndOffset) {
-      // Drops epochs in which this node was the leader but wrote nothing, because the next leader may not know them.
+      // No records need to be removed. But drops the leader epochs in which this node led without writing anything,
+      // because the next leader may not know these epochs.
       epochs.truncateFromEnd(state.logEndOffset);
       return Promise.resolve();
     }
@@ -69,7 +70,9 @@ export class LogTruncation {
     return this.#run(rebuildState(this.#log, this.#parts));
   }
 
-  /** Runs `task`, the segment swap of a compaction, and makes truncations wait until it ends. */
+  /**
+   * Blocks truncations while `task` runs. Compaction uses this while it replaces old segments with compacted segments.
+   */
   async holdOff<T>(task: () => Promise<T>): Promise<T> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#swapUnderWay = promise;
@@ -115,7 +118,8 @@ export class LogTruncation {
     if (offset <= segments.first.baseOffset) return yield* this.#emptyAt(offset);
     const segment = segments.list[segments.indexOf(offset)]!;
     const indexes = yield* waitFor(segments.ensureIndexes(segment, log.config.indexIntervalBytes));
-    // Starts the search at a batch that ends before `offset`. That batch stays, and its end gives the new end offset.
+    // Starts the scan at a batch that ends before `offset`. The scan must see the last batch that survives the
+    // truncation, because its end becomes the new log end offset.
     const from = indexes.offsets.positionFor(offset - 1);
     const point = yield* findCut(segment, { from, offset, endOffset: log.endOf(segment) });
     // Reports damage instead of truncating. The truncation point is unknown, and truncating earlier would remove
@@ -124,11 +128,11 @@ export class LogTruncation {
       return log.noteDamage(`no valid batch found before offset ${offset}`, segment.baseOffset);
     }
     const endOffset = point.nextOffset ?? segment.baseOffset;
-    // If the truncation removes the batch that contains the log start offset, the log is emptied and restarts at the
-    // log start offset. This prevents the reuse of lower offsets.
+    // The truncation would move the log end below the log start offset. Instead, empties the log and restarts it at the
+    // log start offset, so that lower offsets are never reused.
     if (endOffset < log.logStartOffset) return yield* this.#emptyAt(log.logStartOffset);
-    // True if damaged records lie between the last valid batch and `offset`. The caller did not ask to remove these
-    // records, so the log must remember that it should end at `offset`.
+    // True if damage makes the log end before `offset`, so that more records are removed than the caller asked for. The
+    // log then remembers `offset` as its expected end.
     const lacksRecords = (log.integrity.unreadableFrom(endOffset)?.from ?? Infinity) < offset;
     // Unseals the segment, which becomes the active one. Its indexes now stay in memory.
     segment.sealed = false;
@@ -162,8 +166,8 @@ export class LogTruncation {
     if (producers.length > 0) {
       yield log.context.disk.writeFileAtomic(offsetPath(log.directory, offset, SNAPSHOT_SUFFIX), producers);
     }
-    // Saves the new log start offset before removing segments. If a crash interrupts the removal, recovery then
-    // restarts the log at the same offset.
+    // Saves the new log start offset before removing segments. If the node crashes during the removal, recovery uses
+    // the saved offset as the start of the log.
     yield this.#begin(Math.min(offset, segments.first.baseOffset), { logStartOffset: offset });
     segments.remove(segments.list.toReversed(), log.config.fileDeleteDelayMs);
     const snapshots = snapshotsIn(log.context, log.directory);
@@ -176,9 +180,11 @@ export class LogTruncation {
   }
 
   /**
-   * Drops all in-memory state at or after `endOffset`, sets the log start offset if one is given, and saves the
-   * checkpoint files. The caller must wait for the promise before it removes records from the segment files. The saved
-   * offsets then never refer to removed records, even after a crash.
+   * The first step of a truncation. Drops the in-memory state from `endOffset` on, sets `logStartOffset` if given, and
+   * saves the checkpoint files.
+   *
+   * The caller must await this step before it changes the segment files. Otherwise, after a crash, the checkpoints
+   * could refer to removed records.
    */
   async #begin(
     endOffset: number,
@@ -195,7 +201,7 @@ export class LogTruncation {
     state.highWatermark = Math.min(state.highWatermark, endOffset);
     state.firstDirtyOffset = Math.min(state.firstDirtyOffset, endOffset);
     this.#log.integrity.onTruncated(endOffset, expectedEnd);
-    // Waits for the flusher, because a flush that began earlier may still write files that describe the truncated
+    // Waits for a running flush to end. That flush could otherwise write files that still describe the truncated
     // records.
     await flusher.idle();
     await this.#onCut();
@@ -246,8 +252,8 @@ function* findCut(
       return true;
     },
   });
-  // If the scan began at an index entry, the first scanned batch must end below `offset`. Otherwise the header of that
-  // batch is damaged.
+  // A scan that starts at an index entry must find at least one batch that ends below `offset`. If it finds none, the
+  // first batch's header is damaged.
   const isSound = result.fault === null && (nextOffset !== null || from === 0);
   return isSound ? { position: result.end, nextOffset } : null;
 }

@@ -113,8 +113,8 @@ export interface Disk {
    */
   setFilesAside?(count: number): number;
   /**
-   * An id of the current boot of the operating system, if known. While the id is unchanged, no written data has been
-   * lost, even if it was not synced. Killing a process loses no data, but a power cut may.
+   * Identifies the current boot of the operating system, if known. An unchanged id proves that no written data was
+   * lost, even unsynced data: such data survives a killed process, though not a power cut.
    */
   readonly bootId?: string | undefined;
   /**
@@ -153,10 +153,13 @@ export interface Disk {
   /** Declares that nothing in a directory has to survive a crash of the machine: syncs there return at once. */
   skipSyncsIn?(path: string): void;
   /**
-   * Makes later syncs flush the entire file systems that hold `paths`, instead of single files. Concurrent syncs share
-   * one such flush, so syncing thousands of small files is as fast as syncing a few. The flush includes other programs'
-   * data, so this mode is meant for shutdown. Up to `atOnce` files may be written concurrently. Returns false if the
-   * system does not support this mode.
+   * Speeds up shutdown: from now on, a sync flushes the whole file systems that hold `paths`, not a single file.
+   * Returns false if the system does not support this.
+   *
+   * Concurrent syncs share one flush, so syncing thousands of small files is as fast as syncing a few. The drawback is
+   * that other programs' data is flushed too.
+   *
+   * `atOnce` is the number of files that may be written concurrently.
    */
   syncTogether?(paths: readonly string[], atOnce: number): Promise<boolean>;
   space(path: string): DiskSpace;

@@ -37,12 +37,12 @@ export function raftConfigOf(options: QuorumOptions, image: () => MetadataImage)
     bootstrapVoters: isAlone ? [{ ...localKey, endpoints, ...SUPPORTED_KRAFT_VERSIONS }] : named,
     bootstrapKRaftVersion: named.length > 0 ? 0 : 1,
     namesVoters: named.length > 0,
-    // With a configured list of controllers, auto-join lets a listed controller become a voter again after it has lost
-    // its disk.
+    // Auto-join is on by default for a controller in the configured voter list. That controller can then become a voter
+    // again after it has lost its disk.
     autoJoin: config.get("controller.quorum.auto.join.enable") ||
       isNamed && !config.statics.has("controller.quorum.auto.join.enable"),
-    // A controller in the configured voter list may join regardless of how many voters there are, unless it was
-    // removed.
+    // A controller that was removed may never join automatically. For a controller in the configured voter list, the
+    // number of voters does not matter.
     mayJoin: (voters) =>
       !isRemoved(image(), meta.nodeId) &&
       (isNamed || areRolesSet || mayJoin(image(), voters, meta.nodeId)),
@@ -64,8 +64,8 @@ function fetchMaxWaitMs(config: BrokerConfig): number {
 }
 
 /**
- * Returns the longest expected gap between two messages from a healthy node that follows the metadata log. The result
- * includes no margin for short pauses of the node's process.
+ * Returns the longest time that a healthy follower of the metadata log can stay silent. The result includes no margin
+ * for short process pauses.
  */
 export function livingSilenceMs(config: BrokerConfig): number {
   return silenceMs({ fetchMaxWaitMs: fetchMaxWaitMs(config) });
@@ -94,7 +94,7 @@ function parseEndpoint(key: string, name: string, text: string): Endpoint {
   return { name, host: match[1]!, port };
 }
 
-/** The endpoints of `controller.quorum.bootstrap.servers`, in the order of their ids. */
+/** Parses `controller.quorum.bootstrap.servers`. A server's position in the list determines its id in raft. */
 function bootstrapServers(config: BrokerConfig): Endpoint[] {
   const key = "controller.quorum.bootstrap.servers";
   return config.get(key).map((text) => parseEndpoint(key, controllerListener(config), text));
@@ -112,13 +112,14 @@ export function bootstrapEndpoint(config: BrokerConfig, id: NodeId): Endpoint | 
 const MAX_AUTOMATIC_VOTERS = 5;
 
 /**
- * Whether a controller may become a voter automatically now (KIP-1186). Used only if no list of voters is configured.
+ * Whether controller `id` may join the voters automatically now (KIP-1186). Used only if no list of voters is
+ * configured.
  *
- * Controllers join in pairs, in the order of their ids, until there are five voters. The other controllers stay
- * observers. Pairs keep the number of voters odd: two voters, for example, tolerate no more failures than one.
+ * Live controllers join in the order of their ids, up to five voters; the rest stay observers. They join in pairs to
+ * keep the number of voters odd, because two voters tolerate no more failures than one.
  *
- * A controller counts as alive if the broker on the same node is alive. The controller's own registration cannot show
- * this, because it never expires. Every node has a broker unless it runs with `--roles controller`.
+ * A controller's registration never expires, so it does not show whether the controller is alive. The state of the
+ * broker on the same node is used instead. Every node has a broker unless it runs with `--roles controller`.
  */
 function mayJoin(image: MetadataImage, voters: readonly Voter[], id: NodeId): boolean {
   const candidates = [...image.controllers.keys()]

@@ -152,8 +152,8 @@ interface FetchAnswer extends LeaderInfo {
 /** The leader's reply to a Fetch, without the records. The driver adds them. */
 export interface FetchReply extends FetchAnswer {
   /**
-   * The first offset to read. The driver adds the whole batches from this offset up to `readTo`. It adds no batches if
-   * this offset is null or equals `readTo`.
+   * The start of the offset range to send; `readTo` is its end. The raft driver reads this range from the log, as whole
+   * batches, and adds it to the response. Null or an empty range means no records.
    */
   readonly readFrom: Offset | null;
   readonly readTo: Offset;

@@ -51,10 +51,11 @@ export interface RecordsOptions {
 }
 
 /**
- * Iterates over the records of a batch. The getters return views of the current record in the decompressed payload;
- * nothing else is allocated. If the payload is malformed, the constructor throws DecompressError, or {@link next}
- * throws {@link DecodeError}. A payload can be malformed despite a correct CRC, because the CRC only proves that the
- * batch arrived as it was sent.
+ * Iterates over the records of a batch. The getters return views into the decompressed payload; nothing else is
+ * allocated.
+ *
+ * For a malformed payload, the constructor throws DecompressError or {@link next} throws {@link DecodeError}. A correct
+ * CRC does not rule this out: it only proves that the batch arrived as it was sent.
  */
 export class RecordCursor {
   offset = -1;

@@ -215,8 +215,11 @@ export class RegistryState {
   }
 
   /**
-   * Returns the effective settings of a subject: its own settings, or else those of its context, or else the global
-   * settings. They are not merged, except that a missing compatibility level is inherited in the same order.
+   * Returns the effective settings of a subject. Uses the first that exists: the subject's settings, its context's
+   * settings, or the global settings.
+   *
+   * Only the compatibility level is inherited on its own: if the chosen settings lack it, it comes from the next wider
+   * scope that has it.
    */
   configFor(subject: string): RegistryConfig | null {
     const [config, ...wider] = inScope(this.#configs, subject);
@@ -295,8 +298,8 @@ export class RegistryState {
     const same = byId.get(schema.id)!.filter((one) => one !== schema);
     if (same.length > 0) byId.set(schema.id, same);
     else byId.delete(schema.id);
-    // If the removed schema has references, forgets which id its text had. The referenced schemas can now be replaced,
-    // so the same text could later describe a different schema, which needs a new id.
+    // If the removed schema has references, its text must not get the same id again. The referenced schemas may now be
+    // replaced, and the same text would then mean a different schema.
     if (same.length === 0 && schema.references.length > 0 && idOf.get(contentKey(schema)) === schema.id) {
       idOf.delete(contentKey(schema));
     }

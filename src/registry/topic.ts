@@ -1,11 +1,12 @@
 /**
- * Reads and writes the topic `_schemas`, which has one partition. Each request that needs the latest state reads that
- * partition to its end.
+ * Reads and writes the single-partition topic `_schemas`. To get the latest state, a request reads the topic to its
+ * end.
  *
- * Writes use transactions, and all nodes share one transactional id. A node that initializes the id fences the previous
- * writer and aborts its open transaction (KIP-98). The node then reads all records and decides what to write. Its
- * commit succeeds only if no other node has fenced it in the meantime. So only one node writes at a time, and no leader
- * is needed.
+ * Only one node can write at a time, although there is no leader. All nodes share one transactional id, and a write has
+ * three steps:
+ * - The node initializes the id. This fences the previous writer and aborts its open transaction (KIP-98).
+ * - The node reads all records and decides what to write.
+ * - The node commits. The commit fails if another node has fenced this node in the meantime.
  */
 
 import type { Logger } from "../core/logger.ts";
@@ -99,9 +100,11 @@ export class SchemasTopic {
   }
 
   /**
-   * Prepares a write. Creates a producer if this node has none, which fences the other nodes. Then reads the topic to
-   * its end. The returned `write` function stores records in one transaction. It fails if another node has fenced this
-   * node in the meantime.
+   * Prepares a write: makes this node the writer, and reads the topic to its end. If this node has no producer yet, it
+   * creates one, which fences the other nodes.
+   *
+   * The returned `write` function stores records in one transaction. It fails if another node has fenced this node in
+   * the meantime.
    */
   async take(): Promise<{ write(records: readonly RegistryRecord[]): Promise<void> }> {
     const writer = this.#writer ??= await this.#newWriter();
@@ -110,8 +113,10 @@ export class SchemasTopic {
   }
 
   /**
-   * Whether the last records that this node sent are committed. After a failed write, call {@link take} before reading
-   * this value. That call ends the open transaction and reads the topic, which shows the outcome.
+   * Whether this node's last write is committed.
+   *
+   * After a failed write the outcome is unknown, so call {@link take} first. It ends the open transaction and reads the
+   * topic, which updates this value.
    */
   get hasWritten(): boolean {
     return this.#written?.isRead === true;

@@ -22,7 +22,7 @@ export class Scope {
   #value: unknown;
   #cost = 0;
 
-  /** With `isExact`, integers beyond 2^53 keep their digits, which is slower. */
+  /** If `isExact` is true, JSON integers above 2^53 are parsed without losing digits. This makes parsing slower. */
   constructor(record: ReadableRecord, partition: number, isExact: boolean) {
     this.record = record;
     this.partition = partition;

@@ -23,7 +23,10 @@ export interface FetchedPartition {
   toldHighWatermark: number;
   /** The log start offset that was last sent to the client. -1 forces the partition into the next response. */
   toldLogStartOffset: number;
-  /** Whether the current request lists this partition. Only then is the follower state in this entry up to date. */
+  /**
+   * Whether the current request lists this partition. If it does not, the follower's values in this entry come from an
+   * earlier request and may be outdated.
+   */
   isNamed: boolean;
   /** The position of this partition in a consumer's session. Partitions with lower numbers are read first. */
   order: number;

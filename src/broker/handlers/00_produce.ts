@@ -1,15 +1,22 @@
 /**
  * Produce (0): appends one record batch to each of the named partitions.
  *
- * Versions: served from v3, but advertised from v0, because old librdkafka otherwise assumes that the broker does not
- * support compression (KAFKA-18659). v10+: the response names the current leader (KIP-951). v13+: topics by id
- * (KIP-516).
+ * Versions:
+ * - v0 to v2 are advertised but not served. Old librdkafka would otherwise assume that the broker does not support
+ *   compression (KAFKA-18659).
+ * - From v10, the response names the current leader (KIP-951).
+ * - From v13, topics are identified by id (KIP-516).
  *
- * With acks=0 there is no response, and an error closes the connection. acks=1 waits for the append on this broker, and
- * acks=all (-1) for every in-sync replica. With `flush.messages=1`, both also wait for the disk.
+ * Acknowledgements:
+ * - acks=0 gets no response. An error closes the connection.
+ * - acks=1 waits for the append on this broker.
+ * - acks=all (-1) waits for every in-sync replica.
+ * - With `flush.messages=1`, acks=1 and acks=all also wait for the disk.
  *
- * Transactional records are first verified with the transaction coordinator (KIP-890). A long request yields to other
- * requests between partitions, but the next request on its connection waits until everything is appended.
+ * Transactional records are first verified with the transaction coordinator (KIP-890).
+ *
+ * A long request lets other connections run between its partitions. The next request on the same connection waits until
+ * everything is appended.
  */
 
 import { andThen, isSteps, type Steps } from "../../core/work/steps.ts";

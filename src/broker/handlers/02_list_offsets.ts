@@ -1,8 +1,13 @@
 /**
- * ListOffsets (2): offsets by timestamp. Special timestamps: -1 latest, -2 earliest, -3 the record with the largest
- * timestamp (KIP-734, v7+), -4 earliest on local disk (KIP-405, v8+), -5 latest tiered (KIP-1005, v9+), -6 earliest not
- * yet tiered (KIP-1023, v11+). With read_committed (v2+) the latest is the last stable offset. For followers the log
- * begins at its local start offset, because they copy only the local log.
+ * ListOffsets (2): looks up offsets by timestamp. Negative timestamps have special meanings:
+ * - -1: the latest offset; with read_committed (v2+), the last stable offset
+ * - -2: the earliest offset
+ * - -3: the record with the largest timestamp (KIP-734, v7+)
+ * - -4: the earliest offset on the local disk (KIP-405, v8+)
+ * - -5: the latest offset in remote storage (KIP-1005, v9+)
+ * - -6: the earliest offset that is not in remote storage yet (KIP-1023, v11+)
+ *
+ * For a follower, the earliest offset is the local start offset, because followers copy only the local log.
  */
 
 import type { Long } from "../../core/bytes/long.ts";

@@ -79,7 +79,8 @@ interface Open extends SchemaData {
 }
 
 /**
- * Checks the keys and values of one batch. Keys and values that need the registry or a parser are checked in groups.
+ * Checks the keys and values of one batch. Checks that need the registry or a parser are collected and then run several
+ * at a time.
  */
 class BatchCheck {
   readonly refused: RefusedRecord[] = [];

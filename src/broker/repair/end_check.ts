@@ -1,7 +1,9 @@
 /**
- * A newly elected replica may have lost its last records. If so, it copies them from the other replicas before it
- * starts to lead. Without this step, the other replicas would truncate their logs to match the new leader, and the last
- * copies would be lost. This is the unclean recovery of KIP-966, done by the elected replica.
+ * Lets a newly elected leader recover lost records before it starts to lead. If the end of its log is missing, it
+ * copies those records from the other replicas.
+ *
+ * Otherwise the followers would truncate their logs to match the leader, and so delete the last copies of the records.
+ * This is the unclean recovery of KIP-966, done by the elected replica.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -22,9 +24,9 @@ type Others = Pick<OtherReplicas, "of" | "ask">;
 /**
  * Asks every live replica for its log end offset, and copies the records that the local log lacks. Throws DiskError.
  *
- * If the local log is known to have lost its last records, the check completes only after all replicas have responded,
- * or after an operator has accepted the loss. Offsets that no replica has are then marked for repair, so that new
- * records do not reuse those offsets.
+ * The check is stricter if the local log is known to have lost its last records. It then completes only when all
+ * replicas have responded, or when an operator has accepted the loss. Lost offsets that no replica has are marked for
+ * repair, so that new records do not reuse them.
  */
 export async function checkEnd(others: Others, partition: Partition): Promise<void> {
   const ids = others.of(partition);
@@ -63,7 +65,8 @@ function continuationOf(partition: Partition, other: ReplicaAnswer): number | nu
   const common = commonEnd(own, other);
   const isComparable = ownEpoch >= 0 && logStartOffset < logEndOffset && other.logStartOffset < logEndOffset;
   if (!isComparable || common >= logEndOffset) return other.logEndOffset > logEndOffset ? logEndOffset : null;
-  // Never replaces records that this leader has committed, because clients may have seen them.
+  // If the check is repeated, this replica is already the leader. Its committed records must then never be replaced,
+  // because clients may have read them.
   if (partition.repeatsEndCheck && common < partition.log.highWatermark) return null;
   // If the other replica has a later leader epoch, its records replace the local records from the point of divergence.
   // This is safe: the leader of the later epoch had all committed records, so the diverging local records were never
@@ -72,8 +75,8 @@ function continuationOf(partition: Partition, other: ReplicaAnswer): number | nu
 }
 
 /**
- * If all records of the log have been deleted, returns the log's last leader epoch before the deletion. Returns -1 in
- * all other cases, or if the epoch is unknown.
+ * For a log whose records have all been deleted, returns the leader epoch that the log had before the deletion. Returns
+ * -1 if that epoch is unknown, or if the log was not emptied by deletion.
  */
 function deletedEpochOf({ log: { logStartOffset, logEndOffset, epochs }, leaderEpoch }: Partition): number {
   const isEmptied = logStartOffset > 0 && logStartOffset === logEndOffset;
@@ -113,9 +116,9 @@ async function takeAnswer({ log }: Partition, answer: ReplicaAnswer, offset: num
   const { batches, missingTo } = answer;
   const baseOffset = batches.length === 0 ? offset : new BatchView(batches).baseOffset;
   const logStartOffset = Math.max(answer.logStartOffset, log.logStartOffset);
-  // The other replica has deleted every offset that the local log holds (by retention or DeleteRecords). So the local
-  // log is emptied, and starts again at the other replica's first batch. That batch may begin before the log start
-  // offset.
+  // The other replica's log starts at or after the local log's end, because of retention or DeleteRecords. Empties the
+  // local log and restarts it at the other replica's first batch. The batch's base offset may be lower than the log
+  // start offset.
   if (logStartOffset >= log.logEndOffset && Math.min(baseOffset, offset) !== log.logEndOffset) {
     const start = Math.min(baseOffset, offset);
     await log.truncateFullyAndStartAt(start, log.producers.encodeBefore(start));

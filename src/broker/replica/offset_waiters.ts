@@ -19,7 +19,8 @@ export class OffsetWaiters {
   }
 
   /**
-   * Resolves with true when `offset` is passed. Resolves with false if this broker stops leading the partition first.
+   * Resolves with true when all records below `offset` are replicated. Resolves with false if this broker loses the
+   * partition's leadership first.
    */
   wait(offset: number): Promise<boolean> {
     return new Promise((settle) => this.#waiters.pushLast({ offset, settle }));

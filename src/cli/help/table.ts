@@ -65,8 +65,8 @@ function rowLines(row: readonly Cell[], widths: readonly number[]): string[] {
 }
 
 /**
- * Formats a table row as a paragraph. The first cell is its title, and the other cells follow as "header: text". The
- * cell of the widest column comes last.
+ * Formats a table row as a paragraph. The first cell becomes the paragraph's title. The other cells follow as "header:
+ * text", with the widest column last.
  */
 function rowParagraph(
   { heads, row, widest }: { heads: readonly Cell[]; row: readonly Cell[]; widest: number },

@@ -76,8 +76,11 @@ async function topicsOf(cluster: Cluster, id: string): Promise<string[]> {
 }
 
 /**
- * Guesses the internal topics of an application from an earlier Sluice release, which kept no list of them. The name
- * prefix alone is not enough: the topics of the application "orders-eu" also start with "orders-".
+ * Guesses an application's internal topics from their names. This is needed because earlier Sluice releases did not
+ * store the list of these topics.
+ *
+ * Matching the prefix is not enough. For example, the prefix "orders-" of the application "orders" also matches the
+ * topics of the application "orders-eu".
  */
 async function guessedTopics(cluster: Cluster, id: string, existing: readonly string[]): Promise<string[]> {
   const groups = (await listGroups(cluster)).map(({ groupId }) => groupId);

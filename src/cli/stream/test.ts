@@ -120,8 +120,9 @@ function topicFinder(topology: Topology, otherwise: string | undefined): (line: 
 }
 
 /**
- * Returns whether the program reads a topic's keys and values with a schema. If so, the test input gives them as JSON,
- * like the fields `decodedKey` and `decodedValue` of `sluice consume --format json`.
+ * Returns whether the program decodes a topic's keys with a schema, and the same for its values. The test input must
+ * give such keys and values as JSON. The format is that of `decodedKey` and `decodedValue` in `sluice consume --format
+ * json`.
  */
 function schemasOf(topic: string, topology: Topology): WithSchemas {
   const serdes = serdesOfSource(topology, topic);

@@ -65,8 +65,8 @@ export class TopicFollower {
     }
     const topicId = cluster.known(this.#topic)?.topicId ?? null;
     if (topicId !== this.#topicId) {
-      // A changed topic id means that the topic was recreated. The fetched records are then dropped, and reading
-      // restarts at offset 0. If the fetch already began at offset 0, as in the first read, the records are kept.
+      // A new topic id means that the topic was recreated, so reading restarts at offset 0. The records of this fetch
+      // are usable only if the fetch began at offset 0, as the first fetch does.
       const hasBegun = this.#nextOffset > 0;
       this.#restart(topicId, 0);
       if (hasBegun) return false;

@@ -168,8 +168,8 @@ export class ConsumerMembership implements GroupMembership {
    */
   #send() {
     const { coordinator, options: { groupId, groupInstanceId, rebalanceTimeoutMs } } = this.#parts;
-    // The heartbeat reports a partition as owned as soon as the consumer has been given the assignment, because the
-    // consumer may start reading that partition at once.
+    // Reports newly assigned partitions as owned even before the consumer has confirmed them, because the consumer may
+    // already be reading them.
     const owned = new Map(this.#reconciled.byId);
     for (const [topicId, added] of minus(this.#given.byId, owned)) {
       owned.set(topicId, [...owned.get(topicId) ?? [], ...added]);

@@ -123,8 +123,8 @@ export class ShareSession {
     const hadRecords = this.hasLocks || this.hasAcknowledgements;
     try {
       if (this.renewalMs <= this.#nowMs()) await this.#renew();
-      // Acknowledgements are included in the fetch only if all their partitions are still assigned to this session.
-      // Otherwise the fetch would add a revoked partition to the session again.
+      // Acknowledgements can be sent as part of the fetch, but not if any of them is for a revoked partition. Listing
+      // that partition in the fetch would add it to the session again.
       const fitsFetch = limits !== null &&
         this.#acknowledgements.every(({ place }) => this.wanted.has(keyOfPlace(place)));
       if (this.hasAcknowledgements && !fitsFetch) await this.#acknowledge();

@@ -4,17 +4,13 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { BrokerError } from "../errors.ts";
 
 /**
- * What an error means for a transactional producer, and what the caller must do.
- *
- * `fenced`: another producer has taken over the transactional id (Java's ProducerFencedException). Close this producer.
- *
- * `not a member`: the group has rebalanced, so other members may own the partitions (CommitFailedException,
- * FencedInstanceIdException). Abort the transaction, and continue with the new assignment.
- *
- * `fatal`: the producer cannot continue, for example because it is not authorized to use the transactional id. Close
- * the producer.
- *
- * `abortable`: abort the transaction, and try again.
+ * The classes of errors for a transactional producer, and what the caller must do for each:
+ * - `fenced`: Close the producer. Another producer has taken over the transactional id (Java's
+ *   ProducerFencedException).
+ * - `not a member`: Abort, and continue with the new assignment. The group has rebalanced, so other members may own the
+ *   partitions (CommitFailedException, FencedInstanceIdException).
+ * - `fatal`: Close the producer. It cannot continue, for example because it may not use the transactional id.
+ * - `abortable`: Abort the transaction, and try again.
  */
 export type TransactionFault = "fenced" | "not a member" | "fatal" | "abortable";
 

@@ -15,8 +15,8 @@ import type { ProducerIdentity } from "../producer/queue.ts";
 import { askForTransaction } from "./transactional_id.ts";
 
 /**
- * The TxnOffsetCommit version for each transaction protocol. From version 5 on, the broker adds the group to the
- * transaction (KIP-890).
+ * Maps the version of the transaction protocol (1 or 2) to the TxnOffsetCommit version. With TxnOffsetCommit v5, the
+ * broker itself adds the group to the transaction (KIP-890).
  */
 const VERSIONS = { 1: 4, 2: 5 } as const;
 /**

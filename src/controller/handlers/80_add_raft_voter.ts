@@ -14,8 +14,8 @@ export function addRaftVoterHandler(controller: ControllerContext): Handler {
     const problem = clusterProblem(controller, request.clusterId);
     if (problem !== null) return { errorCode: problem, errorMessage: null };
     if (isRemoved(controller.quorum.image, request.voterId)) {
-      // A node that was removed from the cluster may not rejoin automatically; an administrator must add it. Automatic
-      // joins are recognized by `ackWhenCommitted` being false (KIP-1186).
+      // A node that was removed from the cluster may not rejoin automatically; an administrator must add it. An
+      // automatic join has `ackWhenCommitted` set to false (KIP-1186).
       if (!request.ackWhenCommitted) {
         const errorMessage =
           `Node ${request.voterId} was removed from the cluster and was not started with --join.`;

@@ -1,6 +1,6 @@
 /**
- * The state of a group shard, and the effects collected by the current step. The steps themselves are separate
- * functions.
+ * The state of the group coordinator for one `__consumer_offsets` partition (a shard). It also collects the output of
+ * the event being handled, such as responses and appends. The event handlers are separate functions.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -137,9 +137,10 @@ export class GroupShardState {
   }
 
   /**
-   * Appends records that change a group once they are committed. Until then, the group is marked as having a write in
-   * flight. `onSettled` is called on commit, rejection or timeout, whichever comes first. `onFate` is called on commit
-   * or rejection, even if that happens after the timeout.
+   * Appends records for a group. The group changes only when the records are committed; until then it counts as having
+   * a write in flight.
+   * - `onSettled` is called at the first of these events: commit, rejection or timeout.
+   * - `onFate` is called at the commit or rejection, even after a timeout.
    */
   write(
     groupId: string,
@@ -148,8 +149,8 @@ export class GroupShardState {
     onFate: () => void = () => {},
   ): void {
     assert(!this.isWriting(groupId), "a consumer group takes one step at a time");
-    // Only one request at a time may change a group. So the group's other deferred requests, which were ready to run,
-    // must now wait for this write too.
+    // Only one request at a time may change a group. Moves the group's other queued requests from "ready" back to
+    // waiting, until this write ends.
     this.#writing.set(groupId, this.#ready.get(groupId) ?? new Deque());
     this.#ready.delete(groupId);
     this.append({
@@ -197,8 +198,11 @@ export class GroupShardState {
   }
 
   /**
-   * Calls `then` when all appends that are now in flight have ended, or at once if there are none. `then` gets NONE if
-   * the outcome of the appends is known. Otherwise it gets the error code for the client.
+   * Calls `then` once all appends that are in flight now are committed or rejected. If there are none, calls it at
+   * once.
+   *
+   * `then` normally gets NONE. If the outcome of an append is unknown, for example after a timeout, `then` gets the
+   * error code to send to the client.
    */
   afterInFlight(then: OnSettled): void {
     const { last } = this.inFlight;
@@ -208,7 +212,7 @@ export class GroupShardState {
     last.waiters.push((errorCode) => {
       if (errorCode === ErrorCode.NONE) then(errorCode);
       else if (errorCode === ErrorCode.REQUEST_TIMED_OUT || this.phase === "unloaded") giveUp(errorCode);
-      // The log has rejected this append. Earlier appends may still be in flight, so this waits again.
+      // The newest append was rejected, but earlier appends may still be in flight. Waits for them too.
       else this.afterInFlight(then);
     });
   }
@@ -231,8 +235,8 @@ export class GroupShardState {
   }
 
   /**
-   * Returns whether offset commits of a group may be in flight. Always true for an existing non-classic group, because
-   * only classic groups count their appends.
+   * Returns whether offset commits of a group may be in flight. Only classic groups count their in-flight appends. For
+   * any other existing group, the result is therefore always true.
    */
   mayHaveAppends(groupId: string): boolean {
     const group = this.groups.get(groupId);
@@ -270,8 +274,8 @@ export class GroupShardState {
   }
 
   /**
-   * Returns whether a group metadata record of `bytes` bytes fits into the log. If not, reports the group so that a
-   * message is logged.
+   * Returns whether a group metadata record of size `bytes` is within the record size limit. If it is too large, notes
+   * the group id for a log message.
    */
   hasRoomFor(group: ClassicGroup, bytes: number): boolean {
     if (bytes <= this.config.maxRecordBytes) return true;

@@ -1,13 +1,12 @@
 /**
- * The share coordinator for one `__share_group_state` partition, as a step function (KIP-932). It stores the share
- * states that partition leaders send. See group/group_shard.ts for how to call it.
+ * The share coordinator for one `__share_group_state` partition (KIP-932). It stores the share states that partition
+ * leaders send. It is a state machine that is called in the same way as group/group_shard.ts.
  *
- * A request changes the state in memory at once, and gets its response when the change is in the log. If the append
- * fails, the log lacks a change that is in memory. To repair this, the next request for that share partition writes a
- * full snapshot.
+ * A request changes the state in memory at once. The response is sent when the change is in the log. If the append
+ * fails, the next request for that share partition writes a full snapshot, so that the log matches memory again.
  *
- * The log is not compacted. Instead, the shard writes new snapshots for idle share partitions, so that their old
- * records are no longer needed. The caller then deletes the records before the oldest snapshot that is still in use.
+ * The log is pruned instead of compacted: the caller deletes all records before the oldest snapshot that is still
+ * needed. Idle share partitions get new snapshots from time to time, so that they do not block this deletion.
  */
 
 import type { Uuid } from "../../core/ids.ts";
@@ -44,9 +43,7 @@ export interface StateSources {
 }
 
 export interface StateEffects extends ShardEffects<StateRecord, StateResponse> {
-  /**
-   * The offset below which the log may be deleted. It is set only when pruning is due, and is null in all other steps.
-   */
+  /** If it is time to prune the log, the offset below which records may be deleted. Otherwise null. */
   readonly neededFrom: number | null;
 }
 
@@ -84,7 +81,9 @@ export class StateShard {
   readonly #inFlight = new InFlightAppends<Append>();
   #snapshotsDueMs = Infinity;
   #pruneDueMs = Infinity;
-  /** The time of the last request that changed a state. Without changes the log needs no new snapshots. */
+  /**
+   * The time at which a request last changed any share state. While nothing changes, the log needs no new snapshots.
+   */
   #changedMs = 0;
   #now: Moment = { monotonicMs: 0, wallMs: 0 };
   #replies: ShardReply<StateResponse>[] = [];
@@ -166,8 +165,8 @@ export class StateShard {
   }
 
   /**
-   * Returns the record to append for a valid request. Returns null if the whole state is already in the log or on its
-   * way there.
+   * Returns the record to append for a valid request. Returns null if no append is needed, because the complete state
+   * is already written or being written.
    */
   #recordFor(request: StateRequest, name: string): StateRecord | null {
     const { key } = request;
@@ -200,8 +199,8 @@ export class StateShard {
   }
 
   /**
-   * Builds an update record, or a snapshot if one is due. Writes may arrive late, so they never lower the start offset
-   * or `deliveryCompleteCount`.
+   * Builds an update record, or a snapshot record if one is due. The start offset and `deliveryCompleteCount` never
+   * move backwards, because `write` may be a delayed, outdated request.
    */
   #recordOf(state: State, leaderEpoch: number, write: StateWrite): StateRecord {
     const { key, snapshotEpoch } = state;
@@ -249,7 +248,8 @@ export class StateShard {
       return void this.#states.set(name, { ...value, key: record.key, batches, updates: 0 });
     }
     const state = this.#states.get(name);
-    // Ignores an update whose snapshot was deleted from the log. A newer snapshot comes later in the log.
+    // Ignores an update record if the snapshot before it was already deleted from the log. This is safe, because a
+    // newer snapshot follows later in the log.
     if (state === undefined) return;
     const { leaderEpoch, startOffset, deliveryCompleteCount, stateBatches } = record.value;
     state.leaderEpoch = Math.max(state.leaderEpoch, leaderEpoch);
@@ -279,16 +279,16 @@ export class StateShard {
   }
 
   /**
-   * Runs the timed work: append timeouts, snapshots and pruning. Returns the first log offset that is still needed if
-   * pruning is due, otherwise null.
+   * Runs the periodic work: append timeouts, snapshots and pruning. If it is time to prune the log, returns the offset
+   * below which records may be deleted. Otherwise returns null.
    */
   #onTick(): number | null {
     const { monotonicMs } = this.#now;
     this.#inFlight.giveUp(monotonicMs);
     if (monotonicMs >= this.#snapshotsDueMs) {
       this.#snapshotsDueMs = monotonicMs + this.#config.coldSnapshotIntervalMs;
-      // Deletes the share states of topics that no longer exist. A topic deletion is missed if it happens while no
-      // broker has this shard loaded.
+      // Deletes the share states of topics that no longer exist. This catches topics that were deleted while no broker
+      // had this shard loaded.
       this.#deleteStates((topicId) => !this.#sources.topics().byId.has(topicId));
       this.#snapshotColdStates();
     }

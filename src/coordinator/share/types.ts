@@ -23,11 +23,12 @@ export interface StateBatch {
 }
 
 /**
- * Sluice's compact form of a share state, used when the state has too many offset ranges for one log record.
+ * Sluice's compact form of a share state. It is used when the state has too many offset ranges for one log record.
  *
- * A record below `endOffset` counts as finished (acknowledged or archived), unless it is in a stored range or is still
- * delayed. Delayed records are not listed. They are recognized by their due time: their pair (due time, offset) sorts
- * at or after (`dueMs`, `dueOffset`).
+ * Every record below `endOffset` counts as finished (acknowledged or archived), with two exceptions:
+ * - Records in the offset ranges that are stored with the checkpoint.
+ * - Records that are still delayed. They are not listed. A record is still delayed if it is due after `dueMs`, or if it
+ *   is due at `dueMs` and its offset is at least `dueOffset`.
  *
  * A Kafka broker would ignore the checkpoint and deliver the finished records again.
  */

@@ -1,7 +1,11 @@
 /**
- * Tracks the unfinished records of a share partition. An unfinished offset below `endOffset` is in one of three places:
- * in a `Run` (a range of records in the same state), among the delayed records, or among the records blocked by their
- * key. All other offsets below `endOffset` are finished and use no memory.
+ * Tracks the unfinished records of a share partition. Each unfinished offset below `endOffset` is kept in one of three
+ * places:
+ * - a `Run`, which is a range of records in the same state
+ * - the set of delayed records
+ * - the set of records that wait for an earlier record with the same key
+ *
+ * All other offsets below `endOffset` are finished and use no memory.
  */
 
 import { partitionPoint } from "../../core/collections/lists.ts";
@@ -34,7 +38,10 @@ export interface Run {
    * back-off.
    */
   dueMs: number;
-  /** The delivery group that these records belong to; null until the records have been read from the log. */
+  /**
+   * The set of records that were first acquired together with these records. Null until the records have been read from
+   * the log.
+   */
   unit: Unit | null;
   /**
    * With ordering by key, the hash of the key of this run's single record. Later records with the same key wait until
@@ -42,18 +49,22 @@ export interface Run {
    */
   key: number | null;
   /**
-   * The `RecordState` that these records get once the share coordinator has stored the pending change; {@link
-   * NO_CHANGE} if no change is pending.
+   * The pending `RecordState` of these records, or {@link NO_CHANGE}. It takes effect once the share coordinator has
+   * stored it.
    */
   next: number;
   /** Whether the pending change (`next`) is part of the write that is in flight to the share coordinator. */
   isSent: boolean;
-  /** For the dead letter: whether a worker rejected the record, and the worker's reason. */
+  /**
+   * Whether a worker rejected the record, and (in `reason`) why. Both are used if the record goes to the dead-letter
+   * topic.
+   */
   isRejected: boolean;
   reason: string | null;
   /**
-   * Set if this range was restored from a checkpoint (a compact stored state that does not list delayed records). The
-   * range then mixes finished and delayed records. To tell them apart, their due times must be read from the log.
+   * Set if this range was restored from a `Checkpoint`, the compact form of stored state. A checkpoint does not list
+   * which records are finished and which are only delayed. To find out, the broker must read the records' due times
+   * from the log.
    */
   checkpoint: Checkpoint | null;
 }

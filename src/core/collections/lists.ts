@@ -1,3 +1,5 @@
+/** Helper functions for lists. */
+
 /** Returns whether two lists or byte arrays have the same items in the same order. */
 export function isSameList<T>(one: ArrayLike<T>, other: ArrayLike<T>): boolean {
   if (one === other) return true;
@@ -10,8 +12,8 @@ export function isSameList<T>(one: ArrayLike<T>, other: ArrayLike<T>): boolean {
 const MAX_WITH_DUPLICATES = 32;
 
 /**
- * Removes items with duplicate keys from a long request list, so that repeating an item cannot inflate the response. A
- * short list keeps its duplicates, because Kafka responds to each duplicate.
+ * Removes items with duplicate keys from a list in a request, so that a client cannot get a huge response by repeating
+ * one item. Short lists are returned unchanged, to match Kafka, which responds to each duplicate.
  */
 export function eachOnce<T>(asked: readonly T[], keyOf: (one: T) => unknown = (one) => one): T[] {
   if (asked.length <= MAX_WITH_DUPLICATES) return [...asked];

@@ -55,8 +55,8 @@ function* addFields(target: object, piece: string, level: number): Generator<voi
 }
 
 /**
- * Whether a piece of the JSON text is one large item. The length shows this, because a piece with several small items
- * is always shorter than this limit.
+ * Whether a piece of the JSON text is a single large array element or object field. Checking the length is enough,
+ * because several small items are never grouped into a piece this long.
  */
 function isSingle(piece: string): boolean {
   return piece.length > 2 * STEP_CHARACTERS;
@@ -107,6 +107,6 @@ function* piecesOf(text: string): Generator<string> {
     yield text.slice(start, at);
     start = item;
   }
-  // Text is left over only if a string is unterminated. The scan has then jumped past the end of the text.
+  // If text is left over, a string lacks its closing quote: skipping that string moved the scan past the end.
   if (start <= text.length) throw new SyntaxError("unterminated string");
 }

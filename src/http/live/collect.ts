@@ -1,6 +1,6 @@
 /**
- * Collects metric samples from an iterator. The iterator yields null now and then, so that other requests can be served
- * in between.
+ * Collects metric samples from an iterator without blocking the event loop. A null item is not a sample; it only gives
+ * other requests a chance to run.
  */
 
 import type { PlainSteps } from "../../core/work/steps.ts";

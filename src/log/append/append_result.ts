@@ -78,11 +78,11 @@ export interface AppendOptions {
   /** "client" by default. */
   readonly origin?: AppendOrigin | undefined;
   /**
-   * The result of verifying a transactional batch with the coordinator (KIP-890).
-   * - A guard: the coordinator has verified the transaction.
-   * - Null: the coordinator was not asked, because the transaction was already open in this log. The append then checks
-   *   that the transaction is still open.
-   * - Undefined: the append does not check the verification.
+   * Shows whether the transaction coordinator has verified this batch's transaction (KIP-890).
+   * - A guard object: it has.
+   * - Null: it was not asked, because the transaction was already open in this log. The append checks that the
+   *   transaction is still open.
+   * - Undefined: the append skips this check.
    */
   readonly guard?: VerificationGuard | null | undefined;
   /** The result of `checkInSlices`, for a batch whose records were checked before the append. */

@@ -1,9 +1,11 @@
 /**
- * A keyed 128-bit hash of record keys: Chaskey (Mouha et al., SAC 2014; ISO/IEC 29192-6). Like JavaScript, Chaskey
- * works on 32-bit words. Compaction treats two keys with the same hash as one key, so collisions must not happen. The
- * secret prevents anybody from constructing a collision. The large number of bits prevents accidental collisions.
+ * A 128-bit hash of record keys, computed with a secret: Chaskey (Mouha et al., SAC 2014; ISO/IEC 29192-6).
  *
- * Measured with keys of 15 bytes: 33 ns. MD5, which Kafka uses, takes 2,100 ns with node:crypto.
+ * Compaction treats two keys with the same hash as one key, so collisions must not happen. The secret prevents
+ * deliberate collisions, and the 128 bits prevent accidental collisions.
+ *
+ * Chaskey suits JavaScript, because it uses 32-bit operations. A key of 15 bytes takes 33 ns. MD5, which Kafka uses,
+ * takes 2,100 ns with node:crypto.
  */
 
 /** The number of 32-bit words in a hash. */

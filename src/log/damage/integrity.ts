@@ -69,8 +69,8 @@ export class LogIntegrity implements SavedDamage {
    */
   isEndProven = true;
   /**
-   * Set only if the newest records were missing when the log was opened. Holds the entries that the leader epoch
-   * checkpoint had at that time, which may include the epochs of the missing records.
+   * A copy of the leader epoch checkpoint as it was when the log was opened. It may list the epochs of records that are
+   * now missing. Empty unless the log was found to have lost its newest records.
    */
   formerEpochs: readonly EpochEntry[] = [];
   /** True if an operator has accepted that the currently missing records may be lost permanently. */
@@ -137,8 +137,8 @@ export class LogIntegrity implements SavedDamage {
   }
 
   /**
-   * Called when the log was truncated at `offset`. `expectedEnd` is usually 0. If records are missing at the new end of
-   * the log, it is the end offset that the log should have.
+   * Called when the log was truncated at `offset`. `expectedEnd` is normally 0. If the truncation left the log too
+   * short, `expectedEnd` is the end offset that the log should have.
    */
   onTruncated(offset: number, expectedEnd: number): void {
     this.remove({ from: offset, to: Infinity }, ...DAMAGE_KINDS);
@@ -156,8 +156,8 @@ export class LogIntegrity implements SavedDamage {
   }
 
   /**
-   * Records that an operator accepts the data loss. Lost ranges are no longer reported. From now on, a repair may mark
-   * a missing range as lost if no live replica has that range.
+   * Called when an operator accepts the data loss. Ranges that are already lost are no longer reported. A repair may
+   * now also give up on a missing range if no live replica has it.
    */
   acceptLoss(): void {
     this.#ranges = this.#ranges.map((range) =>

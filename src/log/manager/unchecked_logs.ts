@@ -41,8 +41,8 @@ const PROGRESS_INTERVAL_MS = 10_000;
 
 export class UncheckedLogs {
   /**
-   * Called when a partition's log has been opened, synchronously after it is registered. Also called when the log is
-   * deleted or its disk fails.
+   * Called when a log no longer waits for recovery: it was opened, it was deleted, or its disk failed. For an opened
+   * log, the call comes synchronously after the log is registered.
    */
   onSettled: (partition: TopicPartition) => void = () => {};
   /** Called when every log has either been opened or failed with a disk error. */
@@ -88,7 +88,7 @@ export class UncheckedLogs {
     return true;
   }
 
-  /** Starts to check logs: requested logs first, then those of urgent topics. */
+  /** Starts the background recovery. Logs that a request is waiting for go first, then the logs of urgent topics. */
   async start(partitions: readonly FoundPartition[], isUrgent: (topic: string) => boolean): Promise<void> {
     const measure = (found: FoundPartition): Unchecked => {
       const bytes = found.logs.reduce((sum, one) => sum + bytesToCheck(this.#context.disk, one), 0);
@@ -156,9 +156,12 @@ export class UncheckedLogs {
   }
 
   /**
-   * Returns true if the recovery of `next` may start now. Normally only one recovery runs at a time. But if a request
-   * is waiting for `next`, then two kinds of running recoveries do not delay it: logs that no request is waiting for,
-   * and logs that are more than twice as large as `next`.
+   * Returns true if the recovery of `next` may start now.
+   *
+   * If no request is waiting for `next`, it starts only when no other recovery is running.
+   *
+   * If a request is waiting, `next` may run in parallel with other recoveries. Each of the other logs must either have
+   * no waiting request, or be more than twice as large as `next`.
    */
   #mayBegin(next: Unchecked): boolean {
     const running = [...this.#running.keys()];
@@ -180,7 +183,10 @@ export class UncheckedLogs {
     }
   }
 
-  /** Opens a log, or returns null once the log is no longer needed. Throws DiskError. */
+  /**
+   * Recovers and opens a log. Returns null if that was cancelled by a shutdown, the log's deletion or a disk failure.
+   * Throws DiskError.
+   */
   async #open(one: Unchecked): Promise<(() => void) | null> {
     try {
       return await runSteps(this.#parts.opener.open(one.found), {

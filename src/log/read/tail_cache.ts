@@ -97,9 +97,12 @@ export class TailCache {
 }
 
 /**
- * A range of cached batches, in one chunk or in several consecutive chunks. The cached bytes can be sent even if the
- * log was truncated or deleted after the read. If a chunk's buffer is reused before the bytes are sent, they are read
- * from the segment file instead. That file read fails if the records were truncated or deleted.
+ * A range of cached batches, in one chunk or in several consecutive chunks.
+ *
+ * As long as the bytes stay in the cache, they can be sent even after the log is truncated or deleted.
+ *
+ * If a chunk's buffer is reused first, the bytes are read from the segment file instead. This fallback fails if the
+ * records were truncated or deleted.
  */
 export class TailSlice implements RecordsSource {
   readonly byteLength: number;
@@ -177,7 +180,7 @@ export class LogTail {
     this.truncations = truncations;
   }
 
-  /** Whether a chunk is still part of the tail; if so, its records are also in the file. */
+  /** Whether the chunk is still in this log's cache. If it is, the segment file also still has the chunk's records. */
   holds(chunk: TailChunk): boolean {
     return this.#chunks.includes(chunk);
   }
@@ -253,7 +256,7 @@ export class LogTail {
     return chunk;
   }
 
-  /** Records the batch at `position` of the segment's file, which is part of the last append. */
+  /** Registers one batch of the last append with the cache. `position` is the batch's position in the segment file. */
   noteBatch(position: number, lastOffset: number): void {
     const chunk = this.#current!;
     const at = chunk.batchCount * 2;
@@ -283,8 +286,8 @@ export class LogTail {
       to = oneBatchEnd(first, from, upTo);
       return to === from ? null : new TailSlice(first, from, to, null);
     }
-    // Most slices end within their first chunk. A longer slice is a linked list with one element per chunk. This loop
-    // finds the end position in each further chunk; the list is then built from the last chunk backwards.
+    // A slice that spans several chunks is a linked list with one element per chunk. This loop collects the slice's end
+    // position in each chunk after the first. For most slices there are no such chunks.
     const parts: number[] = [];
     let left = maxBytes - (to - from);
     let last = first;
@@ -345,9 +348,9 @@ const START = 0;
 const LAST_OFFSET = 1;
 
 /**
- * Returns the index of the first batch whose search key is at least `least`, or `batchCount` if there is none. The
- * parameter `number` selects the key: `START` for the batch's position, or `LAST_OFFSET` for its last offset. The
- * binary search is written inline, for speed.
+ * A binary search over a chunk's batches, inlined for speed. `number` selects the value to compare: `START` (the
+ * batch's position) or `LAST_OFFSET`. Returns the index of the first batch whose value is at least `least`, or
+ * `batchCount` if there is none.
  */
 function findBatch({ batches, batchCount }: TailChunk, number: 0 | 1, least: number): number {
   let low = 0;

@@ -82,9 +82,11 @@ export class FoundSegments {
   }
 
   /**
-   * Returns the log start offset after checking it against the leader epoch file. The start offset checkpoint has no
-   * checksum. But after a clean shutdown, the first leader epoch must start at the same offset. If the two offsets
-   * differ, the lower one is used, so that a corrupt number deletes no records.
+   * Returns the saved log start offset, cross-checked with the leader epoch file because its own checkpoint has no
+   * checksum.
+   *
+   * After a clean shutdown, the first leader epoch starts at the log start offset. If the two files disagree, the lower
+   * offset is used, so that a corrupt number cannot cause the deletion of records.
    */
   confirmedStart([first]: readonly EpochEntry[], saved: SavedStart): number {
     const { logStartOffset } = saved;
@@ -107,7 +109,10 @@ export class FoundSegments {
     return logStartOffset;
   }
 
-  /** Compares the files with the inventory, and adds an empty segment for each missing one. Throws DiskError. */
+  /**
+   * Compares the segment files with the saved list of expected segments (the inventory). Adds an empty segment in place
+   * of each missing segment. Throws DiskError.
+   */
   compare(holdings: Holdings, facts: Omit<FoundFiles, "names" | "sizeOf">): InventoryFindings {
     const sizes = new Map(
       this.list.map(({ baseOffset, sizeBytes }) => [offsetName(baseOffset) + LOG_SUFFIX, sizeBytes]),

@@ -34,8 +34,8 @@ export interface ScanOptions {
   /** Verify checksums. False by default. */
   readonly checkCrc?: boolean;
   /**
-   * If true, only the header of a batch above 64 KiB is read, and `wholeBatch` is false for that batch. Cannot be
-   * combined with `checkCrc`.
+   * If true, the scan skips the records of batches larger than 64 KiB. `onBatch` then gets only the header, with
+   * `wholeBatch` false. Cannot be combined with `checkCrc`.
    */
   readonly headersOnly?: boolean;
   /**
@@ -234,7 +234,10 @@ class Scan {
     return this.#view.crc;
   }
 
-  /** Checks a batch that is larger than the window, and leaves its header at the window's start. */
+  /**
+   * Checks a batch that does not fit into the read buffer (`#window`). Afterwards, the buffer starts with the batch's
+   * header.
+   */
   *#checkLarge(position: number, size: number): Steps<BatchFault | null> {
     if (!(yield* this.#moveTo(position, BATCH_HEADER_BYTES))) return "truncated";
     if (this.#options.checkCrc !== true) return null;
@@ -256,7 +259,10 @@ class Scan {
   }
 }
 
-/** An `onFault` callback that continues the scan with the next valid batch and leaves the damage to a repair. */
+/**
+ * An `onFault` callback that skips damaged bytes: the scan continues at the next valid batch. The damage is repaired
+ * separately.
+ */
 export function skipDamage(): boolean {
   return true;
 }

@@ -1,4 +1,7 @@
-/** Reads the time at which the node last ran, and the wall-clock jumps that its previous process saved. */
+/**
+ * The state that time-based retention needs after a restart: when the node last ran, and how the wall clock has
+ * recently jumped.
+ */
 
 import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
 import { isFields } from "../../core/text/exact_json.ts";
@@ -32,8 +35,8 @@ function isDoubtful(value: unknown): value is DoubtfulTime {
 }
 
 /**
- * Retention ignores a forward jump of the wall clock for one day. The remaining time is saved at this interval, in
- * milliseconds.
+ * When the wall clock jumps forward, retention ignores the jump for one day. This constant is the interval for saving
+ * how much of that day is left, in milliseconds.
  */
 const WRITE_MS = 3_600_000;
 

@@ -1,8 +1,10 @@
 /**
- * The sparse index of a segment from offset to file position, in Kafka's `.index` format. Each entry has two int32
- * values: an offset relative to the segment's base offset, and a position. The position is the start of a batch, and
- * the offset is the last offset of that batch. So a search starts at the last entry that does not exceed the wanted
- * offset, and scans forward.
+ * A segment's sparse index from offset to file position, in Kafka's `.index` format.
+ *
+ * Each entry describes one batch with two int32 values: the batch's last offset, relative to the segment's base offset,
+ * and the batch's start position.
+ *
+ * A search takes the last entry at or below the wanted offset, and scans the segment forward from there.
  */
 
 import { assert } from "../../core/assert.ts";

@@ -26,13 +26,14 @@ import { TIME_INDEX_ENTRY_BYTES, TimeIndex } from "./time_index.ts";
 import { TxnIndex } from "./txn_index.ts";
 
 /**
- * The order in which a segment's files are renamed. The `.log` file is last, so it keeps its old name if a crash
- * interrupts the renames. Missing indexes can be rebuilt.
+ * The order in which a segment's files are renamed: indexes first, the `.log` file last. A crash in between then leaves
+ * only a segment without indexes, and indexes can be rebuilt.
  */
 const LOG_LAST = SEGMENT_FILE_SUFFIXES.toReversed();
 /**
- * The rename order for a segment that is removed without a replacement. The aborted-transaction index is renamed after
- * the `.log` file, because it cannot be rebuilt from the segment's batches alone.
+ * The order in which files are renamed when a segment is deleted rather than replaced. The aborted-transaction index is
+ * renamed last, so that a crash cannot leave the `.log` file without it. That index cannot be rebuilt from the
+ * segment's batches alone.
  */
 export const ABORTED_LAST = [TIME_INDEX_SUFFIX, OFFSET_INDEX_SUFFIX, LOG_SUFFIX, TXN_INDEX_SUFFIX];
 
@@ -66,10 +67,7 @@ export interface IndexedBatch {
   readonly recordsCount: number;
 }
 
-/**
- * The error for a request for a segment's file after the segment was removed from its log. It does not mean that the
- * disk has failed.
- */
+/** Thrown when code opens the file of a segment that was already removed from its log. This is not a disk failure. */
 class SegmentRemovedError extends DiskError {
   constructor(path: string) {
     super("not-found", path, `cannot open ${path}: the segment was removed`);
@@ -107,8 +105,8 @@ export class Segment implements Poolable {
   used = false;
   pins = 0;
   /**
-   * While this count is positive, the indexes are unsaved and must stay in memory. Unlike `pins`, this count does not
-   * keep the segment's file open.
+   * A positive count keeps the indexes in memory, because they are not saved yet. The similar counter `pins` also keeps
+   * the segment's file open; this counter does not.
    */
   indexPins = 0;
   /**
@@ -201,8 +199,8 @@ export class Segment implements Poolable {
   #isModified(nowMs: number): boolean {
     try {
       const modifiedMs = this.#disk.modifiedMs(this.path(LOG_SUFFIX)) - CLOCK_SLACK_MS;
-      // Ignores a modification time in the future. Such a time comes from a file server whose clock is ahead, and does
-      // not show a change.
+      // A modification time in the future does not count as a modification. It only means that the file server's clock
+      // is ahead.
       return modifiedMs > this.#trustedSinceMs && modifiedMs <= nowMs;
     } catch (error) {
       // After a disk error, treats the file as modified. The next read then verifies the data, and reports the error if
@@ -302,8 +300,8 @@ export class Segment implements Poolable {
   }
 
   /**
-   * Drops the index entries beyond the segment's size, and returns the file position of the last remaining entry. The
-   * caller must scan from there to restore the largest timestamp.
+   * Drops the index entries that point past the end of the segment. Returns the file position of the last remaining
+   * entry. The caller must scan the batches from that position to recompute the segment's largest timestamp.
    */
   cutIndexesToSize(): number {
     const { offsets, times } = this.indexes!;
@@ -338,8 +336,8 @@ export class Segment implements Poolable {
     const offsets = OffsetIndex.decode(this.baseOffset, offsetBytes, this.sizeBytes);
     const times = TimeIndex.decode(this.baseOffset, timeBytes);
     if (offsets === null || times === null) return false;
-    // An empty time index is correct only if no record has a timestamp, which is rare. So returns false to force a
-    // rebuild, unless the index was already rebuilt.
+    // Treats an empty time index as invalid, to force one rebuild. An empty index is correct only in the rare case that
+    // no record has a timestamp. If the index is still empty after the rebuild, it is accepted.
     if (times.count === 0 && offsets.count > 0 && !this.indexesBuilt) return false;
     this.#takeTimeFrom(times);
     this.useIndexes({ offsets, times });
@@ -412,8 +410,8 @@ export class Segment implements Poolable {
   }
 
   /**
-   * Writes the index files atomically, for a segment that recovery does not check. After a power cut each file is
-   * either unchanged or complete. Throws DiskError.
+   * Writes the index files atomically, so that a power cut cannot leave a partly written file. Use it for segments that
+   * crash recovery does not check. Throws DiskError.
    */
   async replaceIndexes(): Promise<void> {
     const { offsets, times } = this.indexes!;

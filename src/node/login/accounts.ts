@@ -1,6 +1,6 @@
 /**
- * The cluster's users, from the metadata log. Their SCRAM credentials are used to verify passwords for SCRAM, PLAIN and
- * HTTP logins. A listener whose PLAIN mechanism has its own user list does not use these users for PLAIN.
+ * The cluster's user accounts, as stored in the metadata log. SCRAM, PLAIN and HTTP logins all verify passwords against
+ * the stored SCRAM credentials. The exception is PLAIN on a listener that has its own user list.
  */
 
 import { createHmac } from "node:crypto";
@@ -72,11 +72,11 @@ export class Accounts {
   }
 
   /**
-   * Returns the account with which nodes log in to controllers. Besides the user's stored password, the account accepts
-   * the password in this node's own configs.
+   * Returns the account that nodes use to log in to controllers. It accepts two passwords: the one in the metadata log,
+   * and the one in this node's configs.
    *
-   * This avoids a deadlock. Controllers get the current stored passwords from the quorum leader, but they must log in
-   * to each other before they can elect a leader.
+   * The second password avoids a deadlock. Controllers need a quorum leader to get the current metadata, but they must
+   * log in to each other to elect that leader.
    */
   async findPeer(mechanism: ScramMechanism, { user, password }: PasswordLogin): Promise<ScramAccount> {
     const account = this.find(mechanism, user);

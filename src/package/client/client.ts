@@ -172,8 +172,10 @@ interface JobRunner<V, K> {
 }
 
 /**
- * Decodes one record, runs the handler, and returns the outcome. If the schema registry fails, the promise rejects,
- * which stops the worker. Treating that case as a failed job would use up the delivery attempts of every record.
+ * Decodes one record, runs the handler, and returns the outcome.
+ *
+ * If the schema registry fails, the promise rejects and the worker stops. The job does not count as failed, because a
+ * registry outage would then use up the delivery attempts of all records.
  */
 async function runJob<V, K>(
   delivery: Delivery,

@@ -8,8 +8,8 @@ export interface BackoffOptions {
 }
 
 /**
- * The maximum retry back-off of producers and consumers. The limit is ignored if the configured initial back-off is
- * longer.
+ * The maximum retry back-off of producers and consumers. If `retry.backoff.ms` is larger, that value is the maximum
+ * instead.
  */
 export const MAX_RETRY_MS = 1_000;
 /** The jitter: each back-off varies randomly by up to this fraction, up or down. */

@@ -15,7 +15,10 @@ import { type ControlSummary, emptyControlSummary, summarizeControlBatch } from 
 export interface SnapshotContent {
   /** The values of the snapshot's metadata records, in order. They are views of the file's bytes. */
   readonly values: readonly Uint8Array[];
-  /** At most one voter set and one kraft.version. Their offset is -1, because they have no position in the log. */
+  /**
+   * The snapshot's control records: at most one voter set and one kraft.version. Their offset is -1, because they have
+   * no position in the log.
+   */
   readonly control: ControlSummary;
   /** The timestamp of the snapshot's last batch, in Unix milliseconds. */
   readonly timestampMs: number;

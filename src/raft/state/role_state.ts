@@ -22,8 +22,8 @@ export interface ProspectiveState {
   readonly tally: VoteTally;
   readonly electionDeadlineMs: number;
   /**
-   * The earliest time at which this replica starts its own election. It is postponed while another candidate may go
-   * first.
+   * The earliest time at which this replica may become a candidate. It is postponed when a replica with a lower id is
+   * also seeking election, so that the other replica goes first.
    */
   standsAtMs: number;
 }
@@ -31,7 +31,9 @@ export interface ProspectiveState {
 export interface CandidateState {
   readonly role: "candidate";
   readonly tally: VoteTally;
-  /** The time at which the election times out. It is moved earlier once the election is lost. */
+  /**
+   * The time at which the election times out. When the candidate learns that it has lost, this deadline is shortened.
+   */
   electionDeadlineMs: number;
   isLost: boolean;
 }
@@ -63,7 +65,7 @@ export interface VoterChange {
   readonly kind: ChangeVoterResponse["type"];
   /** The token of the request that awaits a reply; null if no reply is pending. */
   token: number | null;
-  /** The voter that is added, removed or updated. Null if the change only writes the current voter set to the log. */
+  /** The voter to add, remove or update. Null if the voter set stays the same and is only written to the log. */
   readonly voter: Voter | null;
   readonly ackWhenCommitted: boolean;
   readonly deadlineMs: number;
@@ -76,7 +78,7 @@ export interface LeaderState {
   readonly electedMs: number;
   /** The offset of the LeaderChange record that starts this epoch. */
   readonly epochStartOffset: Offset;
-  /** The progress of all voters and observers, by the text of their canonical replica key. */
+  /** The progress of all voters and observers. The map key is the result of `canonicalKey`, as a string. */
   readonly replicas: Map<string, Progress>;
   voters: VoterProgress | null;
   readonly held: HeldFetches;
@@ -109,8 +111,8 @@ export type RoleState =
   | ResignedState;
 
 /**
- * An append or snapshot installation that raft has requested. The driver must report its result before it sends any
- * other event.
+ * An append or a snapshot installation that raft has asked its I/O driver to do. The driver's next event must be the
+ * result of this work.
  */
 export type PendingWork =
   | {
@@ -120,7 +122,7 @@ export type PendingWork =
     readonly epochStarts: readonly EpochStart[];
     readonly voterSets: readonly VotersAt[];
     readonly kraftVersions: readonly KRaftVersionAt[];
-    /** The leader's high watermark that came with fetched records; -1 for the leader's own appends. */
+    /** On a follower, the high watermark from the Fetch response that brought these records. On the leader, -1. */
     readonly highWatermark: Offset;
   }
   | { readonly kind: "install"; readonly snapshotId: OffsetAndEpoch };

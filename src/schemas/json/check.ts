@@ -47,15 +47,15 @@ function prepared(schema: Subschema): Subschema {
       copy[name] = Object.fromEntries(entries.map(([key, one]) => [keyOf(key), prepared(one)]));
     }
   }
-  // The library matches `patternProperties` itself. This extra `if` exists only to throw on too much backtracking.
+  // Adds an `if` for each pattern only to throw on excessive backtracking; the library does the real matching.
   const patterns = Object.keys(copy["patternProperties"] ?? {});
   const apart: Fields[] = patterns.map((one) => ({ propertyNames: { if: { format: formatOf(one) } } }));
   const isKnown = typeof format === "string" && FORMATS.test(format);
   if (typeof pattern === "string") copy["format"] = formatOf(pattern);
   if (isKnown && pattern === undefined) copy["format"] = format;
   else if (isKnown) apart.push({ format });
-  // Moves `$ref` into an `allOf`. Otherwise the keywords next to `$ref` would treat the properties and items that the
-  // referenced schema has checked as already evaluated.
+  // Moves `$ref` into an `allOf`, to hide its results from the sibling keywords. They would otherwise treat a property
+  // or item as already evaluated if the referenced schema has checked it.
   if ($ref !== undefined) apart.push({ $ref });
   if ($ref !== undefined && Object.keys(schema).length === 1) return schema;
   return apart.length === 0 ? copy : { ...copy, allOf: [...apart, ...copy["allOf"] as Subschema[] ?? []] };
@@ -68,8 +68,8 @@ function formatOf(pattern: string): string {
 }
 
 /**
- * Builds one message from the library's most deeply nested error. With `anyOf` or `oneOf`, that error belongs to the
- * alternative that matched best, which is probably the one that the user meant.
+ * Builds one message from the library's most deeply nested error. In an `anyOf` or `oneOf`, the deepest error comes
+ * from the best-matching alternative, which the user probably intended.
  */
 function describe(errors: readonly OutputUnit[], lookup: Fields, data: unknown): string {
   // Keeps only the root causes. In the library's list, each error is followed by the errors that caused it.

@@ -168,8 +168,8 @@ function typesOf(schema: Fields, path: string): readonly string[] | null {
 }
 
 /**
- * Whether a keyword applies in this draft and to these types. Keywords for other types are ignored, because schemas
- * often give them invalid values.
+ * Whether a keyword is in effect for this draft and for the schema's types. A keyword for another type (`minLength` on
+ * a number) is ignored, because schemas often give it an invalid value.
  */
 function applies(
   keyword: Keyword,

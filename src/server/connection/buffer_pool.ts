@@ -20,8 +20,8 @@ export class BufferPool {
   readonly #writers: ByteWriter[] = [];
   #writerBytes = 0;
   /**
-   * The lowest number of buffers in the pool since the last {@link trim}. That many buffers were never used in that
-   * period, so the next trim frees them. The next field is the same for writers.
+   * The number of buffers that have stayed unused since the last {@link trim}, which is the pool's smallest size in
+   * that period. The next trim frees that many. `#unneededWriters` counts writers in the same way.
    */
   #unneededBuffers = 0;
   #unneededWriters = 0;

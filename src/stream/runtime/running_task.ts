@@ -161,8 +161,8 @@ export class RunningTask {
   }
 
   /**
-   * Returns the offsets to commit after all of the task's output is stored. The metadata of each offset holds the
-   * task's `marks`, which are saved times such as the stream time.
+   * Returns the offsets to commit. They may be committed only after all of the task's output is stored. Each offset's
+   * metadata holds the task's saved timestamps (`marks`), such as the stream time.
    */
   offsets(): OffsetToCommit[] {
     const { marks: metadata } = this.task;

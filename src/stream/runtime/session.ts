@@ -44,9 +44,10 @@ const MAX_WAITING_BYTES = 524_288;
 /** The maximum number of bytes per source partition in a fetch response. */
 const FETCH_BYTES = 262_144;
 /**
- * Fetching pauses while more than this many fetched bytes have not been passed to tasks. The limit is low for two
- * reasons. When a source is paused, its buffered records are dropped and must be fetched again. Also, new records of
- * one task must wait until all earlier fetched records of other tasks are processed.
+ * The limit on fetched bytes that have not been passed to tasks yet. Above the limit, fetching pauses. It is low for
+ * two reasons:
+ * - Pausing a source drops its buffered records, which must then be fetched again.
+ * - A task's new records wait behind all buffered records of other tasks.
  */
 const MAX_FETCHED_BYTES = 1_048_576;
 const CLOSE_TIMEOUT_MS = 2_000;
@@ -56,7 +57,7 @@ const CLOSE_TIMEOUT_MS = 2_000;
 const STEPS_TIMEOUT_MS = 2_500;
 /** How often to check for asynchronous steps that make no progress, in milliseconds. */
 const STUCK_INTERVAL_MS = 30_000;
-/** How often to query the progress of the tasks upstream of a repartition, in milliseconds. */
+/** How often to check the progress of the tasks that write to a repartition topic, in milliseconds. */
 const TIME_INTERVAL_MS = 200;
 /** The fraction of the transaction timeout that an asynchronous step may take. The commit needs the rest. */
 const STEP_SHARE = 0.75;
@@ -80,7 +81,10 @@ export interface SessionParts {
 }
 
 export class Session {
-  /** Set if the session failed after the user's program had blocked the session for a long time. */
+  /**
+   * Set when the session fails, if the user's program had blocked a task for so long that this may have caused a
+   * timeout. Otherwise null.
+   */
   stall: Stall | null = null;
   readonly #parts: SessionParts;
   readonly #time: StreamTime;
@@ -96,7 +100,10 @@ export class Session {
   readonly #tasks: Tasks;
   readonly #globals: GlobalTables;
   readonly #standbys: Standbys | null;
-  /** The standby copies that the last rebalance assigned to this instance; null once that plan has been applied. */
+  /**
+   * The standby replicas that the last rebalance assigned to this instance. Reset to null once the assignment has been
+   * applied.
+   */
   #plan: StandbyPlan | null = null;
   /**
    * Resolves when all queued work is done. It acts as a lock, so that tasks, commits and rebalances run one at a time.
@@ -429,8 +436,8 @@ export class Session {
   }
 
   /**
-   * Calls `read` while the stores hold exactly the committed state. Resolves with null while the group rebalances or
-   * the session ends.
+   * Commits, and then calls `read`, so that `read` sees only committed state. Resolves with null if the group is
+   * rebalancing or the session is ending.
    */
   readCommitted<T>(read: (tasks: readonly RunningTask[], globals: GlobalTables) => T): Promise<T | null> {
     return this.#exclusive(async () => {

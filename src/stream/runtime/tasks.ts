@@ -87,8 +87,8 @@ export class Tasks {
         this.#checkNew(subtopology, partition);
         const inputs = await this.#inputsOf(ofTask);
         for (const input of inputs) input.leaderEpoch = committed.get(keyOf(input))?.leaderEpoch ?? -1;
-        // Uses the first non-empty commit metadata. All sources of a task commit the same metadata, but a newly added
-        // source has none.
+        // Takes the task's saved timestamps from the metadata of its committed offsets. All source partitions have the
+        // same metadata, except that a newly added source has none.
         const marks = inputs.map((input) => committed.get(keyOf(input))?.metadata).find((text) => text);
         this.#start({ subtopology, partition, inputs, marks: marks ?? "" });
       }
@@ -125,8 +125,8 @@ export class Tasks {
         standbys.keep(running.name, running.local);
       }
     }
-    // Calls `onTasks` only if tasks were removed. The call would otherwise make a program appear to be running although
-    // it never started a task.
+    // Calls `onTasks` only if tasks were removed. Any call marks the program as running, which would be wrong if it
+    // never started a task.
     if (gone.length > 0) this.#tell();
   }
 

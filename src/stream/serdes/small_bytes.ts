@@ -66,8 +66,8 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 const DECODED_BYTES = 12;
 
 /**
- * Decodes a key or value from UTF-8. `decodeUtf8` is optimized for strings that repeat, such as names, so it is a poor
- * fit for keys and values.
+ * Decodes a key or value from UTF-8. Longer text goes to `TextDecoder`, because `decodeUtf8` is optimized for strings
+ * that repeat, such as names.
  */
 export function textOfBytes(bytes: Uint8Array): string {
   return bytes.length < DECODED_BYTES ? decodeUtf8(bytes, 0, bytes.length) : decoder.decode(bytes);

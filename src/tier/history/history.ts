@@ -1,11 +1,17 @@
 /**
- * Tells which cluster stored an object, when a cluster and its restored copy have the same cluster id. Each active
- * controller begins a term with a random id, and a cluster's list of terms is called its history. An object belongs to
- * a cluster if it was stored in one of that cluster's terms.
+ * Decides which cluster owns an object in remote storage. The cluster id is not enough, because a cluster and its
+ * restored copy have the same id.
  *
- * The term is part of the id in the object's name. That id is a version 8 UUID. It holds the term (6 bytes), a fixed
- * mark (2 bytes), the CRC of a segment's last batch (4 bytes), and 4 random bytes. Kafka and earlier releases of Sluice
- * generate version 4 UUIDs, which have no term. Every cluster accepts such objects.
+ * Each time a controller becomes active, it begins a "term" with a random id. A cluster's "history" is the list of its
+ * terms. A cluster owns the objects that were stored during these terms.
+ *
+ * Each object's name contains a version 8 UUID with these fields:
+ * - the term (6 bytes)
+ * - a fixed mark (2 bytes)
+ * - the CRC of the segment's last batch (4 bytes)
+ * - random data (4 bytes)
+ *
+ * Kafka and earlier releases of Sluice use version 4 UUIDs, which have no term. Every cluster accepts such objects.
  */
 
 import { toHex } from "../../core/bytes/hex.ts";
@@ -43,8 +49,8 @@ export function fieldsOfId(id: Uuid): IdFields | null {
 }
 
 /**
- * Returns the controller term in which an object was stored; {@link NO_TERM} if its key has no term. A backup has the
- * term at the start of its name, and other objects have it in their id.
+ * Returns the id of the controller term in which an object was stored, or {@link NO_TERM} if the key contains none. For
+ * a backup, the term is the start of the file name. For other objects, the term is part of the UUID in the key.
  */
 export function termOfKey(key: string): string {
   if (key.startsWith(BACKUP)) return /\/([0-9a-f]{12})_[^/]*$/.exec(key)?.[1] ?? NO_TERM;

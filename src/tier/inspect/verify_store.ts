@@ -57,9 +57,9 @@ async function verifyPartition(partition: StoredPartition, options: VerifyStoreO
   const folder = `${topic}-${topicId}/${index}`;
   report.counts.partitions++;
   for (const [key, reason] of faults) report.damage(key, reason);
-  // Avoids reporting the same damage twice. A segment with missing batches is reported by name, so its offsets are not
-  // reported as a gap too. If any manifest is unreadable, no gaps are reported, because that segment's offsets are
-  // unknown.
+  // Reports offset gaps, with two exceptions. Offsets of a segment whose batches are missing are skipped, because that
+  // segment is reported separately. And if any manifest is unreadable, all gaps are skipped, because that manifest's
+  // segment could fill them.
   const described = segmentsInForce(partition.withoutBatches.map((key) => segments.get(key)!), ANY_LINEAGE);
   for (
     const { from, to } of faults.size > 0 ? [] : missingIn(partition).flatMap((gap) => gapsIn(described, gap))

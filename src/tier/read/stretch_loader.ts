@@ -20,8 +20,10 @@ import { Stretch, type StretchPlace } from "./stretch.ts";
 export const STRETCH_BYTES = 2 * 1024 * 1024;
 /**
  * The read size for a sequential reader. It is larger than the default, because a bucket has the same latency for small
- * and large reads. With an even larger size, each read would need a newly allocated buffer, which blocks other work. In
- * a measurement, copying 8 MiB took 5 ms, but copying 2 MiB took only 0.15 ms.
+ * and large reads.
+ *
+ * It is not larger still, because each read would then allocate a new buffer, which blocks other work. Measured:
+ * copying 8 MiB took 5 ms, and copying 2 MiB took 0.15 ms.
  */
 export const LONG_STRETCH_BYTES = 2 * STRETCH_BYTES;
 
@@ -77,13 +79,13 @@ export class StretchLoader {
         return { bytes, ...await this.#checked(bytes, found, { position, offset }) };
       });
       position += length;
-      // If this read reaches the segment's last batch, the range extends to the segment's end offset, even if the last
-      // offsets have no records.
+      // A read that includes the segment's last batch covers all remaining offsets of the segment, even offsets without
+      // records.
       const isLast = position >= found.segment.sizeBytes;
       if (to <= offset && !isLast) continue;
       const place = {
-        // Excludes offsets before `found.from`. An overlapping segment serves those offsets, and its records may
-        // differ.
+        // Starts no earlier than `found.from`. Lower offsets must be read from another, overlapping segment, which may
+        // have different records.
         from: Math.max(found.from, Math.min(from, offset)),
         to: isLast ? found.to : to,
         segmentKey,
@@ -154,19 +156,20 @@ export class StretchLoader {
   /**
    * Returns the aborted transactions that have records in a loaded range, ordered by their last offset.
    *
-   * The indexes of later segments are searched too, because Kafka may have uploaded the segments. Kafka lists a
-   * transaction only in the segment that has the abort marker. Sluice lists it in every segment that has its records.
+   * Also searches the indexes of later segments. This is needed for segments that Kafka uploaded: Kafka lists a
+   * transaction only in the segment with the abort marker. (Sluice lists a transaction in every segment that has its
+   * records.)
    */
   async #abortedIn(parts: readonly SegmentInForce[], place: StretchPlace): Promise<TxnIndexEntry[]> {
     /**
-     * The transactions, keyed by the offset of their abort marker. The first entry found is kept, because the earliest
-     * segment has the most accurate start offset of the transaction.
+     * The transactions, keyed by the offset of their abort marker. If several segments list a transaction, the earliest
+     * segment wins, because it has the most accurate start offset.
      */
     const found = new Map<number, TxnIndexEntry>();
     for await (const entry of this.#abortedFrom(parts, place)) {
       if (entry.firstOffset < place.to && !found.has(entry.lastOffset)) found.set(entry.lastOffset, entry);
-      // Stops the search, because this entry's last stable offset is beyond the range. Any transaction that ends later
-      // began at or after that offset, so it has no records in the range.
+      // No later entry can matter. At this abort, the last stable offset was already past the range, so all
+      // transactions that end later also began after the range.
       if (entry.lastStableOffset >= place.to) break;
     }
     return [...found.values()].sort((one, two) => one.lastOffset - two.lastOffset);
@@ -180,8 +183,8 @@ export class StretchLoader {
     parts: readonly SegmentInForce[],
     { from, to }: StretchPlace,
   ): AsyncGenerator<TxnIndexEntry> {
-    // Reads the local log's aborted transactions first, although they are yielded last. The log may delete segments
-    // while the requests to the store are running.
+    // Reads the local log's aborted transactions now, and yields them at the end. Reading them later could miss some,
+    // because the log may delete segments during the requests to remote storage.
     const log = this.#parts.log();
     const local = abortedTransactions(log, Math.max(parts.at(-1)!.to, log.logStartOffset), { endOffset: to });
     for (const [index, part] of parts.entries()) {
@@ -207,8 +210,8 @@ function endOfRead(position: number, byteLength: number): number {
 }
 
 /**
- * Checks the offset and CRC of a valid batch against this segment. Returns an error text if the batch cannot belong to
- * the segment, and null if it can.
+ * Detects a batch that is valid in itself but belongs to another segment, using its offset and CRC. Returns an error
+ * text for such a batch, otherwise null.
  */
 function strangeness(
   { lastOffset, crc }: BatchView,

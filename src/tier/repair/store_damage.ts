@@ -134,8 +134,8 @@ export class StoreDamage {
   }
 
   /**
-   * Whether an incomplete segment is worth repairing. A segment without a manifest usually comes from a failed upload,
-   * so it is needed only if it may cover missing records.
+   * Whether an incomplete segment is worth repairing. A segment without a manifest is usually left over from a failed
+   * upload. It is repaired only if it may contain records that are missing elsewhere.
    */
   #isNeeded(key: string, { inForce, missing }: Omit<TierState, "log">): boolean {
     const { stored } = this.#parts;

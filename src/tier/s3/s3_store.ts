@@ -50,8 +50,8 @@ export class S3Store implements ObjectStore {
   }
 
   async #putInParts(key: string, content: ObjectContent): Promise<void> {
-    // Sends an empty body, because Google Cloud Storage requires a Content-Length header. That header may be omitted if
-    // the request has no body at all.
+    // Sends a zero-length body to force a Content-Length header, which Google Cloud Storage requires. A request without
+    // a body may lack that header.
     const begun = await this.#client.text({
       method: "POST",
       key,
@@ -88,9 +88,9 @@ export class S3Store implements ObjectStore {
       }
     } catch (error) {
       await this.#uploads?.abort({ key, uploadId });
-      // If the service does not know the upload id, throws a retriable error instead of a "missing object" error,
-      // because a new upload can succeed. This happens on MinIO and R2, which forget the id when the upload completes.
-      // If the response to the completion request is lost, the retried request has an unknown id.
+      // Turns an "unknown upload id" error into a retriable error, because a new upload can succeed. MinIO and R2
+      // forget the id as soon as the upload completes. They therefore return this error if the completion request is
+      // retried after a lost response.
       throw error instanceof StoreError && error.isMissing ? new StoreError(error.message) : error;
     }
   }
@@ -159,7 +159,8 @@ export class S3Store implements ObjectStore {
     let position = {};
     do {
       const page = await this.#client.text({ method: "GET", key: "", query: { ...query, ...position } });
-      // Older releases of Ceph respond with version 1 of the listing, which continues from a marker.
+      // Older releases of Ceph respond with a version 1 listing, which has `NextMarker` instead of a continuation
+      // token.
       const [token] = elementsIn(page, "NextContinuationToken");
       const following = token ?? elementsIn(page, "NextMarker")[0];
       position = { [token === undefined ? "marker" : "continuation-token"]: following };

@@ -1,5 +1,6 @@
 /**
- * The values of `--format` and `-o`. In Sluice `-o` means a format, but in kcat and rpk it means the start position.
+ * Parses the values of `--format` and `-o`. `-o` normally sets the format. It also accepts a position, because that is
+ * its meaning in kcat and rpk.
  */
 
 import { UsageError } from "../../../core/errors.ts";
@@ -30,8 +31,8 @@ function parseShort(text: string): Short {
   if (text.startsWith("e@")) return { until: parsePosition(text.slice(1)) };
   const from = positionOf(text);
   if (from !== null) return { from };
-  // Rejects a plain word other than json or raw. It is probably a mistyped position, and as a template it would be
-  // printed for each record.
+  // A single word other than "json" or "raw" is probably a mistyped position, so it is rejected. If it were accepted as
+  // a template, the word itself would be printed for each record.
   if (!/^[a-z]{2,}$/i.test(text) || text === "json" || text === "raw") return { format: text };
   throw new UsageError(
     `"${text}" is neither a format nor a position. Formats: json, raw, or a template such as %k=%v. ` +

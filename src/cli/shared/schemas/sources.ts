@@ -107,8 +107,8 @@ function registrySchemas(registry: RegistryClient, schemas: ParsedSchemas): Sche
       const query = `subject=${encodeURIComponent(usual)}`;
       const entry = await get<SchemaEntry>(`${path}?${query}`) ?? await get<SchemaEntry>(path);
       if (entry === null) return null;
-      // A string `name` is a GUID, and needs no lookup of subjects. That lookup guards against false matches: the first
-      // bytes of a record without a schema can match a numeric id by accident, but not a GUID.
+      // A numeric id needs a lookup of its subjects, because a record without a schema may begin with bytes that look
+      // like an id. A GUID (a string `name`) cannot match by accident, so it skips that lookup.
       if (typeof name === "string") return await found(entry, entry.id ?? -1, [usual]);
       const subjects = await get<string[]>(`${path}/subjects?deleted=true&${query}`);
       return await found(entry, name, Array.isArray(subjects) ? subjects : []);

@@ -1,6 +1,6 @@
 /**
- * Computes the records for a membership change of a consumer group, on a working copy of its committed state. A change
- * can remove unused patterns, increase the group epoch and reassign partitions.
+ * Computes the log records for a membership change of a consumer group. It works on a copy of the group's committed
+ * state. A change can remove unused subscription patterns, increase the group epoch and reassign partitions.
  */
 
 import type { Uuid } from "../../../core/ids.ts";
@@ -85,7 +85,10 @@ export class Draft {
     return isNew;
   }
 
-  /** Starts a new epoch if `isChanged`, or if the subscribed topics have changed. */
+  /**
+   * Increases the group epoch if the caller reports a change (`isChanged`), or if the metadata of the subscribed topics
+   * has changed.
+   */
   advance(isChanged: boolean): void {
     const { group } = this;
     const hash = hashOf(subscribedTopics(this), this.#topics);
@@ -181,9 +184,9 @@ export function sameAssignment(one: Assignment, other: Assignment): boolean {
 }
 
 /**
- * A 64-bit FNV-1a hash that changes when a subscribed topic is created, is deleted, or gets more partitions. Kafka
- * computes a different hash. This difference only causes one extra assignment when a group moves between Kafka and
- * Sluice.
+ * A 64-bit FNV-1a hash that changes when a subscribed topic is created, is deleted, or gets more partitions.
+ *
+ * Kafka computes a different hash. The only effect is one extra assignment when a group moves between Kafka and Sluice.
  */
 export function hashOf(names: ReadonlySet<string>, topics: TopicsImage): Long {
   let [high, low] = [0xcbf29ce4, 0x84222325];

@@ -36,8 +36,8 @@ export function stepOffsetDelete(
         if (subscribed) return { partitionIndex, errorCode: ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC };
         const known = shard.offsets.get(group.groupId, name, partitionIndex) !== undefined ||
           shard.pendingOffsets.has(group.groupId, name, partitionIndex);
-        // Also writes a tombstone if an offset commit may be in flight. An unnecessary tombstone is harmless. Without
-        // the tombstone, the in-flight offset would remain after the deletion.
+        // If an offset commit may be in flight, writes a tombstone even for an unknown offset. Otherwise that commit
+        // would survive the deletion. An unnecessary tombstone is harmless.
         if (known || mayBeInFlight) {
           records.push(offsetTombstone(group.groupId, name, partitionIndex));
         }
@@ -80,8 +80,8 @@ function deleteGroup(shard: GroupShardState, groupId: string, onDone: OnDeleted)
   const group = shard.groups.get(groupId);
   if (group === undefined || group.state === "Dead") return onDone(ErrorCode.GROUP_ID_NOT_FOUND);
   if (group.state !== "Empty") return onDone(ErrorCode.NON_EMPTY_GROUP);
-  // The caller deletes a share group's partition state before it deletes the group. If state exists again, a member has
-  // joined and left in between. The retriable error makes the client repeat the whole deletion.
+  // The caller has just deleted this share group's partition state. If there is state again, a member has joined and
+  // left since then. Returns a retriable error, so that the client repeats the whole deletion.
   if (isOfType(group, "share") && group.stateTopics(shard.topics).length > 0) {
     return onDone(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   }

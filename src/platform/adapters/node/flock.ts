@@ -11,10 +11,11 @@ interface Calls {
 }
 
 /**
- * Tries to take the exclusive lock of an open file without waiting. Returns false if another process holds the lock.
- * The lock belongs to the open file, and is released when the descriptor is closed or the process exits. Returns null
- * if such locks are unavailable. That is the case on Windows, and for Node on macOS, because macOS has no flock(1)
- * command.
+ * Tries to lock an open file exclusively, without waiting. The lock is released when the descriptor is closed or the
+ * process exits. Returns:
+ * - true if the lock was taken
+ * - false if another process holds the lock
+ * - null if locking is unavailable: on Windows, and with Node on macOS, which has no flock(1) command
  */
 export function tryFlock(descriptor: number): boolean | null {
   if (process.platform === "win32") return null;

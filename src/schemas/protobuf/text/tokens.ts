@@ -148,8 +148,8 @@ export function unescapeString(text: string): string {
 }
 
 export function unescapeBytes(text: string): Uint8Array {
-  // Escapes stand for bytes, so the text is first converted to one character per byte, and then the escapes are
-  // replaced.
+  // Converts the text to UTF-8 and holds each byte as one character. An escape such as `\xff` can then be replaced by
+  // its byte.
   const inBytes = (text: string) => Buffer.from(text).toString("latin1");
   const unescaped = inBytes(text).replace(ESCAPE, (whole, hex, octal, short, long, other) => {
     if (other !== undefined) return String.fromCharCode(ESCAPED[other] ?? other.charCodeAt(0));

@@ -20,8 +20,8 @@ export interface ScramAccount {
   /** The expiry time of the credential, in Unix milliseconds. Null if it never expires. */
   readonly expiresAtMs: number | null;
   /**
-   * True for a dummy account that stands in for an unknown user. A login to a dummy account always fails, unless the
-   * password matches {@link peer}.
+   * True for a dummy account, which is returned for an unknown user. Its own credential never allows a login. Only the
+   * {@link peer} credential can, if there is one.
    */
   readonly isMadeUp: boolean;
   /**

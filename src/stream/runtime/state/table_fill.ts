@@ -1,7 +1,9 @@
 /**
- * Fills the store of a table from its source topic, up to the task's position in that topic. This is needed when the
- * changelog lacks rows that the task has already read, which happens in two cases. A new version of the program may
- * need a store for a table that had none. Or an earlier release of Sluice kept the store without a changelog.
+ * Fills a table's store from the source topic, up to the task's position in that topic.
+ *
+ * This is needed when the changelog lacks rows that the task has already read. There are two causes:
+ * - A new version of the program needs a store for a table that had no store.
+ * - An earlier release of Sluice kept the store without a changelog.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -17,8 +19,9 @@ interface FilledTable {
   readonly name: string;
   readonly input: Input;
   /**
-   * The offset in the source topic up to which the changelog has all rows of the table. It is stored as a `Mark`, so
-   * the field `ms` holds an offset here instead of a time.
+   * An offset in the source topic. The changelog has all table rows that come from records below this offset.
+   *
+   * The type `Mark` normally holds a time. Here its field `ms` holds the offset.
    */
   readonly logged: Mark;
 }
@@ -67,8 +70,8 @@ export class TableFill {
   }
 
   /**
-   * Notes that the changelogs now contain all rows that the task has read. Called before a commit. Does nothing while
-   * the stores are still being filled.
+   * Called before a commit. Records that the changelogs are complete up to the task's current offsets. Does nothing
+   * while the stores are still being filled from their source topics.
    */
   onFlush(): void {
     if (this.#isDone) { for (const { input, logged } of this.#tables) logged.ms = input.offset; }

@@ -1,4 +1,7 @@
-/** The parts that all windowed aggregates share: rows, stream time, and results when windows close. */
+/**
+ * Code that all windowed aggregates share. It opens the window store, tracks stream time, and emits the results of
+ * closed windows.
+ */
 
 import type { Windowed } from "../../dsl/groups/windows.ts";
 import type { Step } from "../../graph/node.ts";
@@ -12,14 +15,17 @@ export interface WindowState {
   readonly store: StoreSpec<TimeStore<unknown, unknown>>;
   readonly sendsPrevious: boolean;
   /**
-   * Identifies the stream when several streams share the windows. Each stream has its own stream time, which decides
-   * whether its records are late.
+   * The number of this input stream, if several streams are aggregated into the same windows. Each stream has its own
+   * stream time for deciding whether a record is late.
    */
   readonly member?: number;
 }
 
 interface WindowForm {
-  /** The milliseconds from the time under which a window is stored to the last timestamp that the window covers. */
+  /**
+   * A window's last timestamp minus the timestamp in its store key, in milliseconds. For a fixed-size window, this is
+   * its size minus 1.
+   */
   readonly spanMs: number;
   readonly windowOf: (key: unknown, row: TimeRow<unknown>) => Windowed<unknown>;
   /**
@@ -41,8 +47,8 @@ interface OpenWindows {
 }
 
 /**
- * Opens the window store of a task. Also opens the saved times that track which windows are closed. These times are
- * committed by name, with the task's offsets.
+ * Opens the window store of a task, and two saved timestamps: the stream time, and the time up to which windows are
+ * closed. Both timestamps are committed together with the task's offsets.
  */
 export function openWindows(
   task: TaskParts,

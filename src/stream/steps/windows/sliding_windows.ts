@@ -1,12 +1,12 @@
 /**
- * Aggregates over sliding windows. There is a window for each set of records whose timestamps lie within the configured
- * time difference. Both ends of a window are inclusive.
+ * Aggregates over sliding windows. A window's length is the configured time difference, and both its ends are
+ * inclusive.
  *
- * Each record has a left window, which ends at the record's timestamp. It also has a right window, which begins 1 ms
- * after the record, if that window contains other records.
+ * A record at time T can create two windows:
+ * - Its "left" window ends at T.
+ * - Its "right" window begins at T + 1 ms. It exists only if other records fall into it.
  *
- * A window cannot begin before time 0. So records whose timestamp is less than the time difference all share the window
- * that begins at 0.
+ * No window begins before time 0. If a left window would begin earlier, the record uses the window that begins at 0.
  */
 
 import type { SlidingWindows } from "../../dsl/groups/windows.ts";

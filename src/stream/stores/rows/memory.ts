@@ -25,7 +25,10 @@ interface Cache {
 export class StateMemory {
   readonly limitBytes: number;
   usedBytes = 0;
-  /** Called when the memory limit is reached, to drop a standby copy. Returns false if nothing could be freed. */
+  /**
+   * Called when the memory limit is reached. It frees memory by dropping a standby replica of a store. Returns false if
+   * nothing could be freed.
+   */
   onFull: () => boolean = () => false;
 
   readonly caches: Set<Cache> = new Set();

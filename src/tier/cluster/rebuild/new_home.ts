@@ -24,8 +24,9 @@ export interface NewHome {
 const SPARE_PRODUCER_IDS = 1_000_000;
 
 /**
- * Yields the metadata records of the rebuilt cluster. The former nodes are unregistered but stay in the replica lists.
- * So an empty node that joins with a former node's id gets that node's partitions.
+ * Yields the metadata records of the rebuilt cluster. The nodes of the lost cluster are unregistered, but their ids
+ * stay in the replica lists. A new, empty node that joins with such an id therefore takes over the old node's
+ * partitions.
  */
 export function* recordsAt(
   home: NewHome,
@@ -50,8 +51,9 @@ export function* recordsAt(
 }
 
 /**
- * Returns a partition's state with no leader, and with this node as the only in-sync replica. It looks as if this node
- * had been the last replica to stop. The node becomes the leader, in a new epoch, as soon as it starts.
+ * Returns a partition's state in the rebuilt cluster: no leader, and this node as the only in-sync replica. This is the
+ * normal state after the last replica has stopped. So the node becomes the leader, in a new epoch, as soon as it
+ * starts.
  */
 function placeAt(
   { nodeId, directoryId, isAlone = false }: NewHome,

@@ -34,8 +34,8 @@ export function otherCores(config: BrokerConfig, disk: Disk): readonly number[] 
 }
 
 /**
- * Returns the numbers of the additional brokers that have a subdirectory in `home`, a data directory of the first
- * broker.
+ * Lists the additional brokers on this machine, by number. Each has a subdirectory in `home`, which is a data directory
+ * of the first broker.
  */
 export function coresIn(home: string, disk: Disk): readonly number[] {
   if (!disk.exists(`${home}/${MEMBERS}`)) return [];

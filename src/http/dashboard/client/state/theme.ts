@@ -28,7 +28,7 @@ export function chooseTheme(next: Theme): void {
     if (next === "system") localStorage.removeItem(KEY);
     else localStorage.setItem(KEY, next);
   } catch {
-    // A browser without storage still shows the chosen colours until the user leaves the page.
+    // The browser's storage is unavailable. The chosen colours still apply until the user leaves the page.
   }
   colours.value++;
 }

@@ -1,11 +1,12 @@
 /**
- * The Kafka producers of the REST interface. All requests share one producer for each acks setting. Records that arrive
- * in the same iteration of the event loop go into one batch per partition. A thousand single-record requests therefore
- * cause only a few appends.
+ * The Kafka producers of the REST interface.
+ *
+ * HTTP requests with the same acks setting share one producer. It batches the records that arrive in the same iteration
+ * of the event loop, so a thousand single-record requests cause only a few appends.
  *
  * Records with a schema id use a separate pool of producers, called lanes. A broker may need seconds to validate such a
- * record. On the shared producer, that would delay all later records, because a broker answers the requests of a
- * connection in order.
+ * record, and it responds to the requests of a connection in order. On the shared producer, one slow record would
+ * therefore delay all later records.
  */
 
 import type { Cluster } from "../../../../client/cluster.ts";
@@ -50,8 +51,8 @@ const MAX_TOPICS = 1_000;
 const CLOSE_MS = 1_000;
 
 /**
- * `MAX_LANES` is the number of separate producers (lanes) for records with a schema id, per acks setting.
- * `MAX_LANES_OF_TOPIC` is the number of these producers that one topic may occupy at a time.
+ * Records with a schema id are sent through a pool of producers, called lanes. Each acks setting has `MAX_LANES` lanes.
+ * One topic may use at most `MAX_LANES_OF_TOPIC` lanes at a time.
  */
 const MAX_LANES = 16;
 const MAX_LANES_OF_TOPIC = 2;
@@ -59,7 +60,10 @@ const MAX_LANES_OF_TOPIC = 2;
 /** A producer, and the number of HTTP requests that are using it. */
 interface Lane {
   producer: Producer | null;
-  /** The topic that occupies this producer. It is set when a request starts to use the idle producer. */
+  /**
+   * The topic that this producer is currently used for. The request that takes the producer out of the idle state sets
+   * it.
+   */
   topic: string;
   requests: number;
 }
@@ -123,9 +127,10 @@ function namesSchema({ key, value, headers = [] }: ProducerRecord): boolean {
 }
 
 /**
- * Chooses the producer (lane) for records with a schema id. Returns an idle lane, if there is one and the topic
- * occupies fewer than `MAX_LANES_OF_TOPIC` lanes. Otherwise returns the least busy of the topic's lanes. If the topic
- * occupies no lane, returns the least busy of all lanes.
+ * Chooses the producer (lane) for records with a schema id. In order of preference:
+ * - an idle lane, if the topic uses fewer than `MAX_LANES_OF_TOPIC` lanes
+ * - the least busy lane that the topic already uses
+ * - the least busy of all lanes
  */
 function laneFor(topic: string, lanes: readonly Lane[]): Lane {
   const own = lanes.filter((lane) => lane.requests > 0 && lane.topic === topic);
