@@ -209,7 +209,7 @@ Deno.test("s3: a range that comes into shared memory is sent again, or denied, a
   assert.equal(await store.get("a", range, into), into);
   assert.deepEqual(new Uint8Array(into), bytes(100_000));
   await assert.rejects(store.get("a", range, into), /403 AccessDenied/);
-  await assert.rejects(store.get("a", range, into), /the response has 99999 bytes/);
+  await assert.rejects(store.get("a", range, into), /but received 99999 bytes/);
   assert.equal(service.seen.requests, 4);
 });
 

@@ -173,7 +173,7 @@ Deno.test("client: invalid arguments are refused by name, without secrets", asyn
   await refused(connecting({ clientID: "a" }), /unknown option "clientID"; did you mean clientId/);
   await refused(connecting({ tls: { rejectUnauthorized: false } }), /unknown option "rejectUnauthorized"/);
   await refused(connecting({ sasl: { username: "a", password: 1234 } }), /password is of type number/);
-  await refused(connecting({ configs: { "linger.ms": "5" } }), /linger.ms is not supported/);
+  await refused(connecting({ configs: { "linger.ms": "5" } }), /unsupported config linger.ms/);
   const unprotected = { "security.protocol": "PLAINTEXT", "ssl.truststore.location": "ca.pem" };
   await refused(connecting({ configs: unprotected }), /ssl.truststore.location has no effect/);
   const kafka = await clientAt(target());

@@ -58,7 +58,7 @@ Deno.test("context: a user is kept, with the password if somebody gave it", asyn
   await done(set, { cwd: directory });
   const { code, stderr } = await runSluice(["topic", "list"], { env });
   assert.equal(code, 2);
-  assert.match(stderr, /missing password.*--password-file FILE or SLUICE_PASSWORD/);
+  assert.match(stderr, /missing password.*--password-file FILE or set SLUICE_PASSWORD/);
   await done(["topic", "list"], { cwd: elsewhere, env: given });
 
   // A shell would expand the name of this file.

@@ -75,10 +75,16 @@ Deno.test("what cannot be had of listeners is refused with its name", async () =
   const cases: [Record<string, string>, RegExp][] = [
     [
       { "listeners": "OUTSIDE://:0,CONTROLLER://127.0.0.1:0" },
-      /remove INSIDE .* it is the inter-broker listener/,
+      /remove the listener INSIDE .* it is the inter-broker listener/,
     ],
-    [{ "listeners": FIXED.replace(":0,", ":1,") }, /remove INSIDE .* it is the inter-broker listener/],
-    [{ "listeners": "INSIDE://127.0.0.1:0" }, /remove CONTROLLER .* it is a controller listener/],
+    [
+      { "listeners": FIXED.replace(":0,", ":1,") },
+      /remove the listener INSIDE .* it is the inter-broker listener/,
+    ],
+    [
+      { "listeners": "INSIDE://127.0.0.1:0" },
+      /remove the listener CONTROLLER .* it is a controller listener/,
+    ],
     [{ "listeners": `${FIXED},NEW://127.0.0.1:${taken}` }, new RegExp(`127.0.0.1:${taken}`)],
     [{ "listeners": `${FIXED},OTHER://127.0.0.1:0` }, /"OTHER" has no security protocol/],
     [{ "listeners": `${FIXED},NEW` }, /"NEW"; expected NAME:\/\/HOST:PORT/],

@@ -154,7 +154,7 @@ Deno.test("cli produce: schemas that are not to be had are told before anything 
     ],
     ["--message Order", 2, /requires --schema/],
     ["--registry http://127.0.0.1:1", 2, /requires --schema or --key-schema/],
-    ["--key-schema a-value", 2, /requires --key-separator/],
+    ["--key-schema a-value", 2, /requires records with keys.* --key-separator/],
     ["--schema a-value --tombstone", 2, /a tombstone has no value/],
   ] as const;
   for (const [words, code, message] of refused) {

@@ -280,9 +280,9 @@ Deno.test("recover: refuses a directory with data, and storage without a cluster
   };
   await refused(recover(full), /is not empty \(it contains meta\.properties\); use an empty/);
   const free = `${full}/new`;
-  await refused(recover(free), /no cluster metadata: it is empty/);
+  await refused(recover(free), /no cluster metadata .*is empty/);
   Deno.mkdirSync(`${storage}/photos`);
-  await refused(recover(free), /no cluster metadata: it has photos/);
+  await refused(recover(free), /no cluster metadata .* photos/);
   for (const cluster of ["one", "two"]) {
     Deno.mkdirSync(`${storage}/backup/${cluster}/metadata`, { recursive: true });
     Deno.writeTextFileSync(

@@ -58,8 +58,7 @@ export async function findingsOf(
 function controllers({ quorum }: ClusterOverview): Finding[] {
   const check = "controllers";
   if (quorum === null) {
-    const detail =
-      "the controllers have no leader or do not respond; a majority of them must be running for any change";
+    const detail = "no leader responds; a majority of the controllers must be running for any change";
     return [{ status: "wrong", check, detail }];
   }
   const voters = quorum.replicas.filter(({ isVoter }) => isVoter);
