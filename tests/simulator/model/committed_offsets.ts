@@ -10,9 +10,14 @@ interface Commits {
   powerCuts: number;
   /** All offsets that clients have ever tried to commit. */
   readonly tried: Set<number>;
+  /** The offsets of commits that got no response, each with the generation that it was sent in. */
+  readonly unanswered: Map<number, number>;
 }
 
-/** Members commit only forwards, starting from the group's position, so a committed offset never moves back. */
+/**
+ * Members commit only forwards, starting from the group's position, so a committed offset never moves back. There is one
+ * exception, in Kafka too: a commit that timed out may still arrive after a later commit of the same generation.
+ */
 export class CommittedOffsets {
   readonly #findings: Findings;
   readonly #now: () => Moment;
@@ -28,7 +33,7 @@ export class CommittedOffsets {
   #of(key: string): Commits {
     let commits = this.#commits.get(key);
     if (commits === undefined) {
-      commits = { acked: -1, powerCuts: 0, tried: new Set() };
+      commits = { acked: -1, powerCuts: 0, tried: new Set(), unanswered: new Map() };
       this.#commits.set(key, commits);
     }
     const { powerCuts } = this.#now();
@@ -48,8 +53,17 @@ export class CommittedOffsets {
     this.#of(key).tried.add(offset);
   }
 
-  onAcked(key: string, offset: number, since: Moment): void {
+  onUnanswered(key: string, offset: number, generation: number): void {
+    this.#of(key).unanswered.set(offset, generation);
+  }
+
+  onAcked(
+    key: string,
+    offset: number,
+    { since, generation }: { readonly since: Moment; readonly generation: number },
+  ): void {
     const commits = this.#of(key);
+    for (const [late, sentIn] of commits.unanswered) if (sentIn < generation) commits.unanswered.delete(late);
     if (!this.#isDurable() && since.powerCuts < this.#now().powerCuts) return;
     commits.acked = Math.max(commits.acked, offset);
   }
@@ -65,13 +79,18 @@ export class CommittedOffsets {
    */
   onFetched(key: string, offset: number, asked: { readonly floor: number; readonly since: Moment }): void {
     if (!this.#isDurable() && asked.since.powerCuts < this.#now().powerCuts) return;
+    const commits = this.#of(key);
+    if (offset < asked.floor && commits.unanswered.has(offset)) {
+      commits.acked = offset;
+      return;
+    }
     this.#findings.require(
       offset >= asked.floor,
       "a committed offset does not move back",
       () => `${key}: ${asked.floor} was committed, ${offset} is told`,
     );
     this.#findings.require(
-      offset === -1 || this.#of(key).tried.has(offset),
+      offset === -1 || commits.tried.has(offset),
       "only what was committed is told",
       () => `${key}: ${offset} is told and was never committed`,
     );

@@ -143,6 +143,9 @@ export class GroupMember extends SessionClient {
         })),
       }],
     });
+    for (const { partition, position } of response === null ? positions : []) {
+      context.offsets.onUnanswered(this.#key(partition), position, generation);
+    }
     for (const { partitionIndex, errorCode } of response?.topics[0]?.partitions ?? []) {
       context.note(this.name, "committed", partitionIndex, errorCode);
       if (errorCode !== ErrorCode.NONE) {
@@ -150,7 +153,7 @@ export class GroupMember extends SessionClient {
         continue;
       }
       const { position } = positions.find(({ partition }) => partition === partitionIndex)!;
-      context.offsets.onAcked(this.#key(partitionIndex), position, since);
+      context.offsets.onAcked(this.#key(partitionIndex), position, { since, generation });
       this.#committed.set(partitionIndex, position);
       context.world.onTold("committed");
       this.onProgress();
