@@ -1,4 +1,4 @@
-/** Lets one part of a program wait for a notification from another. */
+/** A notification between asynchronous tasks: callers of `wait` are suspended until another task calls `open`. */
 
 export class Gate {
   #waiting: (() => void)[] = [];

@@ -29,7 +29,7 @@ export const EARLIEST = -2;
 export const EARLIEST_LOCAL = -4;
 
 export interface OffsetQuery {
-  /** Unix milliseconds, or one of the special times. */
+  /** A time in Unix milliseconds, or a special ListOffsets value such as {@link EARLIEST_LOCAL}. */
   readonly timestamp: Long;
   readonly isolation?: Isolation;
   readonly timeoutMs?: number;

@@ -54,7 +54,7 @@ export type QueryResponse =
   | { readonly problem: QueryError["kind"]; readonly message: string }
   | {
     readonly instance: string;
-    /** How many tasks have the store; a global table counts as one. */
+    /** The number of tasks that hold a part of the queried store. It is 1 for a global table. */
     readonly taskCount: number;
     readonly tasks: readonly { readonly partition: number; readonly rows: readonly FoundRow[] }[];
   };

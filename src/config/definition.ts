@@ -34,7 +34,7 @@ export const INT_MAX = 2147483647;
 /** The value of Java's Double.MAX_VALUE, which Kafka's table uses for "no limit". */
 export const DOUBLE_MAX = Number.MAX_VALUE;
 
-/** The optional parts of a row. */
+/** The optional properties of a config definition. */
 export interface RowOptions {
   /** The smallest number allowed. */
   readonly min?: number;
@@ -79,7 +79,7 @@ export interface Definition<Value extends ConfigValue = ConfigValue> extends Row
   readonly fallback: Value;
 }
 
-/** The type of the values of a row. */
+/** Extracts the TypeScript type of a config's value from the config's definition. */
 export type ValueOf<Row> = Row extends Definition<infer Value> ? Value : never;
 
 type Widened<Value, Wide> = Value extends null ? Wide | null : Wide;

@@ -70,7 +70,7 @@ export function parseWithUnit(text: string, unit: Unit): number | null {
   return Number.isInteger(value) ? value : null;
 }
 
-/** Converts `value` in a time unit to milliseconds. */
+/** Converts `value` from the time unit `unit` to milliseconds. */
 export function toMs(value: number, unit: Unit): number {
   return value * (unitMs[unit] ?? 1);
 }

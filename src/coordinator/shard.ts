@@ -20,7 +20,7 @@ export interface Moment {
 /** An id that the shard's caller gives to a request. It comes back in exactly one {@link ShardReply}. */
 export type Token = number;
 
-/** The events of any coordinator's shard, besides the requests of clients. */
+/** The events that the shards of all coordinators receive in addition to client requests. */
 export type ShardNotice =
   /** The records of this append, and of all earlier ones still in flight, are committed. */
   | { readonly type: "appended"; readonly appendId: number }
@@ -33,7 +33,7 @@ export type ShardNotice =
   /** A timer event. The caller must send it no later than {@link ShardEffects.nextDeadlineMs}. */
   | { readonly type: "tick" };
 
-/** A response. Its type depends on the request that its token identifies. */
+/** The response to one request. `token` identifies the request, and the type of `response` depends on that request. */
 export interface ShardReply<Response> {
   readonly token: Token;
   readonly response: Response;
@@ -49,7 +49,7 @@ export interface ShardAppend<Record> {
   readonly marker?: ShardMarker | undefined;
 }
 
-/** A client's transaction, in which records are appended. */
+/** Identifies the client transaction that appended records belong to. */
 export interface ShardTransaction {
   readonly producerId: Long;
   readonly producerEpoch: number;

@@ -50,7 +50,10 @@ export function collisionKey(name: string): string {
   return name.replaceAll(".", "_");
 }
 
-/** Whether a name can collide with another one at all. */
+/**
+ * Returns whether a topic name contains "." or "_". Kafka treats names that differ only in these characters as
+ * colliding.
+ */
 export function hasCollisionChars(name: string): boolean {
   return name.includes(".") || name.includes("_");
 }

@@ -18,7 +18,7 @@ const STALLED_MS = 5_000;
 /** The memory reserved for one request body or response. */
 interface Holding {
   bytes: number;
-  /** The time of the last progress, in monotonic milliseconds. */
+  /** The time at which the transfer last made progress, in monotonic milliseconds. */
   movedMs: number;
   /**
    * Aborts a response that the client does not read. It is null for a request body, because request bodies have their

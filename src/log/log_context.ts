@@ -57,9 +57,9 @@ export type LogEvent =
   | { readonly kind: "clock"; readonly log: ""; readonly byMs: number; readonly message: string }
   /** The disk returned different bytes than were written, or files are missing. */
   | { readonly kind: "damaged"; readonly log: string; readonly message: string }
-  /** Damaged records were replaced by a copy. */
+  /** Damaged records were replaced with an intact copy of the same records. */
   | { readonly kind: "repaired"; readonly log: string; readonly message: string }
-  /** No copy of damaged records exists. */
+  /** Damaged records are lost, because no intact copy of them exists. */
   | { readonly kind: "lost"; readonly log: string; readonly message: string }
   /** The log cannot be used any more because the disk failed. */
   | { readonly kind: "offline"; readonly log: string; readonly message: string };
@@ -88,7 +88,7 @@ export interface LogContext {
   readonly report: (event: LogEvent) => void;
 }
 
-/** How much memory and how many files the logs of a node may use together. */
+/** The options that all logs of a node share, such as their total limits on memory and open files. */
 export interface LogContextOptions {
   readonly platform: Platform;
   /** Receives events for the operator. */

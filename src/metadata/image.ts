@@ -37,7 +37,7 @@ export interface BrokerImage {
   /** A fenced broker leads no partitions and is hidden from clients. */
   readonly fenced: boolean;
   readonly inControlledShutdown: boolean;
-  /** The ids of its log directories, sorted (KIP-858). */
+  /** The ids of the broker's log directories, sorted (KIP-858). */
   readonly logDirs: readonly Uuid[];
   /** Directories that get no new replicas (KIP-1066). */
   readonly cordonedLogDirs: readonly Uuid[];
@@ -109,7 +109,7 @@ export interface TopicsImage {
   readonly byId: PersistentMap<Uuid, TopicImage>;
 }
 
-/** Kafka's resource types of ConfigRecord and of the config APIs. */
+/** The numeric codes of resource types. Kafka uses them in ConfigRecord and in requests such as DescribeConfigs. */
 export const ConfigResourceType = {
   TOPIC: 2,
   BROKER: 4,
@@ -220,7 +220,7 @@ export function topicConfigs(image: MetadataImage, topic: string): ReadonlyMap<s
   return configsOf(image, ConfigResourceType.TOPIC, topic);
 }
 
-/** The settings of one broker or, without an id, those for all brokers. */
+/** Returns the dynamic configs of one broker. Without `brokerId`, returns the dynamic defaults for all brokers. */
 export function brokerConfigs(image: MetadataImage, brokerId?: number): ReadonlyMap<string, string> {
   return configsOf(image, ConfigResourceType.BROKER, brokerId === undefined ? "" : String(brokerId));
 }

@@ -15,7 +15,7 @@ export function peerEndpoint(
   return endpoints.find(({ name }) => name === listener) ?? endpoints[0];
 }
 
-/** The broker configs that describe how brokers share machines. */
+/** The broker configs that are needed to find out which brokers run on the same machine. */
 export interface Neighbourhood {
   readonly "broker.cores": string;
   readonly "inter.broker.listener.name": string | null;

@@ -100,7 +100,7 @@ export class PersistentMap<K extends Key, V> {
     return this.edit().delete(key).build();
   }
 
-  /** Starts a series of changes; this map does not change. */
+  /** Returns an editor that applies several changes and then builds a new map. This map stays unchanged. */
   edit(): MapEditor<K, V> {
     return new MapEditor(this, this.#root);
   }

@@ -74,7 +74,7 @@ export interface GossipSample {
   readonly receivedBytes: number;
   readonly sent: number;
   readonly sentBytes: number;
-  /** Datagrams that were not from this cluster. */
+  /** The number of received datagrams that were dropped because they did not come from a node of this cluster. */
   readonly dropped: number;
   /** The other nodes by their presumed state; `unheard` means that no response has ever arrived. */
   readonly members: Readonly<Record<"alive" | "suspect" | "dead" | "unheard", number>>;
@@ -89,7 +89,7 @@ export interface PartitionSample {
   readonly isUnderMinIsr: boolean;
   readonly isAtMinIsr: boolean;
   readonly isReassigning: boolean;
-  /** Whether its log cannot be used. */
+  /** Whether the replica's log is offline and cannot be used. */
   readonly isOffline: boolean;
   /**
    * The missing offset ranges; `to` is exclusive. A range counts as lost if no copy exists. All other ranges wait for a
@@ -138,7 +138,7 @@ export interface DiskSample {
   readonly logBytes: number;
   readonly isFull: boolean;
   readonly isOnline: boolean;
-  /** How many of its logs are still to be checked after an unclean stop. */
+  /** The number of logs in this directory that still have to be checked after an unclean shutdown. */
   readonly uncheckedLogs: number;
 }
 

@@ -41,7 +41,7 @@ export class NodeSchemaRegistry {
     return this.#registry;
   }
 
-  /** The registry as the broker uses it to validate records. */
+  /** Opens the schema registry, and returns the interface that the broker uses to validate records. */
   async forRecords(): Promise<RegisteredSchemas> {
     const [registry, { registeredSchemas }] = await Promise.all([
       this.open(),

@@ -13,12 +13,12 @@ import { finish } from "../core/work/steps.ts";
 import { BalanceState, type Candidate, loadOf, type PlannedPartition } from "./balance_state.ts";
 import { evenTraffic, evenVolume } from "./even_volume.ts";
 
-/** A broker that may have replicas. */
+/** Describes one broker as input for planning the replica moves. */
 export interface BalanceBroker {
   readonly id: number;
   /** The broker's rack. If it is null, only the host is used to spread replicas. */
   readonly rack: string | null;
-  /** Brokers with the same host fail together. */
+  /** The machine that the broker runs on. The plan assumes that all brokers on one machine fail together. */
   readonly host: string;
   /** A broker that is down keeps its replicas and gets no new ones: it may come back. */
   readonly isAlive: boolean;
@@ -49,7 +49,7 @@ export interface BalancePartition {
   readonly isFixed?: boolean;
 }
 
-/** The cluster that a plan is for. */
+/** The brokers and partitions of the cluster that is to be balanced. */
 export interface BalanceInput {
   readonly brokers: readonly BalanceBroker[];
   readonly partitions: readonly BalancePartition[];
@@ -73,7 +73,7 @@ export interface BalanceOptions {
   readonly balanceLeaders?: boolean;
 }
 
-/** The replicas of a move that have to be copied. */
+/** Returns the ids of the brokers that get a new replica in this move. The partition's data must be copied to them. */
 export function addedReplicas({ from, to }: PartitionMove): readonly number[] {
   return to.filter((id) => !from.includes(id));
 }

@@ -78,7 +78,7 @@ export interface DriverListener {
 /** The response to a peer: raft's reply, plus the data that the driver adds. */
 export interface CompletedReply {
   readonly reply: RaftReply;
-  /** Records, or a part of a snapshot. */
+  /** The log records of a Fetch response, or the snapshot chunk of a FetchSnapshot response. */
   readonly bytes: Uint8Array | null;
   /** The size of the whole snapshot, for FetchSnapshot. */
   readonly snapshotSize: number;
@@ -125,7 +125,10 @@ export class Driver {
   readonly #requests = new Map<number, Waiting>();
   /** The records of fetch responses, by request id. They are kept until raft decides whether to append them. */
   readonly #fetched = new Map<number, FetchedBatches>();
-  /** The proposal that raft is handling. */
+  /**
+   * The request to append metadata records (a proposal) that the Raft state machine is currently handling; null if
+   * there is none.
+   */
   #proposed: Proposed | null = null;
   /** The result of the last log change, as an event. Raft must receive it before any other event. */
   #report: RaftEvent | null = null;

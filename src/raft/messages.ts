@@ -193,7 +193,7 @@ export interface FetchSnapshotReply extends LeaderInfo {
 export interface FetchSnapshotResponse extends LeaderInfo {
   readonly type: "fetchSnapshot";
   readonly snapshotId: OffsetAndEpoch;
-  /** The position and length of the received bytes in the snapshot. */
+  /** The byte position in the snapshot at which the received chunk starts. */
   readonly position: number;
   readonly length: number;
   /** The size of the whole snapshot in bytes. */
@@ -213,7 +213,7 @@ export type RaftReply =
   | FetchSnapshotReply
   | ChangeVoterResponse;
 
-/** The responses to the requests of a replica. */
+/** The responses that a replica can receive to its own Raft requests. */
 export type RaftResponse =
   | VoteResponse
   | QuorumEpochResponse

@@ -5,7 +5,7 @@
 
 import { type LeaderEpoch, leaderEpoch, NO_NODE, type NodeId, type Offset, type Uuid } from "../core/ids.ts";
 
-/** Where a node listens for the quorum. */
+/** The address at which a node accepts Raft requests. */
 export interface Endpoint {
   /** The listener's name, for example CONTROLLER. */
   readonly name: string;
@@ -70,7 +70,7 @@ export interface QuorumState {
   readonly votedKey: ReplicaKey | null;
 }
 
-/** The state without a `quorum-state` file. */
+/** The election state that a node starts with if it has no `quorum-state` file yet. */
 export const INITIAL_QUORUM_STATE: QuorumState = {
   leaderId: NO_NODE,
   leaderEpoch: leaderEpoch(0),

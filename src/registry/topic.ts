@@ -33,7 +33,7 @@ const CHECK_INTERVAL_MS = 2;
 export interface TopicParts {
   readonly loop: Loop;
   readonly logger?: Pick<Logger, "warn">;
-  /** The client for reads. It must not be blocked by a long poll. */
+  /** Returns the client that reads the topic. Its requests must not have to wait behind a long-polling fetch. */
   readonly reading: () => Cluster;
   /** The client for produce requests, and for requests to the transaction coordinator and the controller. */
   readonly writing: () => Cluster;

@@ -77,7 +77,9 @@ export interface QueriedStore<V, K> {
       readonly limit?: number;
     },
   ): Promise<WindowRow<V, K>[]>;
-  /** The name of the instance that has a key; null when none has it. */
+  /**
+   * Returns the name of the program instance whose store contains `key`; null if no instance has that key.
+   */
   instanceOf(key: K): Promise<string | null>;
 }
 

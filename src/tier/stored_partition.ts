@@ -39,7 +39,7 @@ export interface StoredPartition extends Manifests {
   /** The offset below which records were deleted on purpose, according to the `.log-start` marker objects. */
   readonly deletedTo: number;
   readonly startOffset: number;
-  /** The offset after the last record that the store is known to have had. */
+  /** The highest end offset that the partition is known to have reached in remote storage. The offset is exclusive. */
   readonly endOffset: number;
 }
 

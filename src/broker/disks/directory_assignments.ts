@@ -71,7 +71,10 @@ export class DirectoryAssignments {
     for (const index of indexes) if (this.#assignmentOf(topic, index) !== null) this.#add(topic.id, index);
   }
 
-  /** Queues a partition whose directory may differ from the metadata. */
+  /**
+   * Queues a check of the partition's log directory. If the metadata lists a different directory, the broker reports
+   * the actual directory to the controller.
+   */
   tell({ topicId, index }: Partition): void {
     this.#add(topicId, index);
     this.#sendPending();

@@ -22,7 +22,7 @@ export interface LogMovesParts extends Pick<BrokerContext, "config" | "logger" |
 export interface FutureReplica {
   readonly log: PartitionLog;
   readonly directory: string;
-  /** How many records the copy is behind. */
+  /** How many offsets the future replica is behind the current log. */
   readonly offsetLag: number;
 }
 

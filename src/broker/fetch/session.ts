@@ -48,7 +48,7 @@ export interface SessionKind {
 
 export class FetchSession {
   readonly id: number;
-  /** Whether its partitions are named by topic id. */
+  /** Whether the session's requests identify topics by id instead of by name. */
   readonly usesTopicIds: boolean;
   /** The partitions of the session, keyed by {@link sessionKey}. */
   readonly partitions = new Map<string, FetchedPartition>();

@@ -27,7 +27,7 @@ import { decodeGroupRecord, encodeGroupRecord } from "./group_records.ts";
 export class GroupCounters {
   /** The number of rebalances that completed their join phase. */
   rebalances = 0;
-  /** Offsets that were written to the log. */
+  /** The number of committed offsets that were written to the log. */
   offsetCommits = 0;
 }
 

@@ -30,7 +30,7 @@ export interface Offer {
   readonly broker: BrokerContext;
   readonly attempt: Attempt;
   readonly partition: Partition;
-  /** The part of the request with the batch. */
+  /** The partition's entry in the Produce request, which contains the batch. */
   readonly data: PartitionData;
   /** The bytes to append. A step may replace them. */
   records: Uint8Array;

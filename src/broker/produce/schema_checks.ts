@@ -19,7 +19,7 @@ import type { PartRule, SchemaRules } from "./schema_rules.ts";
 /** How many keys and values are checked together. */
 const GROUP_SIZE = 2_048;
 
-/** The topic of the records, and its rules. */
+/** The name of the topic whose records are checked, and the schema rules of that topic. */
 export interface CheckedTopic {
   readonly topic: string;
   readonly rules: SchemaRules;

@@ -75,7 +75,7 @@ interface HostedTopic {
   admission: Admission;
   /** The topic's partitions by index. An entry is undefined if this broker has no replica of that partition. */
   readonly partitions: (Partition | undefined)[];
-  /** The partitions whose logs are not open, by index. */
+  /** The topic's partitions whose logs are not open, keyed by partition number. */
   readonly unopened: Map<number, Unopened>;
 }
 
@@ -171,7 +171,7 @@ export class ReplicaManager {
     return this.logs.retention.clock;
   }
 
-  /** The partition that uses a log; undefined when no partition uses it yet. */
+  /** Returns the partition that `log` belongs to; undefined if no partition uses the log yet. */
   using(log: PartitionLog): Partition | undefined {
     const name = parsePartitionDirectoryName(log.name);
     const partition = name === null ? undefined : this.find(name.topic, name.partition);
@@ -184,7 +184,7 @@ export class ReplicaManager {
     }
   }
 
-  /** A partition with a replica on this broker, as leader or follower. */
+  /** Returns the partition if this broker has a replica of it, as leader or follower. */
   find(topic: string, index: number): Partition | undefined {
     return this.#byName.get(topic)?.partitions[index];
   }

@@ -32,7 +32,7 @@ export class FollowedPartition {
   /** The partition's fetch offset in the fetch session. It is -1 while the partition is not part of that session. */
   sentOffset = -1;
   sentLogStartOffset = -1;
-  /** The number of the request that set `sentOffset`. */
+  /** The sequence number of the Fetch request that last sent `sentOffset` to the leader. */
   sentIn = 0;
   /** False once the partition has another leader or epoch. */
   isActive = true;
@@ -45,7 +45,7 @@ export class FollowedPartition {
   failures = 0;
   /** The reason why the log rejected the last fetched records; empty if it accepted them. */
   refusal = "";
-  /** Whether the last fetched records begin before the log's end. */
+  /** Whether the records of the last Fetch response begin at an offset below the local log end offset. */
   isMisplaced = false;
   /**
    * Whether the leader has compared the local log with its own and found no divergence. Until then, the leader's high

@@ -18,7 +18,7 @@ import { produceHandler } from "../handlers/00_produce.ts";
 import { listOffsetsHandler } from "../handlers/02_list_offsets.ts";
 import type { Peers } from "../peers.ts";
 
-/** The special timestamps of ListOffsets. */
+/** In a ListOffsets request, this timestamp asks for the latest offset. */
 export const LATEST = -1;
 export const EARLIEST = -2;
 

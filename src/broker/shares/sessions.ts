@@ -12,7 +12,7 @@ import type { Partition } from "../replica/partition.ts";
 import { LedShare } from "./led_share.ts";
 import { type ShareConfig, shareConfigOf, shareVersion } from "./share_config.ts";
 
-/** The epochs that open and close a session. */
+/** A request opens a share session by sending this session epoch. It closes the session by sending `CLOSE_EPOCH`. */
 export const OPEN_EPOCH = 0;
 export const CLOSE_EPOCH = -1;
 
@@ -36,7 +36,7 @@ export interface ShareSession {
   /** The partitions of the share session, keyed by {@link partitionKey}. */
   readonly partitions: Map<string, SessionPartition>;
   nextEpoch: number;
-  /** The fetch that is not answered yet. */
+  /** The session's ShareFetch request that is still waiting for its response; null if there is none. */
   fetch: { finish(): void } | null;
   /** Stops watching the connection. */
   unwatch: () => void;

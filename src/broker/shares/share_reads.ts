@@ -33,7 +33,9 @@ interface ReadLimits {
   readonly readCommitted: boolean;
 }
 
-/** The offset below which a group may read. */
+/**
+ * Returns the exclusive end of the offsets that a share group may read: the last stable offset or the high watermark.
+ */
 export function readableEnd(partition: Partition, readCommitted: boolean): number {
   return readCommitted ? partition.lastStableOffset : partition.highWatermark;
 }

@@ -89,7 +89,7 @@ export function checkPlace(
   return topic.partitions[index] === undefined ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.NONE;
 }
 
-/** A request whose session is known. */
+/** The context of a request, together with the share session that the request belongs to. */
 export interface InSession {
   readonly session: ShareSession;
   readonly context: RequestContext;

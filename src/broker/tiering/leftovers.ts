@@ -33,7 +33,10 @@ export class Leftovers {
    * topic was deleted.
    */
   #gone: Partition[] = [];
-  /** The folders whose topic was unknown in the previous search. */
+  /**
+   * The folders in remote storage whose topic did not exist in the metadata during the previous search for leftover
+   * objects.
+   */
   #unknown: ReadonlySet<string> = new Set();
   /** The key prefixes of deleted partitions whose objects this node is not yet allowed to remove. */
   #waiting: string[] = [];

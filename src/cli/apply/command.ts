@@ -1,4 +1,4 @@
-/** `sluice apply` and `sluice export`: their flags. */
+/** Defines the commands `sluice apply` and `sluice export` and their flags. */
 
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { yesFlag } from "../confirm.ts";

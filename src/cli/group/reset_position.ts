@@ -1,4 +1,4 @@
-/** The target position of `sluice group reset`. */
+/** Parses the position to which `sluice group reset` moves a group's offsets. */
 
 import { UsageError } from "../../core/errors.ts";
 import { valueOf } from "../shared/values/options.ts";

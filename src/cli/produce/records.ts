@@ -6,7 +6,10 @@ import { UsageError } from "../../core/errors.ts";
 import { indexOfBytes, isSameList } from "../../core/collections/lists.ts";
 import { type Draft, JsonPart, jsonRecord, NO_SCHEMAS } from "../shared/records/json_record.ts";
 
-/** The common fields of all records, and the format of the lines. */
+/**
+ * Describes how input lines become records: the format of a line, and the key, headers and partition that all records
+ * share.
+ */
 export interface LineFormat {
   readonly format: "line" | "json" | "csv";
   /** The key of every record. */

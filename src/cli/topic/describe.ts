@@ -112,7 +112,7 @@ async function printTopic(
   });
   await printTable(context, table);
   if (isTerminal) await printFailures(topic, context);
-  // In a pipe, configs are printed only with --all-configs.
+  // If the output is not a terminal, configs are printed only with --all-configs.
   if (!isTerminal && !allConfigs) return;
   if (isTerminal) await print(context, "\n");
   if (topic.configs.length === 0) return;

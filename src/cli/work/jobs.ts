@@ -65,5 +65,5 @@ export function fieldsOf(delivery: Delivery): Map<string, string> {
   return fields;
 }
 
-/** The names that {@link fieldsOf} sets only for some records. */
+/** Matches the field names that {@link fieldsOf} sets only for some records. For example, a record may have no key. */
 export const OPTIONAL_FIELD = /^(KEY|KEY_BASE64|TOMBSTONE|HEADER_.*)$/;

@@ -21,7 +21,10 @@ const PIECE_BYTES = 262_144;
 const MAX_BYTES = { all: 33_554_432, each: 1_048_576 } as const;
 /** Upper limit of backward steps in the search. Each step covers twice as many offsets as the previous one. */
 const MAX_STEPS = 8;
-/** The minimum number of offsets in the first step back. */
+/**
+ * The search for the last records moves backwards from the partition's end. Its first step covers at least this many
+ * offsets.
+ */
 const FIRST_STEP = 100;
 /** How many partitions are read at once. */
 const MAX_PARALLEL = 16;

@@ -43,7 +43,7 @@ export class IdentitySource {
     this.#isWanted = true;
   }
 
-  /** Requests an id from any broker, once. Returns null on success. */
+  /** Sends one InitProducerId request to any broker, without retries. Returns the failure, or null on success. */
   async ask(transactionTimeoutMs: number): Promise<IdentityFailure | null> {
     try {
       const request = { transactionalId: null, transactionTimeoutMs };

@@ -64,7 +64,7 @@ export interface BatchAnswer {
    * timestamps.
    */
   readonly logAppendTimeMs: number;
-  /** The errors of single records, by their index (KIP-467). */
+  /** The error messages for individual records, keyed by the record's index in the batch (KIP-467). */
   readonly recordErrors: ReadonlyMap<number, string | null>;
 }
 

@@ -133,7 +133,7 @@ export class GroupShard {
     applyRecord(this.#state, record, producerId);
   }
 
-  /** Replays a transaction marker from the log; only before "loaded". */
+  /** Replays a transaction marker from the log. It may be called only while the shard is loading. */
   replayMarker(marker: Pick<ShardMarker, "producerId" | "committed">): void {
     assert(this.#state.phase === "loading", "markers are replayed before a shard is loaded");
     applyMarker(this.#state, marker);

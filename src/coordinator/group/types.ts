@@ -134,7 +134,7 @@ export interface DeletedTopic {
 /** The result for one group of a ConsumerGroupDescribe request. */
 export type DescribedConsumerGroup = ConsumerGroupDescribeResponse["groups"][number];
 
-/** The requests of clients to a shard. */
+/** The client requests that a shard of the group coordinator handles. */
 export type GroupRequest =
   | { type: "joinGroup"; token: Token; context: GroupRequestContext; request: JoinGroupRequest }
   | { type: "syncGroup"; token: Token; context: GroupRequestContext; request: SyncGroupRequest }
@@ -149,7 +149,7 @@ export type GroupRequest =
     request: TxnOffsetCommitRequest;
     transaction: ShardTransaction;
   }
-  /** The end of a transaction that may have offsets in this shard. */
+  /** Commits or aborts a transaction. The transaction may have pending offset commits in this shard. */
   | { type: "endTransaction"; token: Token; marker: ShardMarker }
   | { type: "offsetFetch"; token: Token; group: OffsetFetchGroup; requireStable: boolean }
   | { type: "offsetDelete"; token: Token; request: OffsetDeleteRequest }

@@ -39,7 +39,7 @@ export interface Checkpoint {
   readonly dueOffset: number;
 }
 
-/** The stored state of a group in one partition. */
+/** The delivery state that is stored for one share group and one partition. */
 export interface StoredState {
   /** The first unfinished offset; -1 until the partition leader has applied `share.auto.offset.reset`. */
   readonly startOffset: number;
@@ -53,7 +53,7 @@ export interface StateWrite extends StoredState {
   readonly deliveryCompleteCount: number;
 }
 
-/** The configs of a group that its partitions use. */
+/** The configs of a share group that control how the records of its partitions are delivered. */
 export interface ShareSettings {
   readonly lockMs: number;
   readonly deliveryLimit: number;
@@ -63,7 +63,9 @@ export interface ShareSettings {
   /** The back-off after the first delivery, doubled after each further delivery; 0 for none. */
   readonly backoffMs: number;
   readonly maxBackoffMs: number;
-  /** Whether records wait for the due time in their header. */
+  /**
+   * Whether delayed delivery is enabled. A record with a due time in a header is then not delivered before that time.
+   */
   readonly delays: boolean;
   /** Whether ordering by key is enabled. For each key, only the first unfinished record is then delivered. */
   readonly ordersKeys: boolean;

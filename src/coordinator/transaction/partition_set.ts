@@ -5,7 +5,7 @@ export interface TopicPartition {
   readonly partition: number;
 }
 
-/** Several partitions of one topic, in the format of messages and records. */
+/** A topic name with a list of its partition numbers. Requests and log records list partitions in this format. */
 export interface TopicPartitions {
   readonly topic: string;
   readonly partitions: readonly number[];

@@ -77,7 +77,7 @@ export class TransactionShardState {
   readonly #inFlight = new Map<number, InFlight>();
   /** The in-flight appends that have not timed out, oldest first. */
   readonly #awaited = new Set<InFlight>();
-  /** All requests that wait for a transaction, oldest first. */
+  /** All requests that wait for a transaction's state change to finish, oldest first. */
   readonly #waiting = new Map<Waiting, Transaction>();
   /** The transactions whose state change has just finished, so that their waiting requests can be retried. */
   readonly #settled = new Set<Transaction>();
@@ -132,7 +132,7 @@ export class TransactionShardState {
     this.#markers.push(markers);
   }
 
-  /** The transaction of an id, created if missing. */
+  /** Returns the entry for a transactional id, and creates the entry if it is missing. */
   open(id: string): Transaction {
     let transaction = this.transactions.get(id);
     if (transaction === undefined) {

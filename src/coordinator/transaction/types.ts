@@ -127,7 +127,7 @@ export interface MarkersWritten extends Pick<Markers, "transactionalId" | "produ
 
 export type TransactionReply = ShardReply<TransactionResponse>;
 
-/** A state to write under its transactional id; null removes the id. */
+/** A record of the transaction log: the new state of one transactional id. A null state deletes the id. */
 export interface TransactionRecord {
   readonly transactionalId: string;
   readonly state: TransactionState | null;

@@ -271,7 +271,7 @@ export class ByteWriter {
 
   writeCompactString(text: string): void {
     if (text.length <= 42) {
-      // At most 126 bytes of UTF-8, so the length takes one byte.
+      // 42 UTF-16 code units need at most 126 bytes in UTF-8, so the length prefix fits into one byte.
       const at = this.#reserve(1);
       const length = this.#writeUtf8(text); // may replace #bytes, so nothing may look at it before
       this.#bytes[at] = length + 1;

@@ -172,7 +172,7 @@ class Parser {
   }
 }
 
-/** A number, or true, false or null. */
+/** Matches an unquoted JSON value: a number, `true`, `false` or `null`. */
 const WORD = /[^,\]}\s]+/y;
 
 /** Sets an own property as JSON.parse does, even if its name is `__proto__`. */

@@ -1,4 +1,4 @@
-/** Dates and times as people write them. */
+/** Parses dates and times that users enter, such as `2026-01-31 12:00`. */
 
 const FORM =
   /^(\d{4})-(\d{2})-(\d{2})(?:[T ](\d{2}):(\d{2})(?::(\d{2})(?:[.,](\d{1,9}))?)?\s?(Z|[+-]\d{2}(?::?\d{2})?)?)?$/i;

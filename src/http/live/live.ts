@@ -86,7 +86,7 @@ export interface LiveBroker {
   readonly isThisNode: boolean;
   readonly leaders: number;
   readonly replicas: number;
-  /** Replicas of this broker that are not in sync. */
+  /** The number of replicas on this broker that are not in their partition's ISR. */
   readonly outOfSync: number;
 }
 

@@ -43,7 +43,7 @@ export class SegmentWriter {
     segment.resetIndexes();
   }
 
-  /** The aborted transactions for the index of the segment. */
+  /** The index of aborted transactions for the segment that is being written. */
   get abortedTxns(): TxnIndex {
     return this.#segment.abortedTxns!;
   }

@@ -56,7 +56,7 @@ export function isUnreadable({ kind }: DamagedRange): boolean {
   return kind === "suspect" || kind === "shortened" || kind === "missing";
 }
 
-/** Whether a range is reported to operators. */
+/** Returns whether a damaged offset range is reported to operators. This applies to unreadable and lost ranges. */
 export function isReported(range: DamagedRange): boolean {
   return isUnreadable(range) || range.kind === "lost";
 }
@@ -100,7 +100,7 @@ export class LogIntegrity implements SavedDamage {
     return this.#ranges.find((range) => range.to > offset && isUnreadable(range));
   }
 
-  /** The ranges of these kinds that overlap `span`. */
+  /** Returns the damaged offset ranges that overlap `span` and have one of the given `kinds`. */
   within(span: OffsetRange, ...kinds: readonly DamageKind[]): DamagedRange[] {
     return this.#ranges.filter((range) => kinds.includes(range.kind) && overlaps(range, span));
   }

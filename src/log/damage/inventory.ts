@@ -26,7 +26,7 @@ import type { PartitionLog } from "../partition_log.ts";
 import { join } from "../files/paths.ts";
 import { DAMAGE_KINDS, type DamagedRange, type SavedDamage } from "./integrity.ts";
 
-/** The content of an inventory. */
+/** The content of a log's inventory file, which lists the segments that the log's directory should contain. */
 export interface Holdings extends SavedDamage {
   /**
    * The closed segments, in offset order. Each segment ends where the next one begins. The last one ends at the base
@@ -85,12 +85,12 @@ export function decodeHoldings(bytes: Uint8Array): Holdings {
   return { closed, open, aborted, ranges, expectedEnd };
 }
 
-/** Keeps the inventory of an open log up to date. */
+/** Keeps the inventory file of an open log up to date. The file lists the segments that the log should have. */
 export class Inventory {
   readonly #log: PartitionLog;
   readonly #parts: Pick<LogParts, "flusher">;
   #writes: SharedRuns | null = null;
-  /** The content of the file; null when there is none. */
+  /** The content of the inventory file on disk; null if the log has no such file. */
   #saved: Holdings | null;
   #isClosing = false;
 

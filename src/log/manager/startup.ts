@@ -14,7 +14,7 @@ import { type FoundPartition, LogSearch, type SearchOptions } from "./found_logs
 import { LogOpener, type LogOpenerParts } from "./log_opener.ts";
 import { UncheckedLogs } from "./unchecked_logs.ts";
 
-/** How the logs of a node are opened. */
+/** The options for opening the logs of a node at startup. */
 export interface StartupOptions extends SearchOptions {
   /** The configuration of a topic's logs, as far as it is known when the logs are opened. */
   readonly configOf: (topic: string) => LogConfig;

@@ -40,7 +40,10 @@ export class FutureLogs {
   readonly #context: LogContext;
   readonly #logs: OpenLogs;
   readonly #isClosed: () => boolean;
-  /** The copies, keyed by the name of the original log. */
+  /**
+   * The future logs, which are the copies being written in the target directories. The key is the name of the original
+   * log.
+   */
   readonly #copies = new Map<string, PartitionLog>();
   /** The old logs of finished moves. They stay open until running reads have ended. */
   readonly #left = new Set<PartitionLog>();
@@ -55,7 +58,7 @@ export class FutureLogs {
     this.#isClosed = isClosed;
   }
 
-  /** The copies that are not complete yet. */
+  /** Returns the future logs of all moves that are still in progress. */
   all(): readonly PartitionLog[] {
     return [...this.#copies.values()];
   }
@@ -65,7 +68,7 @@ export class FutureLogs {
     return this.#copies.get(log.name);
   }
 
-  /** Begins a copy in `directory`. Throws DiskError. */
+  /** Starts to move the log `current`: creates an empty future log in `directory` and returns it. Throws DiskError. */
   async begin(current: PartitionLog, directory: LogDirectory): Promise<PartitionLog> {
     const context = this.#context;
     const { name, config, topicId, logStartOffset: startOffset } = current;

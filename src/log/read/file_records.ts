@@ -10,7 +10,7 @@ import { isAboutRemoved, type Segment } from "../segments/segment.ts";
 /** The minimum size for sending records directly from their file. For fewer bytes, a copy is cheaper. */
 export const SENT_FROM_BYTES = 32 * 1024;
 
-/** The position of records in a segment, and whether they are still there. */
+/** The location of a range of records in a segment file, with a check that the file still holds those records. */
 export interface RecordsPlace {
   readonly segment: Segment;
   readonly position: number;

@@ -71,7 +71,7 @@ async function readAgain(
 
 const EMPTY = new Uint8Array(0);
 
-/** The maximum number of further reads to skip over empty batches. */
+/** A read that finds only empty batches is repeated at the next offset, at most this many times. */
 const MAX_SKIPS = 64;
 
 async function readFrom(

@@ -13,7 +13,7 @@ import type { LogContext } from "../log_context.ts";
 import { join } from "../files/paths.ts";
 import type { Segment } from "../segments/segment.ts";
 
-/** The limits on the number and total size of the `.cut` files of one log. */
+/** The maximum number of `.cut` files per log. These files keep the bytes that recovery removed from the log. */
 export const MAX_CUT_FILES = 16;
 const MAX_CUT_BYTES = 1024 * 1024 * 1024;
 
@@ -22,7 +22,7 @@ const COPY_BYTES = 1024 * 1024;
 export class CutRecords {
   readonly #context: LogContext;
   readonly #directory: string;
-  /** The files that were created, and the reason if creating one failed. */
+  /** The `.cut` files that were created to keep the bytes that recovery removed from the log. */
   readonly #made: string[] = [];
   #failure: string | null = null;
 

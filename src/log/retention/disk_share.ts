@@ -19,11 +19,11 @@ export function fairCap(sizes: readonly number[], budget: number): number {
   return Infinity;
 }
 
-/** A log that takes a part of the shared space. */
+/** A log that shares the space of one disk with other logs. */
 export interface SharedLog {
   readonly sizeBytes: number;
   readonly topic: string;
-  /** `retention.disk.percent` of its topic; null when it has none. */
+  /** The `retention.disk.percent` of the log's topic; null if the topic has no such limit. */
   readonly topicPercent: number | null;
 }
 

@@ -16,7 +16,7 @@ export interface Poolable {
   used: boolean;
   /** While positive, an operation is in progress and no file may be closed. */
   pins: number;
-  /** Closes the file. Also drops the indexes if no data is lost that way. */
+  /** Closes the segment's file. A sealed segment also removes its indexes from memory, unless they are in use. */
   giveUp(): void;
 }
 

@@ -11,7 +11,7 @@ import { MetadataDelta } from "./delta.ts";
 import type { MetadataImage } from "../image.ts";
 import type { MetadataRecord } from "../record_codec.ts";
 
-/** The records of one batch of the metadata log; none for a control batch. */
+/** One batch of the metadata log. For a control batch, `records` is empty. */
 export interface MetadataBatch {
   readonly baseOffset: Offset;
   /** The offset of its last record. */

@@ -1,4 +1,4 @@
-/** The records that recreate an image, for snapshots (KIP-630). */
+/** Converts a metadata image to the records of a snapshot. Replaying these records recreates the image (KIP-630). */
 
 import type { MetadataImage, PartitionImage, TopicImage } from "../image.ts";
 import { metadataVersionOf, parseConfigResourceKey } from "../image.ts";
@@ -83,7 +83,9 @@ function* controllerRecords(image: MetadataImage): Generator<MetadataRecordDraft
   }
 }
 
-/** The ranges of a node's features, in the form of registration records. */
+/**
+ * Converts the feature version ranges that a node supports to the format of a broker or controller registration record.
+ */
 export function featureRanges(
   features: ReadonlyMap<string, FeatureRange>,
 ): { name: string; minSupportedVersion: number; maxSupportedVersion: number }[] {

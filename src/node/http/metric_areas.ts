@@ -1,4 +1,4 @@
-/** The metrics of a node, for documentation and checks. */
+/** Lists the definitions of all metrics of a node, grouped by subject as in the documentation. */
 
 import {
   groupTotalMetrics,

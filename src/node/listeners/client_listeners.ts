@@ -21,7 +21,7 @@ import { type NodeContext, supportedFeatures } from "../node_context.ts";
 import { warnOfOpenListeners } from "./open_listeners.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
 
-/** The configs for the addresses of a broker. */
+/** The names of the configs that define a broker's listeners and their addresses. */
 const SETTINGS: readonly BrokerConfigName[] = [
   "listeners",
   "advertised.listeners",

@@ -13,7 +13,7 @@ import type { NodeLogins } from "../../broker/broker.ts";
 import { configuredListeners } from "../listeners/listeners.ts";
 import { jaasOf } from "./listener_login.ts";
 
-/** How a node with this config logs in to the others. */
+/** Returns the logins that this node uses for its connections to controllers and to brokers. */
 export function nodeLogins(config: BrokerConfig, platform: Platform): NodeLogins {
   const controllers = config.get("controller.listener.names")[0] ?? "CONTROLLER";
   return {

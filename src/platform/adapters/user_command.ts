@@ -87,7 +87,7 @@ function interpretersOf(path: string): string[] {
       fs.closeSync(file);
     }
   } catch {
-    // A program may be executable without being readable.
+    // Ignores the read error, because a program can be executable without being readable.
     return [];
   }
   const line = /^#!([^\n]*)\n/.exec(new TextDecoder().decode(start))?.[1] ?? "";

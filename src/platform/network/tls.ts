@@ -47,7 +47,7 @@ export interface TlsServerSide {
 /** The TLS settings of an outgoing connection. */
 export interface TlsClientSide {
   readonly context: TlsContext;
-  /** Whether the certificate must contain the name of the connected host. */
+  /** Whether the server's certificate must contain the host name that the client connects to. */
   readonly checksHost: boolean;
   /**
    * The host names to accept instead of the connected host's name. The certificate must contain one of them. Used when

@@ -1,4 +1,4 @@
-/** Sends raft's requests to other controllers, as Kafka's messages. */
+/** Converts Raft requests to Kafka protocol messages and sends them to other controllers. */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import type { NodeId } from "../../core/ids.ts";

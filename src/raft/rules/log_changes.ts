@@ -31,7 +31,10 @@ export function propose(replica: Replica, event: EventOf<"propose">): void {
   replica.emit({ type: "appendProposal", token: event.token, baseOffset, leaderEpoch: replica.epoch });
 }
 
-/** Handles the driver's report about the last change to the log. */
+/**
+ * Handles the result of the last append or snapshot installation. The driver, which does the disk I/O, reports that
+ * result.
+ */
 export function handleLogReport(
   replica: Replica,
   event: EventOf<"appended" | "appendFailed" | "snapshotInstalled" | "snapshotRefused">,

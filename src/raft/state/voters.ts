@@ -25,7 +25,9 @@ export function isNamedBy(entry: ReplicaKey, key: ReplicaKey): boolean {
   return entry.id === key.id && entry.directoryId === key.directoryId;
 }
 
-/** The key without the other fields of a voter. */
+/**
+ * Returns a copy of `key` with only the node id and directory id. The argument may be a voter, which has more fields.
+ */
 export function keyOf(key: ReplicaKey): ReplicaKey {
   return { id: key.id, directoryId: key.directoryId };
 }
@@ -69,7 +71,7 @@ export class VoterHistory {
     return this.voters.find((voter) => voter.id === id);
   }
 
-  /** Whether this replica, directory id included, is a voter. */
+  /** Returns whether the replica is a voter. Both its node id and its directory id must match. */
   includes(key: ReplicaKey): boolean {
     return this.voters.some((voter) => sameReplica(voter, key));
   }
@@ -96,7 +98,7 @@ export class VoterHistory {
     this.#versions.push(...versions);
   }
 
-  /** Forgets the sets and versions at or after `endOffset`. */
+  /** Forgets the voter sets and kraft.version values that were written at or after `endOffset`. */
   truncateTo(endOffset: Offset): void {
     while ((this.#sets.at(-1)?.offset ?? -1) >= endOffset) this.#sets.pop();
     while ((this.#versions.at(-1)?.offset ?? -1) >= endOffset) this.#versions.pop();

@@ -16,7 +16,9 @@ const JOB_SCHEMAS = 100;
 
 export interface Item {
   readonly schema: FencedSchema;
-  /** The bytes must not change until the outcome is available. */
+  /**
+   * The key or value to process. The caller must not modify these bytes until the item's {@link Outcome} is available.
+   */
   readonly bytes: Uint8Array;
   /** The Protobuf message to encode with. Omitted for the first message of the schema. */
   readonly message?: string | undefined;

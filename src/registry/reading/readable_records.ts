@@ -35,7 +35,7 @@ const MAX_REMEMBERED = 1_000;
 
 /** The result of decoding a key or value. */
 export interface Decoded<Found extends FoundSchema = FoundSchema> {
-  /** The JSON as UTF-8; null when the data are left as bytes. */
+  /** The decoded key or value as JSON text in UTF-8; null if the bytes were not decoded. */
   readonly json: Uint8Array | null;
   /** The registry schema used for decoding; null if none was used. */
   readonly schema: Found | null;
@@ -53,7 +53,10 @@ export type ReadableRecord<Found extends FoundSchema = FoundSchema> = FetchedRec
   readonly decodedValue?: Decoded<Found> | undefined;
 };
 
-/** The fields that describe a decoded key or value in a record's JSON. */
+/**
+ * Returns the fields to add to a record's JSON output for a decoded key or value, such as `decodedKey` and
+ * `keyProblem`.
+ */
 export function decodedFields(part: RecordPart, decoded: Decoded | undefined): object | undefined {
   if (decoded === undefined) return undefined;
   const { json, problem } = decoded;
@@ -82,7 +85,7 @@ export interface Reading<Found extends FoundSchema> {
 }
 
 export interface ReadableOptions<Found extends FoundSchema> extends FindOptions<Found> {
-  /** The largest JSON of one key or value, in bytes. */
+  /** The maximum size of the JSON text that one key or value is decoded to, in bytes. */
   readonly maxJsonBytes: number;
 }
 
@@ -250,7 +253,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
   }
 }
 
-/** Whether a record names no schema. */
+/** Returns true if neither the key nor the value of a record refers to a schema. */
 function isPlain(record: FetchedRecord): boolean {
   const { headers } = record;
   // Fast path: checks only the first byte of the key and the value, which usually rules out a schema id. This avoids

@@ -32,7 +32,7 @@ export function visibleIn(files: readonly DescFile[]): ReadonlySet<DescFile> {
   return visible;
 }
 
-/** A file or a message: both declare types. */
+/** A .proto file or a message. Types can be declared inside both. */
 interface Scope {
   readonly messageType?: readonly DescriptorProto[];
   readonly nestedType?: readonly DescriptorProto[];

@@ -37,9 +37,9 @@ export type Admission =
 export interface NewConnection {
   readonly ip: string;
   readonly listener: string;
-  /** Connections from the same address. */
+  /** The number of connections from the same IP address as the new connection. */
   readonly fromIp: number;
-  /** Connections to the same listener. */
+  /** The number of connections to the same listener, including the new connection. */
   readonly overListener: number;
   readonly count: number;
 }

@@ -10,7 +10,7 @@ export type AlterRequest =
 export type AlterAnswer = AlterConfigsResponse;
 export type AlteredResource = AlterRequest["resources"][number];
 
-/** The result for one resource. */
+/** The result of changing the configs of one resource, such as a topic. */
 export type Verdict = Pick<AlterAnswer["responses"][number], "errorCode" | "errorMessage">;
 
 /**

@@ -30,7 +30,7 @@ import { loggerRows } from "./loggers.ts";
 type Result = DescribeConfigsResponse["results"][number];
 type Resource = DescribeConfigsRequest["resources"][number];
 
-/** The protocol's types of resources. */
+/** The numeric codes of the resource types in a DescribeConfigs request. */
 const ResourceType = { TOPIC: 2, BROKER: 4, BROKER_LOGGER: 8, CLIENT_METRICS: 16, GROUP: 32 } as const;
 
 /** The node state needed to describe configs. */

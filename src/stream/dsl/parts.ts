@@ -77,7 +77,7 @@ export interface StoreOptions<K, V> extends SerdeOptions<K, V> {
   readonly store?: string;
 }
 
-/** Options of a store that may have a history. */
+/** The options of a table's store, including the option to keep old versions of its rows. */
 export interface HistoryOptions<K, V> extends StoreOptions<K, V> {
   /**
    * Makes the table versioned (KIP-889). Old values of a row are kept for this long, counted back from the latest

@@ -71,7 +71,9 @@ export interface StreamClusters {
   readonly writes: Cluster;
 }
 
-/** The parts that an instance gives each of its sessions. */
+/**
+ * The objects and callbacks that a running instance of the stream program passes to each {@link Session} it creates.
+ */
 export interface SessionParts {
   readonly limits: TopicLimits;
   readonly late: LateRecords;

@@ -46,7 +46,7 @@ export interface StandbyAssignorOptions extends TaskAssignorOptions {
   readonly onPlan: (plan: StandbyPlan) => void;
 }
 
-/** The user data of a member's subscription. */
+/** The state that each group member sends to the assignor, in the user data field of its subscription. */
 interface MemberState {
   readonly transactionalId: string;
   readonly lags: Lags;

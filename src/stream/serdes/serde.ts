@@ -26,7 +26,7 @@ export interface Serde<T> {
     headers: readonly Header[],
   ) => Promise<void> | null;
   readonly beforeWriting?: ((topic: string) => Promise<void> | null) | undefined;
-  /** The serde for stores and internal topics, if it differs from this one. */
+  /** The serde to use instead of this one when data is written to state stores and internal topics. */
   readonly inner?: Serde<T>;
   /** Set if the serde uses a schema from the registry. It selects the schema for writing. */
   readonly schema?: SchemaChoice;
@@ -248,7 +248,7 @@ export function keyInForm(form: KeyForm, serde: AnySerde, key: unknown): unknown
   return isOfJson(serde) ? form.ofJson(key) : form.of(key);
 }
 
-/** How the records of a topic are written. */
+/** The serdes for the keys and the values of a topic's records. */
 export interface Serdes {
   readonly keySerde: AnySerde;
   readonly valueSerde: AnySerde;
@@ -267,7 +267,7 @@ export function missingFor(
   return ofKey ?? (value === null ? null : valueSerde.beforeReading?.(value, topic, headers)) ?? null;
 }
 
-/** The bytes that choose the partition of a key. */
+/** Returns the bytes that are hashed to choose the partition for `key`. By default, they are the serialized key. */
 export function partitionKeyOf(serde: AnySerde, key: unknown, topic: string): Uint8Array {
   return serde.partitionKey?.(key, topic) ?? serde.serialize(key, topic);
 }

@@ -11,7 +11,7 @@ import type { Store, StoreParts, StoreSpec } from "./store.ts";
 
 /** A left row of a foreign-key join that has subscribed to a right row. */
 export interface Subscriber {
-  /** The partition of the task that has the row. */
+  /** The partition number of the task that owns the subscribing row, which is in the left table of the join. */
   readonly partition: number;
   /** The hash of the subscribing row's value at the time of the subscription. Empty if the row was removed. */
   readonly hash: string;
@@ -21,7 +21,7 @@ export interface SubscriptionOptions {
   readonly name: string;
   /** Serializes the foreign keys, which are the keys of the referenced table. */
   readonly foreignKeySerde: AnySerde;
-  /** Serializes the keys of the subscribing rows. */
+  /** Serializes the primary keys of the left table, whose rows contain the foreign keys. */
   readonly keySerde: AnySerde;
 }
 
@@ -48,7 +48,7 @@ export class SubscriptionStore implements Store {
     }
   }
 
-  /** A null `subscriber` unsubscribes the row from the foreign key. */
+  /** Subscribes the left table's row `key` to `foreignKey`. If `subscriber` is null, removes that subscription. */
   put(foreignKey: unknown, key: unknown, subscriber: Subscriber | null, timestamp: number): void {
     const id = prefixOf(this.#foreignKeys.idOf(foreignKey)) + this.#keys.idOf(key);
     this.#rows.put(id, subscriber && withNumber(subscriber.hash, subscriber.partition).slice(), timestamp);
@@ -61,7 +61,7 @@ export class SubscriptionStore implements Store {
   }
 }
 
-/** The bytes of an id, followed by a 4-byte number. */
+/** Returns the bytes of `id` with `number` appended as a 32-bit integer. */
 function withNumber(id: string, number: number): Uint8Array {
   const bytes = bytesOfId(id, 4);
   new DataView(bytes.buffer, bytes.byteOffset).setInt32(id.length, number);

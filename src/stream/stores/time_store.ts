@@ -52,7 +52,7 @@ export class TimeStore<K, V> implements Store {
   readonly #options: TimeStoreOptions;
   readonly #values: ValueCodec<V>;
   readonly #parts: StoreParts;
-  /** The rows, sorted by key, then by `time`, then by `second`. */
+  /** The rows, sorted by key, then by time, then by the secondary sort key {@link TimeRow.second}. */
   readonly #rows: Rows;
   /** A time index of the rows, sorted by `time`, then by `second`, then by key. Its entries have no values. */
   readonly #times: Rows;
@@ -81,7 +81,7 @@ export class TimeStore<K, V> implements Store {
     return this.#totals.bytes;
   }
 
-  /** The window that a row stands for. */
+  /** Returns the start and end time of the window or session that a stored row belongs to. */
   windowOf({ time, second }: TimeRow<V>): { readonly start: number; readonly end: number } {
     const { secondBytes, windowMs = 0 } = this.#options;
     return secondBytes === 8 ? { start: second, end: time } : { start: time, end: time + windowMs };

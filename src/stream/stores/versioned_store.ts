@@ -121,7 +121,10 @@ export class VersionedStore<K, V> implements Store {
     }
   }
 
-  /** Stores a version. Returns false if it is older than the history. */
+  /**
+   * Stores one version of a row. Stores nothing and returns false if `timestamp` is older than the history retention
+   * allows.
+   */
   #set(keyId: string, held: Held | null, timestamp: number): boolean {
     if (timestamp < this.#earliestMs) return false;
     this.#versions.set(prefixOf(keyId) + ageOf(timestamp), held ?? "", held === null ? REMOVAL : 0);

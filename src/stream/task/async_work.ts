@@ -1,7 +1,7 @@
 /** Counts the records that the asynchronous steps of a task are processing. */
 
 export class AsyncWork {
-  /** The number of steps whose queue is full. */
+  /** The number of asynchronous processing steps whose queue of records is full. */
   #fullCount = 0;
   #openCount = 0;
   #wake = Promise.withResolvers<void>();
@@ -11,7 +11,7 @@ export class AsyncWork {
    */
   #finishedBefore = -1;
 
-  /** The timeouts of the steps that are running. */
+  /** The timers that enforce the timeouts of the running asynchronous steps. */
   readonly timers: Set<{ cancel(): void }> = new Set();
 
   cancelTimers(): void {

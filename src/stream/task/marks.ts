@@ -28,7 +28,7 @@ function marksIn(text: string): [name: string, ms: number][] {
   try {
     found = JSON.parse(text);
   } catch {
-    // Text that is not JSON contains no marks.
+    // Invalid JSON is treated as an empty list of saved timestamps.
   }
   return Object.entries(found ?? {}).filter((entry) => Number.isFinite(entry[1]));
 }
@@ -62,7 +62,7 @@ export class Marks {
     return mark;
   }
 
-  /** The text to commit with the offsets. */
+  /** The task's saved timestamps (marks) as JSON text, to be stored in the metadata of an offset commit. */
   get text(): string {
     const all = textOf(this.#marks);
     return all.length <= MAX_TEXT_LENGTH
@@ -70,7 +70,7 @@ export class Marks {
       : textOf([...this.#marks].filter(([name]) => !this.#stores.has(storeOf(name))));
   }
 
-  /** Loads the marks from the {@link text} of the last commit. */
+  /** Loads the task's saved timestamps (marks) from the metadata of the last offset commit. See {@link text}. */
   takeCommitted(text: string): void {
     for (const [name, ms] of marksIn(text)) {
       this.of(name).ms = ms;
@@ -92,7 +92,7 @@ export class Marks {
     }
   }
 
-  /** The text of the marks that each store's changelog holds, by store name. */
+  /** For each store name, the saved timestamps (marks) that are in the store's changelog, as JSON text. */
   get logged(): Readonly<Record<string, string>> {
     return Object.fromEntries(this.#logged);
   }
@@ -105,7 +105,7 @@ export class Marks {
     this.#committed.clear();
   }
 
-  /** Loads the marks from the changelog of a store. */
+  /** Loads the task's saved timestamps (marks) from `text`, which was read from the changelog of `store`. */
   takeLogged(store: string, text: string): void {
     this.#logged.set(store, text);
     for (const [name, ms] of marksIn(text)) if (!this.#committed.has(name)) this.of(name).ms = ms;

@@ -13,7 +13,7 @@ export class OperatorTime {
    */
   readonly #seen: Mark;
   readonly #limit: Mark;
-  /** Called when the time has advanced without a record. */
+  /** Called when the operator's stream time has advanced although no new record has arrived. */
   onAdvance: () => void = () => {};
 
   constructor(now: Mark, held: { readonly seen: Mark; readonly limit: Mark } | null) {
@@ -27,7 +27,7 @@ export class OperatorTime {
     return this.#now.ms;
   }
 
-  /** Observes the timestamp of a record. */
+  /** Advances the operator's stream time to a record's timestamp, but not beyond the task's limit on stream time. */
   see(timestamp: number): void {
     if (timestamp <= this.#seen.ms) return;
     this.#seen.ms = timestamp;

@@ -39,7 +39,7 @@ export interface StateSummary {
 export class TaskState {
   readonly marks: Marks;
   readonly isTimeHeld: boolean;
-  /** Writes a change to its changelog. */
+  /** Called when a row of a store changes, to write the change to the store's changelog topic. */
   onChange: OnChange = () => {};
   readonly #stores = new Map<string, Store>();
   readonly #changelogs: ReadonlyMap<string, string>;

@@ -1,4 +1,4 @@
-/** Timers of one clock: stream time, or the wall clock. */
+/** Periodic timers. All timers of one set use the same clock, which is either stream time or the wall clock. */
 
 interface Timer {
   readonly everyMs: number;

@@ -8,11 +8,17 @@ import type { StoredObject } from "../store/object_store.ts";
 export const SEGMENT_PARTS = [MANIFEST, LOG, INDEXES] as const;
 export type SegmentPart = (typeof SEGMENT_PARTS)[number];
 
-/** The listed objects of one segment. */
+/**
+ * The objects that a listing of remote storage found for one segment: its manifest, log and indexes. Each may be
+ * missing.
+ */
 export type SegmentObjects = { [Part in SegmentPart]?: StoredObject };
 
 export interface PartitionObjects {
-  /** The objects of each segment, by the segment's key without a suffix. */
+  /**
+   * The objects of each segment. The map key is the object key without its suffix, which is the same for all objects of
+   * a segment.
+   */
   readonly segments: ReadonlyMap<string, SegmentObjects>;
   /** The keys of the start markers, which are empty objects that record the partition's start offset. */
   readonly starts: readonly string[];

@@ -293,7 +293,7 @@ function unreadable(key: string, error: unknown): unknown {
   return error instanceof DecodeError ? new StoreError(`cannot read ${key}: ${error.message}`) : error;
 }
 
-/** The key of a segment's object without its suffix. */
+/** Removes the suffix from an object key. The result is the same for all objects of one segment. */
 function segmentOf(key: string): string {
   return key.slice(0, key.lastIndexOf("."));
 }

@@ -23,7 +23,7 @@ export interface Run {
   readonly directories: readonly string[];
   /** Resolves when a signal first asks the node to stop. The result is the signal's name. */
   readonly stopped: Promise<string>;
-  /** Stops the node as a signal does. */
+  /** Stops the node as if the process had received `signal`. */
   stop(signal: string): void;
   /** Cleanup functions that run in reverse order when the process exits, even on an immediate exit. */
   readonly lastSteps: (() => void)[];

@@ -1,4 +1,4 @@
-/** Prints records with a template or as JSON. */
+/** Formats records for output, either as JSON or according to a text template. */
 
 import { jsonBytes, recordFields, type ShowBytes } from "../../../admin/records/record_fields.ts";
 import { toBase64 } from "../../../core/bytes/base64.ts";

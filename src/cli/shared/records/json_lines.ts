@@ -14,7 +14,7 @@ import {
   TOO_LONG,
 } from "./lines.ts";
 
-/** How much of the input is sampled to detect its form. */
+/** How many bytes at the start of the input are examined to detect whether it has one JSON object per line. */
 const SAMPLE_BYTES = 4_096;
 /** Matches input that is not one object per line: an array, or an object that continues on the next line. */
 const NOT_BY_LINES = /^\s*(\[|\{[ \t]*[\r\n]+[ \t]*")/;

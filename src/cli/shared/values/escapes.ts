@@ -1,4 +1,4 @@
-/** Escapes in texts that are typed in a shell. */
+/** Parses backslash escapes, such as `\t`, in command-line arguments. */
 
 import { UsageError } from "../../../core/errors.ts";
 

@@ -197,7 +197,8 @@ export function hashOf(names: ReadonlySet<string>, topics: TopicsImage): Long {
     count++;
     for (const char of `${name} ${topic.id} ${topic.partitions.length} `) {
       low = (low ^ char.charCodeAt(0)) >>> 0;
-      // Multiplies by 0x100000001b3, in two halves.
+      // Multiplies the 64-bit hash by the FNV prime 0x100000001b3. The hash is kept as two 32-bit numbers, `high` and
+      // `low`.
       const product = low * 0x1b3;
       high = (Math.imul(high, 0x1b3) + (low << 8) + Math.floor(product / 0x100000000)) >>> 0;
       low = product >>> 0;

@@ -149,7 +149,7 @@ export function stepTopicsDeleted(
   }
 }
 
-/** The records of each group that are in flight. */
+/** Returns the records whose appends to the log are not committed yet, keyed by group id. */
 function recordsInFlight(shard: GroupShardState): Map<string, GroupRecord[]> {
   const byGroup = new Map<string, GroupRecord[]>();
   for (const { records } of shard.inFlight) {

@@ -29,7 +29,7 @@ export interface StartingPartition extends StatePartition {
  * - The caller reports the result to the shard, as "initialized" or "deleted".
  */
 export type StateChange =
-  /** Changes nothing, and returns the initialized partitions. */
+  /** A read-only request: it lists the partitions whose share state is initialized. */
   | { readonly type: "list" }
   | { readonly type: "alter"; readonly partitions: readonly StartingPartition[] }
   /** Deletes the share state of `topicIds`, or of all topics if that is null. */

@@ -1,4 +1,4 @@
-/** Files with secrets, which only their owner may read. */
+/** Writes files that contain secrets, with permissions that let only the owner read them. */
 
 import * as fs from "node:fs";
 import { dirname } from "node:path";

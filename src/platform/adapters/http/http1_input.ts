@@ -55,7 +55,7 @@ export class Http1Input {
     return this.#to - this.#from;
   }
 
-  /** Waits for more bytes; false when no more come. */
+  /** Waits until more bytes arrive on the connection. Returns false at the end of the stream. */
   more(): Promise<boolean> {
     return this.#reading ??= this.#read().finally(() => this.#reading = null);
   }

@@ -12,7 +12,7 @@ import { sendAnswer, type Sending } from "./http1_output.ts";
 import { fetchAnswer, fetchDirect, receiveAnswer } from "./http_client.ts";
 import { systemClock, systemTimers } from "../system_time.ts";
 
-/** The idle timeout of a connection, and the interval of the check. */
+/** The server closes a connection that has been idle for this long, in milliseconds. */
 const IDLE_MS = 120_000;
 const CHECK_INTERVAL_MS = 10_000;
 /**
@@ -26,7 +26,7 @@ const MAX_AHEAD_BYTES = 65_536;
 const METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"]);
 const CONTINUE = new TextEncoder().encode("HTTP/1.1 100 Continue\r\n\r\n");
 
-/** The options of a server's connections. */
+/** The settings that all connections of one HTTP server share. */
 interface Serving {
   readonly handler: HttpHandler;
   /** The prefix of request URLs. The Host header is not used for it, because that header may contain anything. */
@@ -55,7 +55,7 @@ class ServedConnection {
     this.#input = new Http1Input(connection);
   }
 
-  /** Handles one request after the other until one side ends. */
+  /** Handles the connection's requests one at a time, until the client or the server closes the connection. */
   async run(): Promise<void> {
     try {
       await this.#connection.secured;
@@ -172,7 +172,7 @@ class ServedConnection {
         return;
       }
     } catch {
-      // A lost connection counts as closed.
+      // A read error is handled as if the client had closed the connection.
     }
     this.#onLeft();
   }
@@ -194,7 +194,7 @@ class ServedConnection {
   }
 }
 
-/** The body of a request, for the handler. */
+/** Provides the body of an incoming request to the request handler, as bytes or as a stream. */
 class Incoming {
   readonly body: Uint8Array<ArrayBuffer> | ReadableStream<Uint8Array<ArrayBuffer>> | null;
   /** True once the whole body was read. Only then can the next request on the connection be parsed. */

@@ -61,7 +61,7 @@ export function codePagesRelease(): (() => void) | null {
       for (const { start, length } of ranges) calls.madvise(start, length, MADV_DONTNEED);
     };
   } catch {
-    // Without /proc nothing is released.
+    // If /proc cannot be read, the code pages cannot be located, so no memory is released.
     return null;
   }
 }

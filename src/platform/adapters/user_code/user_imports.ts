@@ -8,14 +8,14 @@ import { decodedMappings, TraceMap } from "@jridgewell/trace-mapping";
 import type { UserBundle } from "./user_bundle.ts";
 import { hasCommonJsExports, isInstalled } from "./user_modules.ts";
 
-/** The global through which bundles reach their {@link Linker}. */
+/** The name of the global variable that gives bundled user code access to the {@link Linker}. */
 export const LINKER = "__sluiceLinker";
 
 export interface Linker {
   /** Returns an `import()` function that resolves names relative to the file `importer`. */
   import(importer: string): (name: unknown, options?: ImportCallOptions) => Promise<object>;
   require(importer: string): unknown;
-  /** The user's modules that have run, by path. */
+  /** The user's modules that have already been executed, keyed by file path. */
   readonly modules: Map<string, { readonly exports: object; readonly isCommonJs?: true }>;
 }
 

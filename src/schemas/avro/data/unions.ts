@@ -11,7 +11,7 @@ import { type AvroType, type Field, nameOf, type RecordType, type UnionType } fr
 export interface Choice {
   /** The index of the branch in the union. */
   readonly index: number;
-  /** The value without the name of the branch. */
+  /** The branch's value, unwrapped: for `{"int": 5}` it is 5. */
   readonly value: unknown;
 }
 

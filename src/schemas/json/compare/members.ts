@@ -9,7 +9,7 @@ import { below, type Compare, finding, type Findings } from "./finding.ts";
 
 export interface Members {
   readonly named: ReadonlyMap<string, Subschema>;
-  /** Returns the fallback schema for a member that is not in `named`. */
+  /** Returns the schema that applies to a property or array item that is not listed in `named`. */
   readonly other: (name: string) => Subschema;
 }
 

@@ -41,7 +41,7 @@ export class Shapes {
     return shape;
   }
 
-  /** The shape of a schema with one kind of constraint. */
+  /** Converts a schema that has only one kind of constraint, such as `enum` or `allOf`, to a {@link Shape}. */
   #single(part: Fields): Shape {
     const [keyword, value] = Object.entries(part)[0]!;
     switch (keyword) {

@@ -172,7 +172,7 @@ export function escapeString(value: string): string {
   });
 }
 
-/** Escapes bytes in the form of a field's default value. */
+/** Escapes bytes for use as the default value of a `bytes` field. Special bytes become octal escapes. */
 export function escapeBytes(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString("latin1").replace(/[^ -~]|["'\\]/g, inOctal);
 }

@@ -13,7 +13,7 @@ interface Member<A> {
   readonly aggregator: (aggregate: A, value: any, key: any) => A;
 }
 
-/** A value with the index of its stream. */
+/** A record value, paired with the index of the cogrouped stream that it came from. */
 type Tagged = readonly [member: number, value: unknown];
 
 /** Streams with the same keys. Each has a function that adds its values to the common aggregate. */

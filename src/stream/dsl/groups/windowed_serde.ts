@@ -1,4 +1,4 @@
-/** Serdes for keys with a window. */
+/** Serdes for windowed keys, which consist of a record key and a time window. */
 
 import { UsageError } from "../../../core/errors.ts";
 import {

@@ -1,4 +1,4 @@
-/** Records that fail: they go to a dead-letter topic, or end the program. */
+/** Handles records whose processing fails. Such a record goes to a dead-letter topic, or it stops the program. */
 
 import { BrokerError } from "../../../client/errors.ts";
 import { messageOf } from "../../../core/errors.ts";

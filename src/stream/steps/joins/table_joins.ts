@@ -38,7 +38,7 @@ export interface TableJoin {
   readonly mayLack: "none" | "right" | "both";
 }
 
-/** The joined row of a key; null when there is none. */
+/** Joins the left and right rows that have the same key. Returns null if the join has no result for that key. */
 function joinedRow(
   { join, mayLack }: TableJoin,
   key: unknown,
@@ -66,7 +66,10 @@ export interface TableJoinSide {
   readonly other: View;
 }
 
-/** Joins each change of one table with the row of the other. */
+/**
+ * Creates one side of a table-table join. When a row of this side's table changes, the step joins it with the other
+ * table's row for the same key.
+ */
 export const joiningTables =
   (state: TableState, options: TableJoin, { isLeft, other }: TableJoinSide): MakeStep =>
   (

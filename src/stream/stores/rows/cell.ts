@@ -37,7 +37,7 @@ export function bytesOfHeld(held: Held): Uint8Array {
   return typeof held === "object" ? held : bytesOfText(String(held));
 }
 
-/** Converts the values of one store. */
+/** Serializes and deserializes the values of one state store. */
 export class ValueCodec<V> {
   readonly #serde: AnySerde;
   readonly #store: string;

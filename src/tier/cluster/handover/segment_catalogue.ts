@@ -36,7 +36,7 @@ const RECORD_TYPES: readonly Message[] = [
 
 type SegmentId = RemoteLogSegmentMetadataRecord["remoteLogSegmentId"];
 
-/** The fields that both types of record have. */
+/** The fields that a RemoteLogSegmentMetadataRecord and a RemoteLogSegmentMetadataUpdateRecord have in common. */
 type SegmentEvent = Pick<
   RemoteLogSegmentMetadataRecord,
   "remoteLogSegmentId" | "brokerId" | "eventTimestampMs" | "remoteLogSegmentState"
@@ -58,7 +58,7 @@ export function cataloguePartitionOf({ topicId, index }: TieredPartition, count:
   return partitionOfKey(key.written, count);
 }
 
-/** The state built from the records of the catalogue. */
+/** The latest state of each remote segment, built by replaying the records of `__remote_log_metadata`. */
 export class SegmentCatalogue {
   /** The last event of each segment. The outer key is `TOPICID/INDEX`, and the inner key is the segment id. */
   readonly #partitions = new Map<string, Map<string, SegmentEvent>>();

@@ -5,7 +5,9 @@ import { UsageError } from "../../../../core/errors.ts";
 import type { CliContext } from "../../../context.ts";
 import { directoriesOf, otherCores } from "./member_data.ts";
 
-/** The number of brokers that a config asks for. */
+/**
+ * Returns how many brokers to run on this machine according to `broker.cores`. The value "all" means one per processor.
+ */
 export function wantedCores(config: BrokerConfig, { process }: Pick<CliContext, "process">): number {
   const count = config.get("broker.cores");
   return count === "all" ? process.processors() : Number(count);

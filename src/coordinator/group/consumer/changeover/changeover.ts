@@ -156,7 +156,7 @@ export function downgrade(
   return true;
 }
 
-/** An upper bound for a member's size in its group's record. */
+/** Returns the maximum number of bytes that a member can take in the group's metadata record. */
 function mostBytesOf(member: Member): number {
   const { memberId, clientId, clientHost, groupInstanceId, protocols, assignment } = member;
   const texts = `${memberId}${clientId}${clientHost}${groupInstanceId ?? ""}`;

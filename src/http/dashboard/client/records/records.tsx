@@ -109,7 +109,7 @@ function Nothing({ search: { isBusy, arrived, progress, problem, topic } }: { se
   );
 }
 
-/** Moves the table through a long list of matches. */
+/** Shows buttons for the previous and next page when a search has more matches than the table displays. */
 function Pager({ search }: { search: RecordSearch }) {
   const [first, total] = [search.firstDrawn.value, search.found.value.length];
   if (total <= MAX_DRAWN) return null;

@@ -33,7 +33,7 @@ export const MAX_RECORD_BYTES = 104_857_600;
 
 const options: Partial<ProducerOptions> = {
   lingerMs: 0,
-  // While a batch is in flight, the next one fills.
+  // The producer collects records for the next batch while earlier batches are in flight.
   maxInFlight: 2,
   isShared: true,
   batchBytes: 262_144,

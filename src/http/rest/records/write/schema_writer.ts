@@ -42,7 +42,7 @@ import { decodedOf, originalOf, withNewBytes, withoutUnchanged } from "./copied_
 const MAX_SCHEMAS = 100;
 const PARTS = ["key", "value"] as const;
 
-/** The schema to write a key or value with. */
+/** The part of a request that selects the schema for encoding a key or value. */
 export const schemaChoice = named(
   "SchemaChoice",
   struct({
