@@ -25,7 +25,7 @@ export type JsonSchema = { readonly [keyword: string | symbol]: unknown };
 /** Any JSON value. */
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json };
 
-/** Reads a value of type `T` and describes it. */
+/** Validates input values of type `T`, and describes that type as JSON Schema. */
 export interface Schema<T> {
   readonly json: JsonSchema;
   /** Validates `value` and returns it, with defaults for missing fields. Throws {@link InvalidValue}. */
@@ -232,7 +232,7 @@ export function list<T>(
       }
       return value.map((one, index) => readAt(index, element, one));
     },
-    // In a query, each occurrence of the parameter holds one element.
+    // In a URL query, a list is written by repeating the parameter, as in `a=1&a=2`. So each text is one element.
     ...element.parse && { parse: (text: string) => [element.parse!(text)] },
   };
 }

@@ -8,7 +8,7 @@ import type { CliContext } from "./context.ts";
 type Fields = Readonly<Record<string, Parser>>;
 type NoFields = Record<never, Parser>;
 
-/** The parsed values of some options and arguments. */
+/** Maps a set of option and argument parsers to the type of their parsed values. */
 export type ValuesOf<F extends Fields> = { readonly [K in keyof F]: InferValue<F[K]> };
 
 interface Explained {

@@ -9,7 +9,7 @@ export const DeadLetterConfig = {
   /** A cluster-wide config. */
   prefix: "errors.deadletterqueue.topic.name.prefix",
   createsTopics: "errors.deadletterqueue.auto.create.topics.enable",
-  /** A topic config, set on the dead-letter topic. */
+  /** The topic config that allows a topic to receive dead letters. */
   enabled: "errors.deadletterqueue.group.enable",
 } as const;
 

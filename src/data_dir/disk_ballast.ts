@@ -28,7 +28,7 @@ export interface DiskBallastParts {
   readonly disk: Disk;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** `log.reserved.disk.bytes`; 0 disables the ballast. */
+  /** Returns `log.reserved.disk.bytes`, the size of the file that reserves disk space. With 0, no space is reserved. */
   readonly reservedBytes: () => number;
 }
 

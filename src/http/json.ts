@@ -50,7 +50,7 @@ export class LongString {
 /** A part of a response: JSON text, JSON encoded as UTF-8, or a long string. */
 export type Piece = string | Uint8Array | LongString;
 
-/** The approximate memory size of a piece. */
+/** Returns the approximate size in bytes of one part of a JSON response. */
 export function sizeOf(piece: Piece): number {
   return piece instanceof LongString ? piece.bytes.length : Buffer.byteLength(piece);
 }

@@ -62,7 +62,7 @@ export function routerOf(
   };
 }
 
-/** An entry with a path such as `/topics/{topic}`. */
+/** The HTTP method and the path pattern of a route, such as `GET /topics/{topic}`. */
 interface Routed {
   readonly method: string;
   readonly path: string;

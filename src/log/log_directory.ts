@@ -29,7 +29,7 @@ import type { LogEvent } from "./log_context.ts";
 import type { PartitionLog } from "./partition_log.ts";
 import { join } from "./files/paths.ts";
 
-/** The offsets of a log in the checkpoint files. */
+/** The offsets that the checkpoint files store for one log. */
 export type SavedOffsets = Pick<
   PartitionLog,
   "recoveryPoint" | "logStartOffset" | "highWatermark" | "firstDirtyOffset"
@@ -46,7 +46,7 @@ const checkpoints = {
 export type CheckpointKind = keyof typeof checkpoints;
 const kinds = Object.keys(checkpoints) as CheckpointKind[];
 
-/** The name of this work in metrics. */
+/** The label under which metrics report the time spent on checkpoint files. */
 const CHECKPOINTS = "log: checkpoint files";
 /**
  * The number of attempts to remove the marker file `.sluice_running`. The removal may follow a disk error, so the first

@@ -27,7 +27,7 @@ export interface LogParts {
   readonly inventory: Inventory;
 }
 
-/** The offsets for opening a log; see {@link LogState}. */
+/** The offsets with which a log starts when it is opened. {@link LogState} explains each offset. */
 export interface LogOffsets {
   readonly logStartOffset: number;
   readonly logEndOffset: number;
@@ -48,7 +48,7 @@ export interface LoadedLog extends LogOffsets, Pick<LogParts, "segments" | "epoc
    * True if the files on disk are up to date. If no records are appended afterwards, closing the log needs no writes.
    */
   readonly clean: boolean;
-  /** See {@link PartitionLog.isRepairable}. */
+  /** Whether the log supports the repair of corrupt data. See {@link PartitionLog.isRepairable}. */
   readonly isRepairable: boolean;
   readonly integrity: LogIntegrity;
   /**
@@ -68,7 +68,7 @@ export interface LogHooks {
   readonly onFailed: (error: DiskError) => void;
   /** Called when the log goes offline. The cause may be a failure of this log or of another log on the same disk. */
   readonly onOffline: () => void;
-  /** Called when damage is found. */
+  /** Called when corrupt data is found in the log. */
   readonly onDamaged: () => void;
   /** Called when retention has raised the log start offset. */
   readonly onExpired: () => void;

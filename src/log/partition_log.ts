@@ -184,7 +184,7 @@ export class PartitionLog {
   endOf(segment: Segment): number {
     return this.#parts.segments.after(segment)?.baseOffset ?? this.logEndOffset;
   }
-  /** Why the log cannot be used; null while it can. */
+  /** The disk error that took the log offline; null while the log is online. */
   get offline(): DiskError | null {
     return this.#offline;
   }
@@ -197,7 +197,7 @@ export class PartitionLog {
   get isShort(): boolean {
     return this.integrity.expectedEnd > this.#state.logEndOffset;
   }
-  /** Whether {@link saveInventory} has something to write. */
+  /** True if the list of closed segments or the known damage has changed, so {@link saveInventory} must write it. */
   get isInventoryUnsaved(): boolean {
     return this.#parts.inventory.isUnsaved;
   }

@@ -49,7 +49,7 @@ export function labelsText(names: readonly string[], values: LabelValues): strin
 export class MetricsText {
   readonly #format: MetricsFormat;
   #text = "";
-  /** The prefix of the current metric's lines. */
+  /** The text with which each output line of the current metric begins. */
   #name = "";
   /** The label names of the current metric. */
   #labels: readonly string[] = [];

@@ -90,9 +90,9 @@ export class NodeContext {
   readonly towards: { readonly brokers: Network; readonly controllers: Network };
   /** The node's current config. Once the node knows its id, this includes the dynamic configs from the metadata. */
   config: BrokerConfig;
-  /** The newest metadata, once this node has any. */
+  /** Returns the newest cluster metadata. The image is empty until this node has received metadata. */
   image: () => MetadataImage = () => emptyImage("");
-  /** How this node logs in to others. */
+  /** The credentials with which this node authenticates to other nodes. */
   readonly logins: NodeLogins;
   /** The users, credentials and tokens for logins. */
   readonly accounts: Accounts;

@@ -78,7 +78,7 @@ export class BalanceState {
     }
   }
 
-  /** Whether a broker is alive and may have replicas. */
+  /** Returns true if the broker is alive and the plan may place replicas on it. */
   isReceiver(id: number): boolean {
     return this.#planned.has(id);
   }

@@ -8,7 +8,7 @@ export interface AwsCredentials {
 }
 
 export interface IssuedCredentials extends AwsCredentials {
-  /** Absent when they do not expire. */
+  /** The time at which the credentials expire; absent if they never expire. */
   readonly expiration?: Date | undefined;
 }
 

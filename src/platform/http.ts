@@ -17,7 +17,7 @@ export type HttpHandler = (request: Request, info: HttpRequestInfo) => Response 
 
 /** A running HTTP server. */
 export interface HttpServer {
-  /** The real address, with the assigned port instead of 0. */
+  /** The address on which the server listens. If port 0 was requested, it has the port that the system assigned. */
   readonly address: Address;
   /**
    * Stops accepting requests. Resolves when all running requests are answered, or after at most `graceMs` milliseconds.

@@ -27,6 +27,6 @@ export async function followLines(
   try {
     for await (const line of linesOf(stream)) await onLine(line);
   } catch {
-    // The process has ended; its exit is handled elsewhere.
+    // A read error means that the process has ended. The caller handles the exit separately.
   }
 }

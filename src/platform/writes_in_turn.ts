@@ -1,4 +1,4 @@
-/** Serializes writes that replace the same file. */
+/** Runs the writes that replace the same file one after the other. */
 
 export class WritesInTurn {
   /** For each path, a promise that resolves when the latest write has succeeded or failed. */

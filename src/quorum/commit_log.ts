@@ -135,7 +135,7 @@ export class CommitLog {
       if (generation === this.#generation) throw error;
       return;
     }
-    // A snapshot has replaced the log meanwhile, and contains these records.
+    // If a snapshot replaced the log during the read, skip these records: the snapshot already contains them.
     if (generation !== this.#generation) return;
     assert(bytes.length > 0, `committed batches are in the log, from ${this.#next} on`);
     for (const batch of batches(bytes)) {

@@ -41,7 +41,7 @@ function hashOf(
       isFormer ? `${version}` : Uint8Array.of(version >>> 24, version >>> 16, version >>> 8, version),
     );
   }
-  // The marker byte distinguishes an empty part from a missing part.
+  // The byte 0x01 makes empty metadata hash differently from missing metadata. The same applies to the rule set.
   if (metadata !== null) hash.update("\x01").update(metadataText(metadata, entriesOf));
   if (ruleSet !== null) hash.update("\x01").update(rulesText(ruleSet, entriesOf));
   return javaUuid(hash.digest());

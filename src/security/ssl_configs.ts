@@ -145,7 +145,7 @@ function opensslName(suite: string): string {
     .replace(/^CHACHA20_POLY1305.*/, "CHACHA20_POLY1305")
     .replace(/^AES_(128|256)_GCM_/, "AES$1_GCM_")
     .replace(/^AES_(128|256)_CBC_/, "AES$1_");
-  // OpenSSL's names include the key exchange, unless it is RSA.
+  // An OpenSSL cipher name starts with the key exchange algorithm. For RSA key exchange, OpenSSL omits that prefix.
   return (exchange === "RSA" ? cipher : `${exchange}_${cipher}`).replaceAll("_", "-");
 }
 

@@ -76,7 +76,7 @@ export class ServerStats {
   connectionsRefused = 0;
   /** Connections closed because of an invalid request. */
   protocolErrors = 0;
-  /** Limits the log lines about failed TLS handshakes. */
+  /** Rate-limits the log messages about failed TLS handshakes. */
   readonly refusals = new Repeats();
   /** The numbers of successful and failed logins, by SASL (including re-authentications) or by TLS certificate. */
   loginsAccepted = 0;

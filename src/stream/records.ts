@@ -1,4 +1,4 @@
-/** The input and output records of a task. */
+/** The types of the records that a stream task reads and writes. */
 
 import type { Long } from "../core/bytes/long.ts";
 

@@ -46,7 +46,7 @@ import { TieredReads } from "./read/tiered_reads.ts";
  */
 const SUMMARY_INTERVAL_MS = 5_000;
 
-/** Shared by all partitions of a broker. */
+/** The remote storage services and settings that all partitions of a broker share. */
 export interface TierContext {
   readonly store: ObjectStore;
   /** The same store as `store`, with caches in front. Consumer reads use it. */
@@ -186,7 +186,7 @@ export class PartitionTier {
     this.#owner.onStale();
   }
 
-  /** Whether the partition's objects were listed. */
+  /** True once the partition's objects in remote storage have been listed. */
   get isLoaded(): boolean {
     return this.#isLoaded;
   }
@@ -223,7 +223,10 @@ export class PartitionTier {
     this.#reported = damage;
   }
 
-  /** For metrics: stored segments, copy lag, the last failure, and counters. */
+  /**
+   * The partition's remote storage metrics: the size and number of segments, the upload lag, the last failure, and
+   * counters.
+   */
   get sample() {
     const closed = uncopiedSegments(this.#owner.log);
     return {

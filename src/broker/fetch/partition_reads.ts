@@ -27,7 +27,7 @@ export interface PartitionReadOptions {
   /** The local replica, leader or follower. */
   readonly replica: Partition | undefined;
   readonly maxBytes: number;
-  /** Return one batch even when it is larger than `maxBytes`. */
+  /** If true, the read returns the first batch even if it is larger than `maxBytes`. */
   readonly minOneBatch: boolean;
   readonly byTopicId: boolean;
   /**
@@ -39,7 +39,7 @@ export interface PartitionReadOptions {
 
 /** The response for one partition. Offsets are -1 when the partition is unknown. */
 export interface PartitionRead {
-  /** The local replica, whether or not it was read. */
+  /** This broker's replica of the partition. It may be set even if no records were read. */
   readonly replica: Partition | undefined;
   readonly errorCode: number;
   /** The offset up to which this reader may read. For a follower, this is the log end offset. */

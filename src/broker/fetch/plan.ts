@@ -18,7 +18,7 @@ import {
 /** The partitions to read, and the session that they belong to. */
 export interface FetchPlan {
   readonly session: FetchSession | null;
-  /** Return only partitions that have changed. */
+  /** If true, the response lists only the partitions that have changed since the session's previous response. */
   readonly incremental: boolean;
   readonly byTopicId: boolean;
   readonly partitions: readonly FetchedPartition[];

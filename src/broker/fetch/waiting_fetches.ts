@@ -11,7 +11,7 @@ export class WaitingFetches {
   readonly readers = new FetchPlace();
   /** The read_committed consumers, which wait for the last stable offset to move. */
   readonly committedReaders = new FetchPlace();
-  /** Consumers that wait for records that are in remote storage only. */
+  /** The consumers that wait for a read from remote storage, because their records are not in the local log. */
   readonly storedReaders = new FetchPlace();
   /** Followers that wait for the log to grow. */
   readonly replicas = new FetchPlace();

@@ -29,7 +29,7 @@ export interface FetchWaiter {
 export class FetchPlace {
   readonly #watches = new Set<FetchWaiter>();
 
-  /** How many requests wait here. */
+  /** The number of fetch requests that are waiting now. */
   get size(): number {
     let count = 0;
     for (const { isWaiting } of this.#watches) if (isWaiting) count++;
@@ -70,12 +70,12 @@ export class FetchPlace {
   }
 }
 
-/** The conditions that end a wait. */
+/** The conditions under which a waiting fetch gets its response. */
 export interface FetchWait {
-  /** How many more bytes must be readable. */
+  /** The fetch waits until this many more bytes have become readable. */
   readonly missingBytes: number;
   readonly maxWaitMs: number;
-  /** Whether the waiting replica needs a new high watermark at once. */
+  /** If true, the wait ends as soon as the high watermark moves, so that the follower learns the new value at once. */
   readonly wantsHighWatermark?: boolean;
   /**
    * Whether to delay the fetch response by one microtask. The response then includes all batches of the produce request

@@ -1,4 +1,4 @@
-/** The information about the sender that the group coordinator needs. */
+/** The information about a request's client that the group coordinator needs. */
 
 import type { GroupRequestContext } from "../../coordinator/group/types.ts";
 import type { RequestContext } from "../../server/handlers.ts";

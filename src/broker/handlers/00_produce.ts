@@ -39,7 +39,7 @@ interface Answers {
   readonly responses: { name: string; topicId: string; partitionResponses: PartitionResult[] }[];
 }
 
-/** The first version with current leaders (KIP-951). */
+/** The first Produce version whose response can name the current leader of a partition (KIP-951). */
 const FIRST_LEADER_VERSION = 10;
 
 export function produceHandler(broker: BrokerContext): Handler {

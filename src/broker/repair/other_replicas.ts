@@ -27,7 +27,7 @@ const DEBUGGING_REPLICA_ID = -2;
 const PROBE_TIMEOUT_MS = 2_000;
 const COPY_TIMEOUT_MS = 15_000;
 
-/** The leader epochs of a log, and where the last one ends. */
+/** The leader epoch history of a replica's log, and the log end offset. */
 export interface History {
   readonly epochs: readonly EpochEntry[];
   readonly logEndOffset: number;

@@ -18,7 +18,7 @@ export interface PartitionIdentity {
 /** The settings of a partition that come from its topic's configs. */
 export interface PartitionSettings {
   readonly minInSyncReplicas: number;
-  /** The steps that producer batches pass before the append. */
+  /** The steps, such as validation, that each produced batch must pass before it is appended. */
   readonly admission: Admission;
   /**
    * Whether the replication of an out-of-sync replica is throttled (KIP-73). The leader side and the follower side have

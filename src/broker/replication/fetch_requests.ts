@@ -32,7 +32,10 @@ export class FetchRequests {
   #epoch = INITIAL_EPOCH;
   /** The number of Fetch requests built so far. */
   #count = 0;
-  /** Partitions whose current state the leader does not know. */
+  /**
+   * The partitions that are new or have changed since they were last sent to the leader. The next request includes
+   * them.
+   */
   readonly #changed = new Set<FollowedPartition>();
   /** The partitions to remove from the leader's session with the next request, keyed by {@link keyOf}. */
   readonly #forgotten = new Map<string, FollowedPartition>();
@@ -42,7 +45,7 @@ export class FetchRequests {
     this.#maxBytes = maxBytes;
   }
 
-  /** Whether the next request has changes for the leader. */
+  /** True if any partition is new or has changed since it was last sent to the leader. */
   get hasNews(): boolean {
     return this.#changed.size > 0;
   }
@@ -54,7 +57,7 @@ export class FetchRequests {
     return this.#epoch !== INITIAL_EPOCH;
   }
 
-  /** The number of the last request, the first being 1. */
+  /** The sequence number of the most recent Fetch request. Requests are numbered from 1. */
   get lastNumber(): number {
     return this.#count;
   }

@@ -5,9 +5,9 @@ import type { ByteQuota } from "../../core/work/byte_quota.ts";
 
 /** The replication quotas of a broker, as a leader and as a follower. */
 export interface ReplicationQuotas {
-  /** `leader.replication.throttled.rate`. */
+  /** The quota that enforces `leader.replication.throttled.rate`. */
   readonly leader: ByteQuota;
-  /** `follower.replication.throttled.rate`. */
+  /** The quota that enforces `follower.replication.throttled.rate`. */
   readonly follower: ByteQuota;
   /** `rebalance.throttle.bytes.per.second`, for replicas that are moving to this broker. */
   readonly rebalance: ByteQuota;

@@ -71,7 +71,7 @@ export class LedShare implements FetchWaiter {
    * next load rebuilds `#state`.
    */
   #loadedWith: Pick<ShareConfig, "delays" | "ordersKeys"> | null = null;
-  /** Resolves when the write in flight has ended; null without one. */
+  /** Resolves when the running write has ended; null if no write is running. */
   #writing: Promise<void> | null = null;
   #isReading = false;
   /** One callback for each acknowledgement that waits to be stored by the next state write. */
@@ -95,7 +95,7 @@ export class LedShare implements FetchWaiter {
     return this.#parts.config();
   }
 
-  /** The error that ended this share partition; null while it runs. */
+  /** The error with which this share partition was closed; null while it is open. */
   get error(): RequestError | null {
     const { isLeader, leaderEpoch } = this.partition;
     if (this.#error === null && (!isLeader || leaderEpoch !== this.#leaderEpoch)) this.close(NOT_LEADER);

@@ -1,4 +1,4 @@
-/** The configs of a share group that the leaders of its partitions use. */
+/** The share group configs that a partition leader needs to serve the group. */
 
 import type { BrokerConfig, Overrides } from "../../config/broker_config.ts";
 import type { ShareSettings } from "../../coordinator/share/types.ts";
@@ -12,7 +12,7 @@ export interface ShareConfig extends ShareSettings {
   /** `share.auto.offset.reset`. */
   readonly reset: string;
   readonly deadLetterTopic: string;
-  /** Whether a dead letter has the key and value of its record. */
+  /** If true, a record in the dead-letter topic contains the key and value of the original record. */
   readonly copiesRecords: boolean;
   /**
    * Whether a dead letter also contains the record's headers and the consumer's failure reason. If true, a record is

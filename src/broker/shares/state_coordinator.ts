@@ -48,7 +48,7 @@ export class StateCoordinator {
     });
   }
 
-  /** Deletes the states of deleted topics. */
+  /** Deletes the share group state of each topic that this metadata change has deleted. */
   onMetadata(change: MetadataChange): void {
     const topicIds = new Set(
       [...change.topics.values()].filter(({ after }) => after === null).map(({ id }) => id),

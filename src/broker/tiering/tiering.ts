@@ -81,7 +81,7 @@ export class Tiering {
   readonly #removals = new WeakMap<Partition, StoredRemoval>();
   readonly #leftovers: Leftovers;
   readonly #changes: ChangesWriter;
-  /** Tasks that are due, and wait for a running task to finish. */
+  /** The tasks that are due but cannot start until a running task has finished. */
   readonly #waiting: Task[] = [];
   #running = 0;
   #timer: Timer;

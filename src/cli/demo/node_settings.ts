@@ -1,4 +1,4 @@
-/** How the nodes of a demo cluster are set up. */
+/** Chooses the settings and addresses of the nodes in a demo cluster. */
 
 import type { Address, Network } from "../../platform/network/network.ts";
 import type { DemoOptions } from "./command.ts";

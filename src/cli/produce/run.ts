@@ -43,7 +43,7 @@ const LINGER_MS = 5;
  * fewer attempts.
  */
 const TOLD_AFTER_ATTEMPTS = 5;
-/** How many lines are sent before yielding to the event loop. */
+/** The command sends this many input lines, and then yields to the event loop. */
 const LINES_PER_TURN = 5_000;
 /** How many failures are listed individually. */
 const MAX_LISTED_FAILURES = 5;
@@ -88,7 +88,7 @@ export async function runProduce(options: ProduceOptions, context: CliContext): 
   const tally = new Tally();
   const startMs = context.platform.clock.monotonicMs();
   const isInterrupted = await withCluster(options, context, async (cluster) => {
-    // No progress line while the user types.
+    // The progress line is not shown while the user types records into the terminal.
     const progress = isTyped(options, context) ? null : showProgress(context, () => {
       const seconds = (context.platform.clock.monotonicMs() - startMs) / 1000;
       const rate = withCommas(tally.stored / seconds);
@@ -126,12 +126,12 @@ export async function runProduce(options: ProduceOptions, context: CliContext): 
   return isInterrupted ? ExitCode.INTERRUPTED : ExitCode.DONE;
 }
 
-/** Whether a person types the records. */
+/** Returns true if the user types the records into a terminal, so they do not come from a file or a pipe. */
 function isTyped({ file, values, template, whole }: ProduceOptions, { process }: CliContext): boolean {
   return (file ?? values[0] ?? template) === undefined && !whole && process.stdin.isTerminal;
 }
 
-/** The dependencies of all sending steps. */
+/** The objects that the functions for sending records share. */
 interface Sending {
   readonly cluster: Cluster;
   readonly options: ProduceOptions;

@@ -1,4 +1,4 @@
-/** Makes lines from a text with placeholders, for test data. */
+/** Generates lines of test data from a template with placeholders. */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { UsageError } from "../../core/errors.ts";

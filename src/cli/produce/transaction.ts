@@ -1,4 +1,4 @@
-/** The transaction of `sluice produce --transaction`. */
+/** Starts the transaction in which `sluice produce --transaction` sends its records. */
 
 import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import type { Cluster } from "../../client/cluster.ts";

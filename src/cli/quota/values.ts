@@ -1,4 +1,4 @@
-/** How quotas are written on the command line. */
+/** The flags that select the user, client id or IP address to which a quota applies. */
 
 import { UsageError } from "../../core/errors.ts";
 import type { ValuesOf } from "../command.ts";

@@ -43,7 +43,7 @@ export class FetchedRecords implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
   readonly fromOffset: number;
-  /** The next offset after these records. */
+  /** The offset from which the next fetch continues. */
   readonly nextOffset: number;
   readonly highWatermark: number;
   /** The end offset of the records that this reader may see: the last stable offset for committed reads. */
@@ -82,7 +82,7 @@ export class FetchedRecords implements TopicPartition {
     });
   }
 
-  /** The leader epoch of the last batch; -1 without one. */
+  /** The leader epoch of the last batch; -1 if there are no batches. */
   get leaderEpoch(): number {
     return this.#batches.at(-1)?.partitionLeaderEpoch ?? -1;
   }

@@ -26,7 +26,7 @@ export type TopicPartitions = ReadonlyMap<string, readonly number[]>;
 /** The topics that a member wants and the partitions that it owns. */
 export interface Subscription {
   readonly topics: ReadonlySet<string>;
-  /** Data of the member's assignor. */
+  /** Opaque data that the member's partition assignor has attached. */
   readonly userData: Uint8Array | null;
   readonly owned: TopicPartitions;
   /** The generation in which the member got its `owned` partitions; -1 for none. */

@@ -65,7 +65,7 @@ export class CoordinatorClient {
   readonly #key: string;
   readonly #kind: keyof typeof KEY_TYPES;
   readonly #isShared: boolean;
-  /** One connection to the coordinator for each lane. */
+  /** The two connections to the coordinator: one for membership requests and one for offset requests. */
   readonly #connections: Connections;
   /** Counts the calls of `abandon` for each lane, so that a running request notices that it must not be retried. */
   readonly #abandoned = { membership: 0, offsets: 0 };

@@ -11,7 +11,7 @@ import { directoryOf, isDirectoryIn } from "../../metadata/directories.ts";
 import { partitionChange } from "../partitions/partition_change.ts";
 import { cancelReassignment } from "../partitions/reassignment.ts";
 
-/** The effects of a broker change on partitions. */
+/** Describes a change in a broker's state that affects the leaders and ISRs of partitions. */
 interface BrokerEvent {
   /** A broker that leaves every ISR and loses all its leaderships. */
   readonly removed?: NodeId;

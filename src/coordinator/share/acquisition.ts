@@ -35,7 +35,7 @@ export interface OfferedBatch {
 
 export interface OfferedRecord {
   readonly offset: number;
-  /** A hash of the key; null without a key. */
+  /** A hash of the record's key; null if the record has no key. */
   readonly key: number | null;
   /** The wall-clock time before which the record must not be delivered; -1 if it has none. */
   readonly dueMs: number;
@@ -108,7 +108,7 @@ export class Acquisition {
    * to true: a fetch that skipped some records and then acquired later ones would break the ordering by key.
    */
   #hasRoom = true;
-  /** The offset after the last offered batch. */
+  /** The offset from which this fetch continues to look for records to acquire. */
   #position = 0;
   /**
    * The `Unit` to which the last acquired records belong. A `Unit` is a set of records that are delivered together.

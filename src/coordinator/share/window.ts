@@ -27,11 +27,11 @@ export const NO_CHANGE = -1;
 export interface Run {
   first: number;
   last: number;
-  /** The `RecordState` of these records: AVAILABLE, ACQUIRED or ARCHIVING. */
+  /** The delivery state (`RecordState`) that all records in this range share: AVAILABLE, ACQUIRED or ARCHIVING. */
   state: number;
-  /** The delivery count of these records. */
+  /** How many times each record in this range has been delivered. */
   count: number;
-  /** The holder of the lock; empty for none. */
+  /** The id of the group member that holds the acquisition lock on these records; empty if they are not locked. */
   member: string;
   /**
    * The time at which the lock expires or the back-off ends, on the monotonic clock. It is 0 if there is no lock and no
@@ -92,7 +92,7 @@ export function sizeOf({ first, last }: Run): number {
   return last - first + 1;
 }
 
-/** Whether a fetch may acquire the run now. */
+/** Returns true if a share fetch may acquire this range of records now. */
 export function isReady({ state, dueMs, unit }: Run): boolean {
   return state === RecordState.AVAILABLE && dueMs === 0 && unit !== null;
 }
@@ -102,32 +102,32 @@ export class Window {
   runs: Run[] = [];
   readonly delayed = new DelayedRecords();
   readonly keys = new KeyOrder();
-  /** The first offset that was never read for the group. */
+  /** The first offset that has not yet been read from the log for this share group. */
   endOffset: number;
 
   constructor(endOffset: number) {
     this.endOffset = endOffset;
   }
 
-  /** The first unfinished offset. */
+  /** The lowest offset that the share group has not finished processing. */
   get startOffset(): number {
     const firstRun = this.runs[0]?.first ?? this.endOffset;
     return Math.min(firstRun, this.delayed.offsets.first, this.keys.offsets.first);
   }
 
-  /** The number of records that are delayed or blocked by their key. */
+  /** The number of records that wait, either for a delay to end or for an earlier record with the same key. */
   get waitingCount(): number {
     return this.delayed.offsets.size + this.keys.offsets.size;
   }
 
-  /** The number of records in the runs that pass `test`. */
+  /** Counts the records in all ranges for which `test` returns true. */
   count(test: (run: Run) => boolean): number {
     let count = 0;
     for (const run of this.runs) if (test(run)) count += sizeOf(run);
     return count;
   }
 
-  /** The index of the first run that ends at or after `offset`. */
+  /** Returns the index in `runs` of the first record range that ends at or after `offset`. */
   indexAt(offset: number): number {
     const { runs } = this;
     return partitionPoint(runs.length, (index) => runs[index]!.last < offset);

@@ -38,7 +38,7 @@ export const pageEndpoints: readonly Endpoint<Session>[] = [
   }),
 ];
 
-/** The endpoints that show the cluster's activity. */
+/** The endpoints that serve the dashboard's live updates and the history for its charts. */
 export const activityEndpoints: readonly Endpoint<
   { readonly context: ConsoleContext; readonly watch: Watch }
 >[] = [

@@ -15,7 +15,7 @@ import { refusal, relativePath, wantsPage } from "./answers.ts";
 import { loginPage } from "./page.ts";
 import { type DigestOf, Sessions } from "./sessions.ts";
 
-/** The dependencies of the login. */
+/** The services and settings that the HTTP authenticator needs. */
 export interface AuthenticatorParts {
   readonly clock: Clock;
   readonly timers: Timers;

@@ -14,7 +14,7 @@ import { isHost, isOurHost, isPrivateHost } from "./host_names.ts";
 
 /** The hosts and origins that are accepted. */
 export interface OriginOptions {
-  /** The node's host names, besides localhost and addresses. */
+  /** Returns the host names under which this node accepts requests. Localhost and IP addresses need not be listed. */
   readonly names: () => readonly string[];
   /** Other origins whose pages have full access, such as `https://console.example`. */
   readonly origins: readonly string[];

@@ -9,7 +9,7 @@ export function maySee(sender: Sender, subject: string): boolean {
   return sender.has(TopicRight.DESCRIBE, topicOf(subject));
 }
 
-/** Whether the sender may see the settings of contexts and the registry. */
+/** Returns true if the client may read the settings that apply to the whole registry or to a whole schema context. */
 export function maySeeShared(sender: Sender): boolean {
   return sender.has(ClusterRight.DESCRIBE) || sender.has(ClusterRight.DESCRIBE_CONFIGS);
 }

@@ -12,7 +12,7 @@
 export const HASH_WORDS = 4;
 
 export class KeyHash {
-  /** The four 32-bit words of the most recently computed hash. */
+  /** `h0` to `h3` hold the most recently computed hash, as four 32-bit words. */
   h0 = 0;
   h1 = 0;
   h2 = 0;

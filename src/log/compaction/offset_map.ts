@@ -11,12 +11,12 @@ const SLOT_BYTES = SLOT_WORDS * 4;
 /** The load factor that is used when the memory budget allows it. A fuller table is slower. */
 const PREFERRED_LOAD_FACTOR = 0.6;
 const MIN_SLOTS = 16;
-/** The maximum size of a table, as in Kafka: 2 GiB. */
+/** The maximum number of slots in the hash table. It limits the table to 2 GiB, as in Kafka. */
 const MAX_SLOTS = Math.floor(0x7fffffff / SLOT_BYTES);
 const TWO_TO_32 = 4294967296;
 
 export interface OffsetMapSize {
-  /** The number of records; each may have a different key. */
+  /** The number of records to add to the map. In the worst case, each record has a different key. */
   readonly records: number;
   /** The most bytes that the table may take. */
   readonly budgetBytes: number;

@@ -28,7 +28,7 @@ export interface RetentionRules {
   readonly loop: Loop;
   readonly map: OffsetMap;
   readonly producers: KnownProducers;
-  /** Null until a batch of a transaction is found. */
+  /** The outcomes (commit or abort) of the log's transactions. Null until compaction finds a transactional batch. */
   readonly outcomes: TxnOutcomes | null;
   /** The wall time. */
   readonly nowMs: number;
@@ -301,7 +301,7 @@ class KeptRecords {
   count = 0;
   hasTombstone = false;
   maxTimestamp: Long = -1;
-  /** The start and end position of each range, stored one after the other. */
+  /** The byte ranges of the retained records, as a flat list: start, end, start, end, and so on. */
   #ranges = new Int32Array(64);
   #rangeWords = 0;
   #readAt = 0;
@@ -333,7 +333,7 @@ class KeptRecords {
     this.#rangeWords += 2;
   }
 
-  /** Restarts the lookups of {@link holds} at the first retained record. */
+  /** Resets the search position, so that {@link holds} can be called again starting from the first record. */
   rewind(): void {
     this.#readAt = 0;
   }

@@ -1,4 +1,4 @@
-/** The findings of a verification, and its progress. */
+/** Collects the problems that the verification of a data directory finds, and counts its progress. */
 
 import { DecodeError, messageOf } from "../../core/errors.ts";
 import { DiskError } from "../../platform/disk.ts";
@@ -13,7 +13,7 @@ export interface Finding {
   readonly message: string;
 }
 
-/** The counts of verified items so far. */
+/** Counts how many bytes, partitions, segments, batches and records have been verified so far. */
 export interface VerifyCounts {
   /** The total size of the segments to read. */
   totalBytes: number;

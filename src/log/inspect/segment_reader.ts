@@ -65,7 +65,7 @@ export class SegmentReader {
    */
   #window = new Uint8Array(2 * CHUNK_BYTES);
   #spare = new Uint8Array(2 * CHUNK_BYTES);
-  /** The start and end of the unprocessed bytes in the read buffer. */
+  /** The unprocessed bytes in the read buffer start at `#from` and end at `#until`. */
   #from = CHUNK_BYTES;
   #until = CHUNK_BYTES;
   /** The file position that corresponds to the end of the buffered bytes. */
@@ -140,7 +140,7 @@ export class SegmentReader {
     return false;
   }
 
-  /** Places the next chunk after the buffered bytes. */
+  /** Reads the next chunk of the file, and appends it to the unprocessed bytes. Returns false if the file has ended. */
   async #slide(held: number, position: number): Promise<boolean> {
     const read = await (this.#ahead ?? this.#readChunk(this.#fileAt));
     this.#ahead = null;

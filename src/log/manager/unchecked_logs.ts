@@ -23,7 +23,7 @@ export interface UncheckedLogsParts {
   readonly opener: LogOpener;
 }
 
-/** The log of a partition that is not open yet. */
+/** A log that was found on disk but has not been opened yet. */
 interface Unchecked {
   readonly found: FoundPartition;
   readonly bytes: number;
@@ -120,7 +120,7 @@ export class UncheckedLogs {
     await Promise.all(this.#running.values());
   }
 
-  /** Logs the progress regularly until all logs are checked. */
+  /** Reports at regular intervals how many logs still have to be checked, until none is left. */
   #tell(): void {
     const logs = this.#logs.size;
     const bytes = [...this.#logs.values()].reduce((sum, one) => sum + one.bytes, 0);

@@ -20,13 +20,13 @@ const ENTRY_BYTES = 46;
 export interface ProducerSnapshotEntry {
   readonly producerId: Long;
   readonly producerEpoch: number;
-  /** -1 when the producer has written only markers. */
+  /** The producer's last sequence number; -1 if the producer has written only transaction markers. */
   readonly lastSequence: number;
   readonly lastOffset: number;
   readonly offsetDelta: number;
   readonly timestampMs: number;
   readonly coordinatorEpoch: number;
-  /** -1 when no transaction is open. */
+  /** The first offset of the producer's open transaction; -1 if no transaction is open. */
   readonly currentTxnFirstOffset: number;
 }
 

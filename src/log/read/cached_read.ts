@@ -26,7 +26,7 @@ class HeaderReader extends BatchView {
   position = 0;
   readonly #file: DiskFile;
   readonly #end: number;
-  /** The file range that is known to be in the page cache. */
+  /** The bytes from `#cachedFrom` to `#cachedTo` of the file are known to be in the page cache. */
   #cachedFrom = 0;
   #cachedTo = 0;
 

@@ -25,7 +25,7 @@ export interface ReadOptions {
   readonly checkEpochs?: boolean;
 }
 
-/** Whole batches as they are to be sent. */
+/** The complete record batches that a read returns, ready to be written to a response. */
 export interface RecordsSource extends BytesSource {
   /** The offset after the last batch; -1 when there is none. */
   readonly endOffset: number;

@@ -26,7 +26,7 @@ export interface SegmentTruth {
   readonly endOffset: number;
   /** The leader epochs that the batches must match; null to skip this check. */
   readonly epochs: KnownEpochs | null;
-  /** See {@link PartitionLog.readsPastGaps}. */
+  /** If true, a read skips a batch with corrupt offsets instead of failing. See {@link PartitionLog.readsPastGaps}. */
   readonly readsPastGaps: boolean;
 }
 
@@ -136,7 +136,7 @@ async function readUpTo(segment: Segment, position: number, length: number): Pro
 
 /** Walks to the batch that holds an offset, or to the next batch if compaction has left a gap. */
 class OffsetSearch {
-  /** The end offset of the batches passed so far. */
+  /** The offset after the last batch that the search has skipped. */
   nextOffset: number;
   readonly #segment: Segment;
   readonly #offset: number;

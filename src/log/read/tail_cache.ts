@@ -194,7 +194,7 @@ export class LogTail {
     return () => this.truncations() === truncations;
   }
 
-  /** The first offset that can be served; Infinity when none can. */
+  /** The first offset that the cache can serve; Infinity if the cache is empty. */
   get firstOffset(): number {
     return this.#chunks.length === 0 ? Infinity : this.#chunks[0]!.baseOffset;
   }

@@ -39,22 +39,24 @@ export interface OpenLogOptions {
    * have then survived.
    */
   readonly isAllWritten?: boolean;
-  /** From `recovery-point-offset-checkpoint`; 0 when it has no entry. */
+  /** The recovery point from the file `recovery-point-offset-checkpoint`; 0 if the file has no entry for this log. */
   readonly recoveryPoint: number;
-  /** From `log-start-offset-checkpoint`; 0 when it has no entry. */
+  /** The log start offset from the file `log-start-offset-checkpoint`; 0 if the file has no entry for this log. */
   readonly logStartOffset: number;
   /** True if `log-start-offset-checkpoint` is missing or corrupt. */
   readonly isStartUnknown?: boolean;
-  /** From `replication-offset-checkpoint`; 0 when it has no entry. */
+  /** The high watermark from the file `replication-offset-checkpoint`; 0 if the file has no entry for this log. */
   readonly highWatermark: number;
-  /** From `cleaner-offset-checkpoint`; 0 when it has no entry. */
+  /**
+   * The first uncompacted offset, from the file `cleaner-offset-checkpoint`; 0 if the file has no entry for this log.
+   */
   readonly firstDirtyOffset?: number;
   /**
    * Called when the log is missing records, and a kill of the process does not explain the loss. The missing records
    * may have been acknowledged.
    */
   readonly onLoss?: () => void;
-  /** See {@link PartitionLog.isRepairable}; false by default. */
+  /** Whether the log supports the repair of corrupt data; false by default. See {@link PartitionLog.isRepairable}. */
   readonly isRepairable?: boolean;
 }
 
@@ -214,9 +216,9 @@ function namesIn(context: LogContext, directory: string): string[] {
   return context.disk.list(directory).map(({ name }) => name);
 }
 
-/** The sources of a log's producer state. */
+/** The files and settings that are needed to restore a log's producer state. */
 interface ProducerSources {
-  /** The names of all files in the directory, among them the snapshots. */
+  /** The names of all files in the log's directory, including the producer snapshots. */
   readonly names: readonly string[];
   readonly segments: readonly Segment[];
   readonly logEndOffset: number;

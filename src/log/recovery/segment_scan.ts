@@ -29,9 +29,9 @@ const HEADER_READ_BYTES = 4096;
 export interface ScanOptions {
   /** The file position where the scan starts. It must be the start of a batch. */
   readonly from: number;
-  /** The end of the bytes that may be read. */
+  /** The file position where the scan ends. No bytes at or after this position are read. */
   readonly to: number;
-  /** Verify checksums. False by default. */
+  /** If true, the scan verifies the checksum of each batch. False by default. */
   readonly checkCrc?: boolean;
   /**
    * If true, the scan skips the records of batches larger than 64 KiB. `onBatch` then gets only the header, with
@@ -73,24 +73,24 @@ export interface ScanOrder {
 export type ScanFault = BatchFault | "torn offset";
 
 export interface ScanResult {
-  /** The end of the last valid batch that was accepted. */
+  /** The file position just after the last batch that the scan accepted as valid. */
   readonly end: number;
   /** The fault of the batch at which the scan stopped; null if the scan reached `to` or `onBatch` ended it. */
   readonly fault: ScanFault | null;
 }
 
-/** One scan: a window of the file that moves forward. */
+/** Scans the batches of a segment file once, using a read buffer that moves forward through the file. */
 class Scan {
   readonly #file: Pick<DiskFile, "read">;
   readonly #options: ScanOptions;
   readonly #view: BatchView;
   #window: Uint8Array<ArrayBuffer>;
-  /** The position in the file of the window's first byte. */
+  /** The file position of the first byte in the read buffer `#window`. */
   #windowAt: number;
   #windowLength = 0;
   /** True if the next file read should fetch only a batch header instead of filling the whole buffer. */
   #isShort = false;
-  /** The end offset of the last batch with correct offsets. */
+  /** The offset at which the next batch is expected to start. Only batches with valid offsets advance it. */
   #nextOffset: number | null;
   /**
    * The position of the last batch that was accepted without a checksum check; null if there is none. The length of

@@ -11,12 +11,12 @@ const JUMP_MS = 15 * 60_000;
 /** How long retention ignores a clock jump, measured on the monotonic clock. */
 const DOUBT_MS = 24 * 3_600_000;
 
-/** A forward jump of the wall clock that retention still ignores. */
+/** A recent forward jump of the wall clock. Retention ignores it for one day, in case the clock was set by mistake. */
 export interface DoubtfulTime {
   /** The wall-clock time just before the jump. */
   readonly fromMs: number;
   readonly byMs: number;
-  /** How much longer retention ignores the jump. */
+  /** The remaining time for which retention ignores this clock jump, in milliseconds. */
   readonly leftMs: number;
 }
 
@@ -38,7 +38,7 @@ export class RetentionClock {
   readonly #onJump: (byMs: number) => void;
   /** How far the wall clock was ahead of the monotonic clock at the last check. */
   #aheadMs: number;
-  /** The forward clock jumps that retention still ignores, oldest first. */
+  /** The recent forward jumps of the wall clock, oldest first. Retention ignores each jump for one day. */
   #jumps: Jump[];
 
   constructor(

@@ -9,9 +9,9 @@ import type { BatchView } from "../../records/batch.ts";
 /** The offset fields of a batch. The checksum covers `lastOffsetDelta`, but not `baseOffset`. */
 export type BatchOffsets = Pick<BatchView, "baseOffset" | "lastOffset" | "lastOffsetDelta" | "isWrapper">;
 
-/** A range of offsets that no batch has used so far. */
+/** A gap in a segment's offsets: no batch seen so far has an offset in this range. */
 export interface OffsetGap {
-  /** The end offset of the preceding batches. */
+  /** The first offset of the gap. The batches before the gap end here. */
   readonly from: number;
   /** The first offset after the gap. A batch already uses this offset. */
   readonly to: number;
@@ -53,7 +53,7 @@ export function isMisplaced(
  */
 export class MisplacedBatches {
   #smallestDelta = Infinity;
-  /** The lowest and highest offsets in the headers of the collected batches. */
+  /** `#baseOffset` is the lowest offset and `#lastOffset` the highest offset in the headers of all added batches. */
   #baseOffset = Infinity;
   #lastOffset = -Infinity;
 

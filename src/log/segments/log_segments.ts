@@ -12,7 +12,7 @@ import { removeSnapshots } from "../recovery/producer_replay.ts";
 import { ABORTED_LAST, Segment, type SegmentIndexes } from "./segment.ts";
 import { rebuildIndexes } from "../recovery/segment_rebuild.ts";
 
-/** How many segments are removed before other work runs. */
+/** The maximum number of segments that are removed in one step. Other work can run between two steps. */
 export const REMOVED_AT_ONCE = 32;
 
 /** The view of a log's segments for code outside the log. It allows only reading segments and loading their indexes. */

@@ -31,12 +31,12 @@ export class OffsetIndex {
     return this.#count;
   }
 
-  /** The size of the entries in the file. */
+  /** The total size in bytes that the entries take in the `.index` file. */
   get sizeBytes(): number {
     return this.#count * OFFSET_INDEX_ENTRY_BYTES;
   }
 
-  /** The size of the entries in memory. */
+  /** The total size in bytes that the entries take in memory. */
   get memoryBytes(): number {
     return this.#entries.byteLength;
   }

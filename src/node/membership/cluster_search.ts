@@ -49,7 +49,7 @@ export interface ClusterSearchOptions extends ClientConnectionOptions {
 /** The network and login for connections to either brokers or controllers. */
 export interface PeerAccess {
   readonly network: Network;
-  /** The login; null if those nodes require no authentication. */
+  /** The credentials for logging in to the brokers or controllers; null if they require no authentication. */
   readonly login: ClientLogin | null;
 }
 

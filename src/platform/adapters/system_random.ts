@@ -1,4 +1,4 @@
-/** Random numbers, using only the global APIs that every runtime has. */
+/** Generates random numbers with only the global APIs that every runtime has. */
 
 import { assert } from "../../core/assert.ts";
 import type { Random } from "../platform.ts";

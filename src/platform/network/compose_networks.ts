@@ -5,7 +5,7 @@
 
 import type { Address, Network } from "./network.ts";
 
-/** The host name of addresses inside the process. */
+/** The special host name that selects in-process connections instead of the real network. */
 export const MEMORY_HOST = "memory";
 
 /**

@@ -36,7 +36,7 @@ export interface FileRange {
   readonly file: DiskFile;
   readonly position: number;
   readonly byteLength: number;
-  /** False once this part of the file has changed. */
+  /** Returns false if the bytes in this range of the file have been modified in the meantime. */
   isIntact(): boolean;
 }
 
@@ -99,7 +99,7 @@ export interface Connection {
 
 /** A listening socket. */
 export interface Listener {
-  /** The real address, with the assigned port instead of 0. */
+  /** The address on which the socket listens. If port 0 was requested, it has the port that the system assigned. */
   readonly address: Address;
   /** The next connection, or null once the listener is closed. */
   accept(): Promise<Connection | null>;

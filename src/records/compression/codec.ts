@@ -13,7 +13,7 @@ export { DecompressError };
 export const compressionNames = ["none", "gzip", "snappy", "lz4", "zstd"] as const;
 export type CompressionName = (typeof compressionNames)[number];
 
-/** The id of a compression type as in the attributes. */
+/** Returns the numeric id that the attributes field of a record batch uses for a compression type. */
 export function compressionId(name: CompressionName): number {
   return compressionNames.indexOf(name);
 }

@@ -18,7 +18,7 @@ export const LIMIT_MARK = "limit ";
 
 /** The limits of one job. */
 export interface JobLimits {
-  /** Processor time, in milliseconds. */
+  /** The maximum CPU time that the job may use, in milliseconds. */
   readonly maxMs: number;
   /** The maximum memory growth of the helper process, in bytes. */
   readonly maxMemoryBytes: number;
@@ -26,7 +26,7 @@ export interface JobLimits {
 
 export type Form = "normalized" | "resolved" | "serialized" | "withoutExtensions";
 
-/** The parts of a parsed schema that are plain data. */
+/** The fields of a parsed schema that are plain data, so that the helper process can send them as JSON. */
 export type SchemaFacts = Pick<Schema, "canonical" | "recordName" | "fieldNames" | "flaw">;
 
 /**
@@ -36,7 +36,7 @@ export type SchemaFacts = Pick<Schema, "canonical" | "recordName" | "fieldNames"
 export type RecordTask =
   /** Decodes the item to JSON. */
   | { readonly kind: "decode"; readonly maxJsonBytes: number }
-  /** Returns the name of the item's record or message type. */
+  /** Returns the name of the record type or message type of the key or value. */
   | { readonly kind: "inspect"; readonly checksData: boolean }
   /** Encodes the item from JSON. `messages` names the Protobuf message type for each schema of the job. */
   | { readonly kind: "encode"; readonly messages: readonly (string | null)[] };
@@ -50,11 +50,11 @@ export type Task =
 
 export interface Job {
   readonly task: Task;
-  /** The cache keys of the job's schemas. */
+  /** Identifies the schemas that this job uses, by their keys in the helper process's schema cache. */
   readonly keys: readonly number[];
-  /** The schemas that the helper does not have yet. */
+  /** The schemas that the helper process must add to its cache, each with its cache key. */
   readonly added: readonly (readonly [key: number, source: SchemaSource])[];
-  /** Whether the helper first clears its cached schemas. */
+  /** If true, the helper process clears its schema cache before it runs this job. */
   readonly forgets: boolean;
 }
 

@@ -6,9 +6,9 @@ export interface Acl {
   readonly resourceType: number;
   readonly resourceName: string;
   readonly patternType: number;
-  /** Such as "User:alice"; "User:*" is everybody. */
+  /** The principal to which the ACL applies, such as "User:alice". "User:*" matches all users. */
   readonly principal: string;
-  /** An address, a range in CIDR form, or "*". */
+  /** The client hosts to which the ACL applies: an IP address, a range in CIDR form, or "*" for all hosts. */
   readonly host: string;
   readonly operation: number;
   readonly permissionType: number;

@@ -1,4 +1,4 @@
-/** The codes and names of Kafka's ACLs in records, requests and commands. */
+/** The numeric codes and the names that Kafka uses for the fields of an ACL, such as resource type and operation. */
 
 /** The types of resources. */
 export const ResourceType = {
@@ -11,7 +11,7 @@ export const ResourceType = {
   USER: 7,
 } as const;
 
-/** The operations. ALL stands for each of the others. */
+/** The codes of the ACL operations. An ACL with the operation ALL applies to every operation. */
 export const AclOperation = {
   ANY: 1,
   ALL: 2,

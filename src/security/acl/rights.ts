@@ -43,10 +43,10 @@ export const operationsOf: Readonly<Record<number, readonly number[]>> = {
   [ResourceType.USER]: [Op.CREATE_TOKENS, Op.DESCRIBE_TOKENS],
 };
 
-/** An upper bound for the number of operations. */
+/** Every ACL operation code is smaller than this number. */
 const OPERATIONS = 16;
 
-/** The right to an operation on a type of resource. */
+/** Creates the permission to perform `operation` on resources of type `resourceType`. */
 export function rightTo(operation: number, resourceType: number): Right {
   return { resourceType, operation, id: resourceType * OPERATIONS + operation };
 }

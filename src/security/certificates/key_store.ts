@@ -9,7 +9,7 @@ import { anyText } from "../../core/text/text_file.ts";
 import { isJks, readJks } from "./jks.ts";
 import { isPem, pemBlocks } from "./pem.ts";
 
-/** The content of a store, in PEM. */
+/** The private keys and certificates of a key store or trust store, in PEM format. */
 export interface StoreContent {
   /** Private keys, which may still be encrypted. */
   readonly keys: readonly string[];

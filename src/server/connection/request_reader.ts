@@ -38,7 +38,7 @@ export interface ReaderTools {
   readonly memory?: RequestMemory | null;
 }
 
-/** The connection that handles the frames. */
+/** The connection to which the reader passes the received requests. */
 export interface FrameHandler {
   readonly closed: boolean;
   /** Whether the connection accepts no more requests. */

@@ -33,7 +33,7 @@ export interface StateStore<K, V> {
   delete(key: K): void;
   /** Iterates over all rows, sorted by the bytes of their keys. */
   all(): Iterable<[K, V]>;
-  /** The rows from one key to another, both included. */
+  /** Returns the rows whose keys are from `from` to `to` (both inclusive). */
   range(from: K, to: K): Iterable<[K, V]>;
 }
 
@@ -63,7 +63,7 @@ export interface WindowStateStore<K, V> {
   delete(key: K, timeMs: number): void;
   /** Returns the rows of `key` from `fromMs` to `toMs` (both inclusive), oldest first. */
   fetch(key: K, fromMs: number, toMs: number): Iterable<[timeMs: number, value: V]>;
-  /** The rows of all keys from one time to another, both included. */
+  /** Returns the rows of all keys whose timestamps are from `fromMs` to `toMs` (both inclusive). */
   fetchAll(fromMs: number, toMs: number): Iterable<[key: K, timeMs: number, value: V]>;
 }
 

@@ -1,4 +1,4 @@
-/** The declarations of a program. */
+/** Collects the streams, tables and operators that a user's stream program declares. */
 
 import { UsageError } from "../../core/errors.ts";
 import type { Node, TopicName } from "./node.ts";

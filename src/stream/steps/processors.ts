@@ -1,4 +1,4 @@
-/** Runs a program's own code as a step. */
+/** Runs a user-defined processor as a step of a stream task. */
 
 import type {
   DeclaredStores,

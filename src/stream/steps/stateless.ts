@@ -1,4 +1,4 @@
-/** Steps that look at one record at a time. */
+/** The stateless processing steps. Each step handles a record without using earlier records. */
 
 import type { MakeStep } from "../graph/node.ts";
 import { NULL_KEY } from "../task/record_problems.ts";

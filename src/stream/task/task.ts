@@ -40,7 +40,7 @@ export interface TaskHost {
   failed(failure: Failure): void;
   /** Called for a record that arrived too late for a window, a join or a versioned table. */
   late?(late: LateRecord): void;
-  /** Receives a record with a problem that does not fail the record. */
+  /** Reports a problem with a record as a warning. The record does not count as failed. */
   warn?(problem: RecordProblem): void;
   /**
    * Throws if a topic would reject an output record. The error then counts as a failure of the source record that
@@ -56,9 +56,9 @@ export interface TaskHost {
 export interface LateRecord {
   readonly topic: string;
   readonly record: SourceRecord;
-  /** The store of the operator that has dropped the record. */
+  /** The name of the state store of the operator that dropped the late record. */
   readonly store: string;
-  /** The stream time of that operator. */
+  /** The stream time of the operator that dropped the late record, in Unix milliseconds. */
   readonly timeMs: number;
 }
 
@@ -74,7 +74,7 @@ export interface TaskOptions {
   readonly partition: number;
   readonly host: TaskHost;
   readonly wallMs: number;
-  /** The value of {@link Task.marks} at the last commit. */
+  /** The timestamps that were saved with the task's last offset commit. See {@link Task.marks}. */
   readonly marks?: string;
   /** The memory budget for stores, which all tasks of a process share. */
   readonly memory?: StateMemory;

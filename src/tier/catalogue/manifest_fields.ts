@@ -14,7 +14,7 @@ export function wholeNumber(value: unknown): number {
   );
 }
 
-/** An object in the JSON of a manifest. */
+/** Reads the fields of one JSON object in a segment manifest. */
 export class ManifestFields {
   readonly all: Readonly<Record<string, unknown>>;
 

@@ -8,7 +8,7 @@ import { offsetName, offsetOfName } from "../../log/files/file_names.ts";
 
 /** The suffix of the object that holds the record batches. It is Kafka's segment file, unchanged. */
 export const LOG = ".log";
-/** The suffix of Kafka's index files, concatenated. */
+/** The suffix of the object that holds all Kafka index files of a segment, concatenated. */
 export const INDEXES = ".indexes";
 /** The suffix of the manifest, which is stored last and removed first. */
 export const MANIFEST = ".rsm-manifest";
@@ -47,7 +47,7 @@ export function partitionPrefix(partition: TieredPartition): string {
   return `${topicFolder(partition)}/${partition.index}/`;
 }
 
-/** The key of a segment without its suffix. */
+/** Returns the key prefix that all objects of one segment share. Each object adds a suffix such as `.log`. */
 export function segmentKey(partition: TieredPartition, baseOffset: number, id: Uuid): string {
   return `${partitionPrefix(partition)}${offsetName(baseOffset)}-${id}`;
 }
@@ -68,7 +68,7 @@ export function idOfKey(key: string): Uuid | null {
   return stem.at(-23) === "-" ? stem.slice(-22) as Uuid : null;
 }
 
-/** The key of a marker that says that a partition begins at `offset`. */
+/** Returns the key of a start marker: an empty object whose name records that the partition starts at `offset`. */
 export function startKey(partition: TieredPartition, offset: number, id: Uuid): string {
   return `${partitionPrefix(partition)}start-${offsetName(offset)}-${id}${START}`;
 }

@@ -1,4 +1,4 @@
-/** Reads manifests that a store lists. */
+/** Reads the segment manifests that were found in a listing of remote storage. */
 
 import { DecodeError } from "../../core/errors.ts";
 import { MANIFEST } from "./object_keys.ts";

@@ -23,7 +23,7 @@ export interface SegmentInForce<S extends SegmentEntry = SegmentEntry> {
   readonly to: number;
 }
 
-/** The epochs and the end of a leader's log. */
+/** The leader epoch history and the log end offset of the partition leader's log. */
 export interface Lineage {
   readonly epochs: Pick<KnownEpochs, "endOffsetFor">;
   readonly logEndOffset: number;

@@ -80,10 +80,10 @@ export class StoredSegments {
   #discards: Discards = new Map();
   #history = History.ANY;
   #foreignTerms: ReadonlySet<string> = new Set();
-  /** Caches the result of `all`; null after a change. */
+  /** The cached value of the getter `all`; null if it must be computed again. */
   #counting: readonly SegmentEntry[] | null = null;
   #isSummaryRead = false;
-  /** The number of changes since the summary was last stored. */
+  /** The number of changes to the segment list since the partition's `summary.json` was last written. */
   #unsummarized = 0;
 
   constructor(parts: StoredSegmentsParts, partition: TieredPartition) {
@@ -212,7 +212,7 @@ export class StoredSegments {
     this.isFirstOffsetCertain = this.#isSummaryRead = false;
   }
 
-  /** Notes that the store has records from `offset` on. */
+  /** Lowers `firstOffset` to `offset`, because remote storage is now known to have records from that offset. */
   noteFirst(offset: number): void {
     this.firstOffset = Math.min(this.firstOffset, offset);
   }

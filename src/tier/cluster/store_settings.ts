@@ -1,4 +1,4 @@
-/** Makes the settings of remote storage from a node's configs. */
+/** Builds the remote storage settings from a node's configs. */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import { UsageError } from "../../core/errors.ts";

@@ -9,11 +9,11 @@ import { type Loop, runSteps } from "../../core/work/runner.ts";
 import type { Steps } from "../../core/work/steps.ts";
 
 const ALGORITHM = "aes-256-gcm";
-/** The length of a data key, and of the additional authenticated data. */
+/** The length in bytes of a segment's AES key. The additional authenticated data (AAD) has the same length. */
 export const KEY_BYTES = 32;
 export const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
-/** The number of bytes that encryption adds to each piece. */
+/** Encryption adds a nonce and an authentication tag to each piece of a segment. This is their total size in bytes. */
 export const SEAL_BYTES = NONCE_BYTES + TAG_BYTES;
 const STEP_BYTES = 128 * 1024;
 

@@ -29,7 +29,7 @@ export interface SegmentToRepair {
   readonly key: string;
   /** The segment's objects, as found by the last listing. */
   readonly objects: SegmentObjects;
-  /** The segment as its manifest described it, if known. */
+  /** The segment's metadata from an earlier read of its manifest; undefined if there is none. */
   readonly known: SegmentEntry | undefined;
 }
 

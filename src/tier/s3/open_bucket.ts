@@ -1,4 +1,4 @@
-/** Opens the store in a bucket from configs. */
+/** Creates the object store for an S3 bucket from the remote storage settings. */
 
 import { UsageError } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";

@@ -50,7 +50,7 @@ export interface MarkedStoreParts {
   readonly note: StoreNote;
   /** Returns the reason why this node must not create the cluster marker; null if it may. */
   readonly whyNotMark: () => string | null;
-  /** Called when the node finds the cluster marker for the first time. */
+  /** Called the first time that this node finds the marker object that shows that its cluster uses the store. */
   readonly onNoted: () => void;
 }
 

@@ -25,7 +25,7 @@ export class DamagedObjectError extends StoreError {
   }
 }
 
-/** The content of an object, read piece by piece while it is stored. */
+/** The content of an object to upload. The store reads it in pieces during the upload. */
 export interface ObjectContent {
   readonly byteLength: number;
   /** Fills `target` with the content from `position` on. Rejects if the bytes are no longer available. */

@@ -1,4 +1,4 @@
-/** Records of `__transaction_state` (KIP-98). */
+/** Decodes the records of the topic `__transaction_state` (KIP-98). */
 
 import { transactionLogKey, transactionLogValue } from "../../../protocol/records/transaction.ts";
 import { transactionStateNames } from "../../../protocol/records/transaction_states.ts";

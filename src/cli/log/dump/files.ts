@@ -18,7 +18,7 @@ export interface DumpedEntries {
   readonly text: string;
   /** A description of the file's corruption; null if the file is valid. */
   readonly problem: { readonly what: string; readonly position?: number } | null;
-  /** A remark that is not an error. */
+  /** Additional information about the file for the user. It does not indicate an error. */
   readonly note: string | null;
 }
 

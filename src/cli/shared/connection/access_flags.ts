@@ -29,7 +29,10 @@ export const accessFlags = {
   })),
 };
 
-/** The access flags for commands in which --config sets a topic config. */
+/**
+ * The connection flags for commands that use --config for topic configs. These commands take the client's config file
+ * from --command-config.
+ */
 export const accessFlagsOfTopics = {
   ...accessFlags,
   clientConfig: optional(option("--command-config", file, { description })),

@@ -54,7 +54,7 @@ function problemsOf({ quorum, brokers }: ClusterOverview): string[] {
   ];
 }
 
-/** Nodes that were removed from the cluster and are running again. */
+/** Returns the nodes that an operator has removed from the cluster, but that have been started again. */
 function removedNodes({ quorum }: ClusterOverview): readonly QuorumReplica[] {
   return quorum?.replicas.filter((one) => one.isRemoved) ?? [];
 }

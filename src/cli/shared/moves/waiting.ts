@@ -9,7 +9,7 @@ import { showProgress } from "../terminal/progress.ts";
 const POLL_INTERVAL_MS = 500;
 
 export interface Moving {
-  /** The noun for the moved items in messages, such as "partition". */
+  /** The noun that progress messages use for the things being moved, such as "partition". */
   readonly what: string;
   /** Fetches the number of items that are still moving, and a text that describes their progress. */
   look(): Promise<{ readonly count: number; readonly progress: string }>;

@@ -14,7 +14,7 @@ export const fileFlag = optional(option("-f", "--file", string({ metavar: "FILE"
 }));
 
 export interface Source extends ByteSource {
-  /** The fraction that was read, from 0 to 1; null when the size is unknown. */
+  /** Returns the fraction of the input that has been read, from 0 to 1; null if the input's size is unknown. */
   part(): number | null;
   close(): void;
 }
@@ -66,13 +66,13 @@ export async function bytesOf(source: ByteSource, maxBytes: number): Promise<Uin
   return writer.toBytes();
 }
 
-/** Upper limit for the length of one line of an import. */
+/** The maximum length in bytes of one input line for a command that imports JSON. */
 const MAX_LINE_BYTES = 16 * 1024 * 1024;
 const MAX_OBJECTS = 2_000_000;
 
-/** How the objects of an import are read. */
+/** Tells {@link readImport} how to parse the JSON objects in a command's input, such as exported schemas. */
 export interface ImportFormat<T> {
-  /** The word for one object, such as "schema". */
+  /** The noun that error messages use for one imported object, such as "schema". */
   readonly what: string;
   /** The names of the required fields, for an error message. */
   readonly fields: string;

@@ -15,7 +15,7 @@ const FOLLOWER_REPLICAS = "follower.replication.throttled.replicas";
 
 /** A move to throttle: the brokers that may send the partition's data, and the brokers that receive it. */
 export interface ThrottledMove extends TopicPartition {
-  /** The replicas before the move, one of which is the leader. */
+  /** The ids of the brokers that hold the partition before the move. One of these brokers is the leader. */
   readonly sources: readonly number[];
   readonly adding: readonly number[];
 }
@@ -56,7 +56,7 @@ export async function throttledTopics(cluster: Cluster): Promise<string[]> {
   return names.filter((name) => (leaders.get(name) ?? "") !== "" || (followers.get(name) ?? "") !== "");
 }
 
-/** Removes the limits from all brokers and from these topics. */
+/** Removes the replication throttle: the rate limits of all brokers, and the throttled replica lists of `topics`. */
 export async function removeThrottle(cluster: Cluster, topics: readonly string[]): Promise<Outcome[]> {
   const outcomes = await forBrokers(cluster, RATES.map((name) => ({ name, value: null })));
   const changes = [LEADER_REPLICAS, FOLLOWER_REPLICAS].map((name) => ({ name, value: null }));

@@ -18,7 +18,9 @@ export const CONTESTED = -2;
  */
 export class Ownership {
   readonly members: readonly AssignorMember[];
-  /** Topic and index of each partition, by its number. */
+  /**
+   * The partitions of all topics are numbered consecutively. Number `n` is partition `indexes[n]` of topic `topics[n]`.
+   */
   readonly topics: readonly string[];
   readonly indexes: readonly number[];
   /**

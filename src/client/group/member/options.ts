@@ -6,7 +6,7 @@ import type { Assignor } from "../assignors/assignor.ts";
 import type { AssignorName } from "../assignors/names.ts";
 import type { TopicPartitions } from "../consumer_protocol.ts";
 
-/** The options of a membership. */
+/** The options with which a client joins a consumer group and stays in it. */
 export interface MembershipOptions {
   readonly groupId: string;
   /** Makes the member a static one, which may restart without a rebalance (KIP-345); null for a dynamic member. */

@@ -11,7 +11,7 @@ import { type NamedPartitions, reconcile } from "./assignment/reconcile.ts";
 import { currentRecord, memberRecord, targetRecord } from "./records/records.ts";
 import { memberTombstones } from "./records/tombstones.ts";
 
-/** The heartbeat of a member, and the known topics. */
+/** The input of {@link planStep}: the member's data from its heartbeat, and the cluster's topics. */
 export interface MemberUpdate {
   readonly updated: ConsumerMember;
   /** The partitions that the member reports as owned; null if its heartbeat omits the list. */

@@ -15,11 +15,11 @@ interface PendingOffset {
    * effect for this partition.
    */
   value: OffsetCommitValue | null;
-  /** A sequence number that follows the order of the log. */
+  /** A sequence number. An offset commit that comes later in the log has a higher number. */
   readonly order: number;
 }
 
-/** An offset of a transaction that was committed. */
+/** A consumer offset that was committed inside a transaction, as the key and value of its record. */
 export interface DecidedOffset {
   readonly key: OffsetCommitKey;
   readonly value: OffsetCommitValue;
@@ -46,7 +46,7 @@ export class PendingOffsets {
     return this.#byGroup.get(groupId)?.has(nameOf(topic, partition)) === true;
   }
 
-  /** The offsets that may still take effect for a group. */
+  /** Yields the offsets of a group that will take effect if their open transactions commit. */
   *group(groupId: string): Generator<DecidedOffset> {
     for (const pending of this.#byGroup.get(groupId)?.values() ?? []) {
       for (const { key, value } of pending) if (value !== null) yield { key, value };

@@ -1,4 +1,4 @@
-/** Numbers, sizes and times as people read them. */
+/** Formats numbers, sizes and times for display. */
 
 import { humanBytes } from "../../../core/text/amounts.ts";
 

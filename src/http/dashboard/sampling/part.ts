@@ -8,7 +8,7 @@ import type { Clock } from "../../../platform/platform.ts";
  */
 export interface Pace<T> {
   readonly everyMs: number;
-  /** The time added to the interval for each item, in milliseconds. */
+  /** The refresh interval grows by this many milliseconds for each item in the cached value. */
   readonly perItemMs?: number;
   readonly itemsOf?: (value: T) => number;
 }

@@ -60,7 +60,7 @@ export interface ClusterSample {
 }
 
 interface SeenOffsets {
-  /** The version of the layout that these offsets belong to. */
+  /** The version of the cluster's broker and topic list (`Layout`) for which these offsets were fetched. */
   readonly version: number;
   readonly atMs: number;
   readonly topics: readonly TopicOffsets[];
@@ -72,7 +72,9 @@ export class Sampler {
   #image: MetadataImage | null = null;
   #samples = 0;
   #layout: Layout | null = null;
-  /** The JSON of the last layout of a remote cluster. */
+  /**
+   * The last broker and topic list of a remote cluster, as JSON. It is compared with the next list to detect changes.
+   */
   #layoutText = "";
   readonly #remoteLayout: Part<Omit<Layout, "version">>;
   readonly #offsets: Part<SeenOffsets>;
@@ -132,7 +134,7 @@ export class Sampler {
     this.#cluster.close();
   }
 
-  /** The brokers and topics (`Layout`) that the last live update refers to. */
+  /** The list of brokers and topics on which the most recent live update was based. */
   get layout(): Layout | null {
     return this.#layout;
   }

@@ -3,7 +3,7 @@
  * `consumerId`.
  */
 
-/** A member's registration in its group. */
+/** The member id and generation id that a REST consumer received when it joined its group. */
 export interface Seat {
   readonly memberId: string;
   readonly generationId: number;

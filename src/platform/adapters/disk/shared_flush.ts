@@ -1,4 +1,4 @@
-/** Shares flushes between callers, without reporting success too early. */
+/** Lets concurrent callers share one disk flush. Each caller waits until its own writes are durable. */
 
 import { SharedRuns } from "../../../core/work/shared_runs.ts";
 

@@ -1,4 +1,4 @@
-/** The runtime of this process. */
+/** Identifies the JavaScript runtime in which this process runs. */
 
 import process from "node:process";
 

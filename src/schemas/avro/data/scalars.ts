@@ -1,4 +1,4 @@
-/** Values of primitive types: their bytes in Avro, and their JSON. */
+/** Converts single values of the primitive, enum and fixed types of Avro between their stored form and JSON. */
 
 import { Buffer } from "node:buffer";
 import { longOf, plainNumber, printExact, WrittenNumber } from "../../../core/text/exact_json.ts";

@@ -9,9 +9,9 @@ import type { Clock } from "../../../platform/platform.ts";
 import type { SaslLogin } from "../exchange.ts";
 import type { CheckToken } from "./oauth_bearer.ts";
 
-/** The required claims of a token. */
+/** The rules that the claims of a JWT must satisfy. */
 export interface TokenRules {
-  /** The accepted audiences; any when empty. */
+  /** The accepted audiences of a token. An empty list accepts any audience. */
   readonly audiences: readonly string[];
   /** The required issuer; null accepts any issuer. */
   readonly issuer: string | null;

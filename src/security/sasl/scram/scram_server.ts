@@ -13,7 +13,7 @@ import {
 } from "./scram_keys.ts";
 import { type ClientFirst, parseClientFinal, parseClientFirst, toBase64 } from "./scram_messages.ts";
 
-/** The account that a client logs in to. */
+/** The user account as which a SCRAM client authenticates. */
 export interface ScramAccount {
   readonly principal: Principal;
   readonly credential: ScramCredential;

@@ -25,7 +25,7 @@ interface WindowAggregate<K, A> {
   readonly make: (state: WindowState) => MakeStep;
 }
 
-/** Returns how long a window may still change after it has ended. */
+/** Returns how long after its end a window still accepts late records, in milliseconds. */
 function closesAfter(windows: Windows): number {
   return windows.kind === "session" ? windows.gapMs + windows.graceMs : windows.graceMs;
 }
@@ -193,7 +193,7 @@ export class SessionWindowedStream<K, V> {
     return this.#aggregate("count", { initial: () => 0, add, merge }, options);
   }
 
-  /** Combines all values, starting with the first one. */
+  /** Combines the values of each key and session with `reducer`. The first value is the initial result. */
   reduce(reducer: (all: V, value: V, key: K) => V, options: StoreOptions<K, V> = {}): KTable<Windowed<K>, V> {
     return this.#aggregate("reduce", { initial: null, add: reducer, merge: reducer }, options);
   }

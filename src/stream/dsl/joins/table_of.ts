@@ -89,7 +89,7 @@ export interface TableOptions extends AnyOptions {
   readonly source?: TopicName;
 }
 
-/** Builds a table that holds the last value of each key of a stream. */
+/** Builds a table from a stream. The table holds the latest value for each key. */
 export function tableOf(made: Parts, { kind, isKept, ...options }: TableOptions): TableParts {
   const serdes = chosenSerdes(options, made);
   // Reserves the store's name even if no store is needed, to keep the names of other stores stable. Default names are

@@ -16,14 +16,14 @@ import { Retries } from "../../../platform/time/retries.ts";
  */
 const TIMEOUT_MS = 60_000;
 
-/** A transactional id for a new session of an application. */
+/** Creates a unique transactional id: the application id followed by a random UUID. */
 export function newTransactionalId(applicationId: string, random: Random): string {
   return `${applicationId}-${uuidFromRandom((length) => random.bytes(length))}`;
 }
 
 /** A generation of the application's group. */
 export interface Generation {
-  /** The transactional ids of the generation's members. */
+  /** The transactional ids of all members of this group generation. */
   readonly living: ReadonlySet<string>;
   /**
    * Returns false once the group has moved to a newer generation. The leader of that generation is then responsible for

@@ -26,7 +26,7 @@ const FORMAT = 1;
 const SUMMARY_TABLE = "summary";
 const SUMMARY_KEY = encodeUtf8("summary");
 
-/** The dependencies that all tasks and standby copies of a session share. */
+/** The objects that all tasks and standby copies of this instance share to keep their state. */
 export interface StateParts {
   readonly cluster: Cluster;
   readonly topology: Topology;
@@ -60,7 +60,10 @@ export class LocalState {
   #opening: Promise<void> | null = null;
   #disk: { readonly database: Database; readonly summaries: Table; readonly identity: string } | null = null;
   #dueMs = 0;
-  /** The positions of the last checkpoint, as text. */
+  /**
+   * The changelog positions in the last checkpoint, joined into one string. A checkpoint is skipped if they are
+   * unchanged.
+   */
   #saved = "";
   #isClosed = false;
 

@@ -29,7 +29,7 @@ interface Changelog extends TopicPartition {
   readonly copy: Following;
   /** The store that is restored from this changelog. */
   readonly store: string;
-  /** The end offset of the changelog at the last check. */
+  /** The changelog partition's end offset when it was last looked up. */
   end: number;
 }
 
@@ -59,7 +59,7 @@ export class Standbys {
   /** The standby copies, by task name. */
   readonly #copies = new Map<string, Following>();
   #plan: StandbyPlan = { copies: [], moving: [] };
-  /** The tasks whose copies did not fit into memory or could not be read. */
+  /** The tasks for which no standby copy is started again, because it did not fit into memory or could not be read. */
   readonly #refused = new Set<string>();
   /** The tasks whose standby copies were reported to the group leader as up to date. */
   #reported: ReadonlySet<string> = new Set();
@@ -75,7 +75,7 @@ export class Standbys {
     this.#setTimer(0);
   }
 
-  /** Starts the new copies of a plan, and drops those that are not in it. */
+  /** Starts a standby copy for each new task in `plan`, and drops the copies of tasks that `plan` no longer lists. */
   follow(plan: StandbyPlan): void {
     this.#plan = plan;
     const wanted = new Set(plan.copies);
@@ -86,13 +86,13 @@ export class Standbys {
     this.#tellReady();
   }
 
-  /** The lag of each copy, for the group's leader. */
+  /** Returns the lag of each standby copy by task name. This instance reports these lags to the group leader. */
   lags(): Lags {
     this.#reported = new Set([...this.#copies.keys()].filter((name) => this.#isReady(name)));
     return Object.fromEntries([...this.#copies.values()].map((copy) => [copy.name, lagOf(copy)]));
   }
 
-  /** True once the session has ended and the standby copies are closed. */
+  /** True once the standby copies have been closed. */
   get isClosed(): boolean {
     return this.#isClosed;
   }
@@ -324,7 +324,7 @@ export class Standbys {
   }
 }
 
-/** How many records a copy lacks; null while that is not known. */
+/** Returns how many changelog records a standby copy has not applied yet; null while that is unknown. */
 function lagOf({ changelogs, hasLooked }: Following): number | null {
   let lag = 0;
   for (const changelog of changelogs) {

@@ -8,7 +8,7 @@ import type { Logger } from "../../../core/logger.ts";
 import { type Database, DatabaseError, type OpenDatabase } from "../../../platform/database.ts";
 import { type DirectoryLock, type Disk, DiskError } from "../../../platform/disk.ts";
 
-/** The maximum number of instances of one application that share a root. */
+/** The maximum number of instances of one application that can keep their state under the same root directory. */
 const MAX_INSTANCES = 1_000;
 /** Matches the names of the directories that an instance creates. Cleanup never removes other directories. */
 const OWN_NAME = /^(\d+_\d+|global)$/;

@@ -35,7 +35,7 @@ interface Examined {
 
 export class Partitioners {
   readonly #cluster: Cluster;
-  /** The joined topics, except those already reported in a warning. */
+  /** The groups of topics that are joined with each other. A group is removed once a warning has been logged for it. */
   #groups: readonly (readonly string[])[];
   readonly #topics = new Map<string, Examined>();
 

@@ -71,7 +71,7 @@ export const answeringSubscriptions =
     };
   };
 
-/** When a right row changes, sends a response to each of its subscribers. */
+/** When a row of the right table changes, sends its new value to each left row whose foreign key refers to it. */
 export const answeringChanges = (store: SubscriptionStoreSpec): MakeStep => (task, next) => {
   const subscriptions = task.store(store);
   const each = task.guarded(next);

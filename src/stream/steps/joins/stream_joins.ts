@@ -103,7 +103,7 @@ function passOn({ side, rows, key, row }: Unmatched, next: Step): void {
   for (const value of row.value) next(key, pairOf(side, value, null), row.time, []);
 }
 
-/** The values of two records, the left side's value first. */
+/** Returns the values of two joined records as the pair `[left, right]`. */
 function pairOf(side: JoinSide, value: unknown, partner: unknown): readonly [unknown, unknown] {
   return side.isLeft ? [value, partner] : [partner, value];
 }

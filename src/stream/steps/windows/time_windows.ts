@@ -1,4 +1,4 @@
-/** Aggregates over windows of a fixed size. */
+/** Computes aggregates over time windows of a fixed size. */
 
 import type { TimeWindows } from "../../dsl/groups/windows.ts";
 import type { MakeStep } from "../../graph/node.ts";

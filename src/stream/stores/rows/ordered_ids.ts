@@ -1,6 +1,6 @@
 /** Encodes numbers and keys as parts of row ids. Sorting the ids as strings then puts the rows in the desired order. */
 
-/** The length of a number in an id. */
+/** The number of characters that an encoded number takes in a row id. */
 export const NUMBER_LENGTH = 7;
 /** The length of the prefix that {@link prefixOf} adds. */
 export const PREFIX_LENGTH = 4;

@@ -43,7 +43,7 @@ export interface Handover {
   readonly store: ObjectStore;
 }
 
-/** A partition with stored segments, and its log. */
+/** A partition that has segments in remote storage, together with its local log. */
 interface Place {
   readonly stored: StoredPartition;
   readonly log: PartitionLog;

@@ -9,7 +9,7 @@ import type { MetadataRecordDraft } from "../../../metadata/record_codec.ts";
 import { storeUseRecords } from "../../../metadata/store_use.ts";
 import { partitionKey, type StoredCluster } from "./stored_cluster.ts";
 
-/** The node from which the cluster restarts. */
+/** The node on which a cluster is rebuilt from remote storage. */
 export interface NewHome {
   readonly nodeId: NodeId;
   readonly directoryId: Uuid;

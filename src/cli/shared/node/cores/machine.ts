@@ -154,7 +154,7 @@ export class Machine {
       this.#reservePorts();
       logger.info("restarting the brokers one at a time");
       for (const member of [...this.#members.values()].reverse()) {
-        // Skips brokers that are not serving, because they are already starting.
+        // A broker that is not serving is already starting, so it needs no restart.
         if (member.isServing && !this.#isStopping) await member.restart();
       }
       await this.#grow();

@@ -1,4 +1,4 @@
-/** One of the brokers of this machine, as its parent process sees it. */
+/** Represents, in the parent process, one of the broker processes that run on this machine. */
 
 import { encodeUtf8 } from "../../../../core/bytes/bytes.ts";
 import { messageOf } from "../../../../core/errors.ts";
@@ -33,7 +33,7 @@ export interface MemberParts {
   plan(): Pick<MemberPlace, "settings" | "routes">;
   /** Whether the current configuration includes this broker. */
   isWanted(): boolean;
-  /** Called when the broker serves, after its first start or a restart. */
+  /** Called each time the broker becomes ready to serve requests: after its first start and after each restart. */
   onReady(facts: Ready): void;
   /** The value of `log.close.timeout.ms`: how long a stopping broker may take to flush its logs. */
   readonly closeTimeoutMs: number;

@@ -103,7 +103,7 @@ function takePulse(next: Pulse): void {
   });
 }
 
-/** Follows the cluster while the page is visible. */
+/** Receives live updates from the server while the page is visible. */
 export function startLive(): void {
   open();
   void loadPast();
