@@ -82,7 +82,9 @@ export const configChanges = mapOf(nullable(configValue), {
   maxProperties: MAX_CONFIGS,
 });
 
-/** Converts {@link configChanges} to the format that the client expects. */
+/**
+ * Converts config changes from an operation's input ({@link configChanges}) to the list that the admin client expects.
+ */
 export function changesOf(configs: Infer<typeof configChanges>): ConfigChange[] {
   return Object.entries(configs).map(([name, value]) => ({
     name,

@@ -17,7 +17,7 @@ export function comparePlaces(a: TopicPartition, b: TopicPartition): number {
   return compareTexts(a.topic, b.topic) || a.partition - b.partition;
 }
 
-/** The result of one leader for one partition. */
+/** The part of a leader's response that concerns one partition. */
 export interface LeaderAnswer<Result> {
   readonly errorCode: number;
   readonly result: Result;

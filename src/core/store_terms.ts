@@ -40,7 +40,9 @@ export function isRecovery(term: string): boolean {
   return term !== NO_TERM && term.endsWith(RECOVERY);
 }
 
-/** Returns `terms` with a new term appended. */
+/**
+ * Returns a copy of `terms` with one new random term appended. A controller begins a new term when it becomes active.
+ */
 export function withNewTerm(terms: readonly string[], randomBytes: (length: number) => Uint8Array): string[] {
   return extended(terms, toHex(randomBytes(4)).slice(1).replace(RECOVERY, "0000001"));
 }

@@ -34,7 +34,7 @@ const MAX_WITNESSES_NEEDED = 3;
 export class Members {
   readonly #members = new Map<NodeId, Member>();
   readonly #random: (bound: number) => number;
-  /** All members in the order of their pings. */
+  /** All members, in the order in which this node pings them. */
   #order: Member[] = [];
   #next = 0;
 

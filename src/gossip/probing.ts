@@ -35,7 +35,7 @@ export interface Probe {
   /** Whether other nodes have been asked to ping, too. */
   isIndirect: boolean;
   helperCount: number;
-  /** The helpers that got no response. */
+  /** The nodes that pinged the target at this node's request, and reported that it did not respond. */
   readonly witnesses: Set<NodeId>;
 }
 
@@ -136,7 +136,7 @@ export function pingSuspects(circle: Circle): void {
   }
 }
 
-/** Handles a ping, a request for help, or their responses. */
+/** Handles a gossip message: a ping, a request to ping another node for the sender, or a response to either. */
 export function handleMessage(circle: Circle, { kind, from, about, number }: GossipMessage): void {
   switch (kind) {
     case "ping":

@@ -128,7 +128,7 @@ export class LogManager {
     return manager;
   }
 
-  /** The directories that were there at the start. */
+  /** Returns the log directories, except those that were missing at startup. */
   #present(): readonly LogDirectory[] {
     const { missing } = this.#options;
     return missing === undefined

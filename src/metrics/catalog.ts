@@ -47,7 +47,7 @@ export type Reading =
   | Iterable<readonly [LabelValues, number | HistogramSample]>
   | null;
 
-/** Metrics that are read from the same kind of sample. */
+/** A list of metrics. Each metric computes its value from an object of type `Sample`. */
 export type Metrics<Sample> = readonly (Metric & { read(sample: Sample): Reading })[];
 
 interface Row<Sample> {

@@ -9,7 +9,7 @@ import { formatValue } from "../config/values.ts";
 import type { Logger } from "../core/logger.ts";
 import { configuredListeners } from "./listeners/listeners.ts";
 
-/** The names in `settings` that have a non-default value but no effect. */
+/** Returns the names of the configs in `settings` that are set to a non-default value but have no effect. */
 function idleIn(config: BrokerConfig, settings: ReadonlyMap<string, string>): string[] {
   const isIdle = ([name, text]: [string, string]) => {
     const definition: Definition | undefined = definitionIn(brokerTable, baseName(name));

@@ -18,7 +18,7 @@ export interface RemoteStorageParts {
 
 export class RemoteStorage {
   readonly #parts: RemoteStorageParts;
-  /** The cluster's write access to remote storage; null on a read-only node. */
+  /** The object through which this node writes to the cluster's remote storage; null on a read-only node. */
   #cluster: ClusterStore | null = null;
   #backup: StoreBackup | null = null;
 

@@ -22,7 +22,7 @@ const MIN_GAIN = 0.05;
 const MAX_COMPARED = 64;
 const MAX_PARTNERS = 8;
 
-/** The load that a replica or a leader adds to a broker. */
+/** Returns how much load a broker gets from hosting or leading this partition. */
 type Measure = (partition: PlannedPartition) => number;
 
 /** A partition with its load. */

@@ -10,7 +10,9 @@ import type { NodeId } from "../core/ids.ts";
 export interface PlacementBroker {
   readonly id: NodeId;
   readonly rack: string | null;
-  /** Brokers on one machine fail together. */
+  /**
+   * Identifies the machine that the broker runs on. Placement needs it, because brokers on one machine fail together.
+   */
   readonly machine: string;
   /** A fenced broker gets replicas only when there are not enough others, and is never the first replica. */
   readonly fenced: boolean;

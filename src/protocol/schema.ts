@@ -92,7 +92,7 @@ type OptionalKeys<S extends Fields> = {
 
 /** The decoded form of a set of fields. */
 export type StructOut<S extends Fields> = { -readonly [K in keyof S]: OutOf<S[K]> };
-/** The input type for encoding a set of fields. */
+/** The type of the object that the encoder accepts for the fields `S`. */
 export type StructIn<S extends Fields> =
   & { readonly [K in Exclude<keyof S, OptionalKeys<S>>]: InOf<S[K]> }
   & { readonly [K in OptionalKeys<S>]?: InOf<S[K]> | undefined };

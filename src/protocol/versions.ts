@@ -2,7 +2,7 @@
 
 import { assert } from "../core/assert.ts";
 
-/** The text form of a range, as declarations write it. */
+/** A version range as it is written in a message definition, such as "0+" or "3-7". */
 export type Versions = "none" | `${number}` | `${number}+` | `${number}-${number}`;
 
 /** An inclusive range; empty when `min` is above `max`. */

@@ -71,7 +71,7 @@ export type TimestampType = "CreateTime" | "LogAppendTime";
 export type BatchFault =
   /** The remaining bytes are too few for a header, or too few for the length that the batch declares. */
   | "truncated"
-  /** The length is smaller than the header. */
+  /** The batch's length field is too small to cover even the batch header. */
   | "length below header"
   /** The batch is larger than the caller allows. */
   | "too large"
@@ -83,10 +83,10 @@ export type BatchFault =
   | "value out of range"
   /** The record count of a producer's batch does not match its offset range. */
   | "counts differ"
-  /** The attributes of a producer's batch name an unknown compression type. */
+  /** A batch from a producer specifies an unknown compression type in its attributes field. */
   | "unknown compression";
 
-/** The checks of {@link verifyBatch} beyond the format. */
+/** Options that enable or disable some checks of {@link verifyBatch}. */
 export interface VerifyOptions {
   /** The largest batch allowed, header included. */
   readonly maxBytes?: number;

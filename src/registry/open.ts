@@ -1,4 +1,4 @@
-/** Builds a registry from clients of the cluster that holds its topic. */
+/** Creates the schema registry. The registry accesses its schemas topic through Kafka clients. */
 
 import type { Cluster } from "../client/cluster.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";

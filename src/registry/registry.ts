@@ -23,7 +23,7 @@ export interface Decision<T> {
   readonly result: T;
 }
 
-/** The state that a change is based on. */
+/** The registry's current state and settings. A change, such as a new schema, is computed from them. */
 export interface Basis {
   readonly state: RegistryState;
   readonly schemas: ParsedSchemas;

@@ -57,7 +57,7 @@ export interface Schema<Model = unknown> {
   readonly recordName: string | null;
   /** For Protobuf: returns the full name of the message type that `data` uses. Throws for invalid data. */
   recordNameIn?(data: Uint8Array): string;
-  /** The names of the fields of a record, or of the first message. */
+  /** The top-level field names. For Protobuf, these are the fields of the first message in the file. */
   readonly fieldNames: readonly string[];
   /** A defect such as an invalid default, or null. The schema is usable, but a strict registry rejects it. */
   readonly flaw?: string | null;

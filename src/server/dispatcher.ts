@@ -40,7 +40,7 @@ export interface Dispatched {
   readonly result: unknown;
 }
 
-/** The connection that a request came from, and the shared event loop. */
+/** The context that the dispatcher needs for one request: its connection, its arrival time and the event loop. */
 export interface Origin {
   readonly connection: ConnectionInfo;
   /** The time at which the last byte of the request was read, in monotonic milliseconds. */

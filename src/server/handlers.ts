@@ -28,7 +28,10 @@ export interface ConnectionInfo {
   readonly gate: LoginGate | null;
   /** Whether file data go to the socket directly, without a copy in memory. */
   readonly sendsFiles: boolean;
-  /** The preferred maximum size of a response; unlimited by default. */
+  /**
+   * The size in bytes that a fetch response should stay below, to limit the memory of unsent responses. Unlimited by
+   * default.
+   */
   readonly answerBytes?: number;
   /**
    * The client's name and traffic counters, for the list of open connections. Undefined for a request that another

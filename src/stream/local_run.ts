@@ -64,7 +64,7 @@ export class LocalRun {
     return this.#wallMs;
   }
 
-  /** Whether any part of the program reads a topic. */
+  /** Whether the stream program uses `topic` as an input. */
   reads(topic: string): boolean {
     return this.#globalTopics.has(topic) || this.#readersOf(topic).length > 0;
   }

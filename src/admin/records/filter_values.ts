@@ -124,7 +124,9 @@ const isNumeric = (value: unknown) => typeof value === "number" || typeof value 
 const looselyEqual = (a: unknown, b: unknown) => a == b;
 const strictlyEqual = (a: unknown, b: unknown) => isNumeric(a) && isNumeric(b) ? looselyEqual(a, b) : a === b;
 
-/** The operators on two primitive values. */
+/**
+ * The implementations of the filter's binary operators, such as `<` and `+`. Both operands must be primitive values.
+ */
 export const operators: Readonly<Record<string, (a: number, b: number) => unknown>> = {
   "==": looselyEqual,
   "!=": (a, b) => !looselyEqual(a, b),

@@ -17,7 +17,7 @@ import { COPIED_BYTES, type FetchReader, readerOf } from "./readers.ts";
  */
 const MANY_PARTITIONS = 32;
 
-/** A request, its sender and its partitions. */
+/** A Fetch request in progress, with everything that is needed to build its response. */
 export interface Fetch {
   readonly request: FetchRequest;
   readonly context: RequestContext;
@@ -42,7 +42,7 @@ export function fetchOf(
   return { request, context, plan, reader, maxBytes, minBytes };
 }
 
-/** The result of reading each partition of a Fetch once. */
+/** The result of one pass over a Fetch request, in which each partition is read once. */
 export interface Round {
   readonly partitions: readonly FetchedPartition[];
   /** The result for each entry of `partitions`, in the same order. */
@@ -129,7 +129,9 @@ export function isLeftOver(wanted: FetchedPartition, read: PartitionRead): boole
   return read.isThrottled || hasNews(wanted, read);
 }
 
-/** Whether an incremental response must mention a partition. */
+/**
+ * Whether the partition has records, an error or another change, so that an incremental fetch response must include it.
+ */
 export function hasNews(wanted: FetchedPartition, read: PartitionRead): boolean {
   return read.errorCode !== ErrorCode.NONE || read.records !== null || read.divergingEpoch !== undefined ||
     read.preferredReadReplica >= 0 || read.highWatermark !== wanted.toldHighWatermark ||
@@ -151,7 +153,7 @@ class RoundBuilder implements Round {
   bytes = 0;
   urgent = false;
   isComing = false;
-  /** Whether a read left records behind because the response was full. */
+  /** True if a partition had more records than fit into the response. */
   #isCut = false;
   /**
    * The number of partitions that were read to their end. New records in these partitions could still be added to the
@@ -163,7 +165,10 @@ class RoundBuilder implements Round {
   readonly #isFirst: boolean;
   readonly #limitBytes: number;
   #leftBytes: number;
-  /** How many more bytes may be copied through memory. */
+  /**
+   * How many more record bytes this response may copy into memory. Bytes that are sent directly from a file do not
+   * count.
+   */
   #leftCopiedBytes: number;
 
   constructor(
@@ -187,7 +192,7 @@ class RoundBuilder implements Round {
     const { plan, reader } = this.#fetch;
     const wanted = this.partitions[index]!;
     const replica = findPartition(this.#broker, plan, wanted);
-    // A session may contain a topic id that this broker does not know yet.
+    // The topic name is empty if the fetch session stored a topic id that this broker did not know at that time.
     const topic = wanted.topic === "" ? replica?.topic ?? "" : wanted.topic;
     const mayRead = !this.#broker.access.isRestricted || topic === "" || reader.mayRead(topic);
     if (!mayRead) return refusedRead(ErrorCode.TOPIC_AUTHORIZATION_FAILED, replica);

@@ -7,7 +7,7 @@ import type { BrokerContext } from "../context.ts";
 import type { BrokerMetrics } from "./broker_metrics.ts";
 import { shareMetrics } from "./share_catalog.ts";
 
-/** The data from which the broker-wide metrics read their values. */
+/** The input from which the broker-wide metrics are computed. */
 export interface BrokerView {
   /** Null on a node that is only a controller, which reports zeros. */
   readonly broker: BrokerContext | null;

@@ -7,7 +7,7 @@ import type { PartitionTier } from "../../tier/partition_tier.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { BrokerMetrics } from "./broker_metrics.ts";
 
-/** The data from which the metrics of one partition read their values. */
+/** The input from which the metrics of one partition are computed. */
 export interface ReplicaSample extends PartitionSample {
   readonly replica: Partition;
   readonly metrics: BrokerMetrics;
@@ -15,7 +15,7 @@ export interface ReplicaSample extends PartitionSample {
   readonly remote: PartitionTier["sample"] | null;
 }
 
-/** The data from which the metrics of one group read their values. */
+/** The input from which the metrics of one group are computed. */
 export interface CoordinatedGroup extends GroupSample {
   readonly group: Group;
 }

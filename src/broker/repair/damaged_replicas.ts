@@ -46,7 +46,7 @@ export interface MissingRecords extends OffsetRange {
 /** The first back-off between repair attempts. It doubles after each attempt, up to `MAX_PAUSE_MS`. */
 const FIRST_PAUSE_MS = 20;
 const MAX_PAUSE_MS = 2_000;
-/** The interval of attempts to open an offline log. */
+/** The delay between two attempts to reopen an offline log, in milliseconds. */
 const REOPEN_MS = 2_000;
 /** How long to wait for a log's missing directory to reappear. After this time, the log is recreated empty. */
 const ABSENT_MS = 60_000;

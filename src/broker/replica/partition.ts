@@ -347,7 +347,7 @@ export class Partition {
     return ErrorCode.NONE;
   }
 
-  /** Whether acknowledgements wait for this follower. */
+  /** Whether the high watermark waits for this follower, because the follower is in the ISR or about to join it. */
   isWaitedFor(id: NodeId): boolean {
     const nowMs = this.#context.clock.monotonicMs();
     return this.#leading?.isWaitedFor(id, this.log.logEndOffset, nowMs) === true;
@@ -393,7 +393,7 @@ export class Partition {
       (this.#leading === null || this.#leading.proposed === members);
   }
 
-  /** Called when the controller has definitely rejected the proposal. */
+  /** Cancels the proposed ISR change. Call it when the controller has definitely rejected that change. */
   withdrawIsr(): void {
     this.#leading?.withdraw();
     if (this.#isLeader) this.#advance();

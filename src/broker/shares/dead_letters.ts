@@ -59,7 +59,10 @@ export class DeadLetterWriter {
     this.#share = share;
   }
 
-  /** Starts to write, if there are dead letters. */
+  /**
+   * Starts to write the pending records to the dead-letter topic. Does nothing if there are none, or if a write is
+   * running.
+   */
   start(): void {
     if (!this.#isRunning && this.#pending.length > 0) void this.#run();
   }

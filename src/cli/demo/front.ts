@@ -69,7 +69,7 @@ export class Front {
     this.#nodes = nodes;
   }
 
-  /** Creates the handler of all requests. */
+  /** Creates the HTTP handler for all requests to the demo's server. */
   handlerFor(control: DemoControl): HttpHandler {
     const router = routerOf(
       [...withContext(pageEndpoints, { demo: true }), ...withContext(demoEndpoints, control)],

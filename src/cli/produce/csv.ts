@@ -31,7 +31,7 @@ const REASONS: Readonly<Record<string, string>> = {
   CSV_MAX_RECORD_SIZE: "the row is too long, or a cell has no closing quote",
 };
 
-/** The cells of a row, and its text. */
+/** A CSV row. `record` holds the parsed cells, and `raw` holds the original text. */
 interface Row {
   readonly record: string[];
   readonly raw: string;

@@ -1,4 +1,4 @@
-/** The configs of topics on the command line. */
+/** Parses the command-line flags that set or delete topic configs, such as `--config KEY=VALUE`. */
 
 import { topicTable } from "../../config/table.ts";
 import { UsageError } from "../../core/errors.ts";

@@ -1,4 +1,4 @@
-/** Shared by the user commands. */
+/** The arguments and the password prompt that the `sluice user` commands share. */
 
 import { createUser, expectUser, setPassword } from "../../admin/access/users.ts";
 import { DEFAULT_ITERATIONS, MAX_ITERATIONS, MIN_ITERATIONS } from "../../security/sasl/scram/scram_keys.ts";
@@ -34,7 +34,10 @@ export const passwordFlags = {
   ),
 };
 
-/** Asks for the password of a new or an existing user, and sets it. */
+/**
+ * Reads the new password from a file, the environment or a prompt. Then creates the user, or changes the user's
+ * password.
+ */
 export async function givePassword(
   { name, iterations, newPasswordFile, ...connection }: ValuesOf<typeof passwordFlags> & ConnectionOptions,
   context: CliContext,

@@ -22,7 +22,7 @@ function isOfOneBroker({ type, name }: ConfigResource): boolean {
   return type === ResourceType.BROKER_LOGGER || (type === ResourceType.BROKER && name !== "");
 }
 
-/** Names a resource in messages. */
+/** Formats a resource for use in a message, such as `topic "orders"` or `broker 1`. */
 export function resourceText({ type, name }: ConfigResource): string {
   if (type === ResourceType.TOPIC) return `topic "${name}"`;
   if (type === ResourceType.GROUP) return `group "${name}"`;

@@ -7,7 +7,7 @@ import { keyOf } from "../group/topic_partitions.ts";
 import { EARLIEST, EARLIEST_LOCAL, LATEST, reachableOffsets } from "../offsets.ts";
 import { describeLogDirs, type RemoteStorageState, type ReplicaSize } from "./cluster.ts";
 
-/** A partition; unknown values are null. */
+/** A partition's metadata, offsets and size. A field is null if its value is unknown. */
 export interface PartitionDescription extends PartitionMetadata {
   readonly startOffset: number | null;
   readonly endOffset: number | null;

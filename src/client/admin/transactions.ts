@@ -13,7 +13,7 @@ import { requestTopics, type TopicPartition } from "../leaders.ts";
 import { takeTransactionalId } from "../transactions/transactional_id.ts";
 import { askUntilServed } from "./call.ts";
 
-/** A transactional id in a list. */
+/** One entry in the result of ListTransactions. */
 export interface TransactionListing {
   readonly transactionalId: string;
   readonly state: string;

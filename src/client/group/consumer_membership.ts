@@ -17,7 +17,10 @@ import { type AssignedTopic, HeartbeatPauses, JOIN_EPOCH, LEAVE_EPOCH } from "./
 import type { GroupMembership, Joined, MembershipParts } from "./member/membership.ts";
 import { minus } from "./topic_partitions.ts";
 
-/** Partitions and topic names, both by topic id. */
+/**
+ * The partitions assigned to this member. `byId` maps a topic id to its partitions, and `names` maps it to the topic's
+ * name.
+ */
 interface Assignment {
   readonly byId: TopicPartitions;
   readonly names: ReadonlyMap<string, string>;

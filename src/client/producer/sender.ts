@@ -64,7 +64,7 @@ const wrongRecordCodes: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_TIMESTAMP,
 ]);
 
-/** A broker that leads partitions of the producer. */
+/** The producer's connection to one broker, with its retry state and its number of requests in flight. */
 interface Leader {
   connection: ClientConnection | null;
   opening: boolean;

@@ -25,7 +25,7 @@ const VERSIONS = { 1: 4, 2: 5 } as const;
  */
 const MISSING_TOPIC_ERRORS: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]);
 
-/** The transaction that offsets are committed with. */
+/** Identifies the open transaction to which the group's offsets are added. */
 interface OpenTransaction {
   readonly id: string;
   readonly identity: ProducerIdentity;

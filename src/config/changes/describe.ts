@@ -30,7 +30,7 @@ export const ConfigSource = {
 } as const;
 export type ConfigSource = (typeof ConfigSource)[keyof typeof ConfigSource];
 
-/** The types of values, numbered as in DescribeConfigsResponse. */
+/** Maps each config type to its numeric code in DescribeConfigsResponse. */
 const typeNumbers: Readonly<Record<ConfigType, number>> = {
   boolean: 1,
   string: 2,
@@ -215,7 +215,7 @@ export function describeGroup(config: BrokerConfig, overrides: ReadonlyMap<strin
   }, overrides);
 }
 
-/** All configs of a client metrics subscription with these `settings`. */
+/** Describes every config of a client metrics subscription. `settings` holds the values that were set explicitly. */
 export function describeClientMetrics(settings: ReadonlyMap<string, string>): ConfigRow[] {
   return describeResource({
     table: clientMetricsTable,

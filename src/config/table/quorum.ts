@@ -1,4 +1,4 @@
-/** The KRaft quorum and the metadata log. */
+/** The configs for the KRaft quorum and the metadata log. */
 
 import { boolean, int, list, long, text } from "../definition.ts";
 

@@ -77,7 +77,7 @@ export function* newPartitions(
 
 /** The rules for validating a partition's chosen replicas. */
 interface AssignmentRules {
-  /** The number of replicas that the other partitions have. */
+  /** The required number of replicas, which is the number that the topic's other partitions have. */
   readonly replicationFactor?: number;
   /**
    * The partition's current replicas. Unlike Kafka, Sluice lets the new assignment keep these replicas even if their

@@ -24,7 +24,7 @@ export class PartitionLoads {
     for (const id of brokers) this.#asked.add(id);
   }
 
-  /** Whether a broker must send its loads with the next heartbeat. */
+  /** Whether the broker must report the size and traffic of its partitions in its next heartbeat. */
   isAsked(id: NodeId): boolean {
     return this.#asked.has(id);
   }
@@ -43,7 +43,7 @@ export class PartitionLoads {
     return this.#loads.get(keyOf(topicId, index));
   }
 
-  /** Deletes all loads after their use. */
+  /** Discards the reported partition sizes and traffic rates. Call it when they are no longer needed. */
   clear(): void {
     this.#asked.clear();
     this.#loads = new Map();

@@ -32,7 +32,7 @@ export interface CreationContext {
   readonly randomBytes: (length: number) => Uint8Array;
 }
 
-/** The records and the response of one new topic. */
+/** The plan for creating one topic: the metadata records to write, and the topic's entry in the response. */
 export interface TopicCreation {
   readonly records: readonly MetadataRecordDraft[];
   readonly partitionCount: number;
@@ -56,7 +56,10 @@ export class TopicCreations {
     this.#context = context;
   }
 
-  /** Plans a topic, one partition per step, or returns why it is rejected. */
+  /**
+   * Plans the creation of a topic, and yields after each partition. Returns the plan, or the error if the topic is
+   * rejected.
+   */
   *plan(topic: TopicRequest): Generator<void, TopicCreation | Refusal> {
     const problem = this.#nameProblem(topic.name);
     if (problem !== null) return problem;

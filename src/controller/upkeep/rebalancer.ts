@@ -17,7 +17,7 @@ import { isReassigning } from "../partitions/reassignment.ts";
 import { balanceInput, mayReceive, moveRecord } from "./balance_view.ts";
 import type { UpkeepTask } from "./task.ts";
 
-/** The interval between plans with `rebalance.mode=always`. */
+/** How often a new rebalance plan is computed if `rebalance.mode=always`, in milliseconds. */
 const CHECK_MS = 300_000;
 /** The pause between a finished move and the next one. */
 const PAUSE_MS = 100;

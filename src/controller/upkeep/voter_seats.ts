@@ -67,7 +67,9 @@ export class VoterSeats implements UpkeepTask {
     return id !== this.#controller.meta.nodeId && nowMs - sinceMs >= this.#timeoutMs;
   }
 
-  /** Whether an observer is a live controller. */
+  /**
+   * Whether an observer of the quorum may become a voter. It must be a registered controller that has fetched recently.
+   */
   #mayVote({ id, lastFetchMs }: ReplicaProgress, nowMs: number): boolean {
     return this.#controller.quorum.image.controllers.has(id) &&
       nowMs - lastFetchMs < MAX_SUCCESSOR_SILENCE_MS;

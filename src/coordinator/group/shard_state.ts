@@ -67,7 +67,7 @@ export class GroupShardState {
   #tooLarge: string[] = [];
   /** Groups with records in flight, and the requests that wait for these records. */
   readonly #writing = new Map<string, Deque<GroupRequest>>();
-  /** Deferred requests whose group's write has finished. */
+  /** Requests that waited for a write of their group and can now be processed, keyed by group id. */
   readonly #ready = new Map<string, Deque<GroupRequest>>();
 
   constructor(config: GroupConfig, newUuid: MemberIdSource) {

@@ -264,7 +264,7 @@ export class SharePartition {
     this.#takeDue(now);
   }
 
-  /** The records whose dead letters are still to be written. */
+  /** The ranges of records that still have to be written to the dead-letter topic. */
   get deadLetters(): DeadLetters[] {
     return this.#window.runs.filter(({ state, next }) =>
       state === RecordState.ARCHIVING && next === NO_CHANGE

@@ -65,7 +65,7 @@ export class TransactionShard {
     this.#state = new TransactionShardState(config, sources);
   }
 
-  /** Replays a record from the log; only before "loaded". */
+  /** Applies a record that was read from the log. Call it only while the shard is loading. */
   replay({ transactionalId, state }: TransactionRecord): void {
     assert(this.#state.phase === "loading", "records are replayed before a shard is loaded");
     this.#state.adopt(this.#state.open(transactionalId), state);

@@ -8,7 +8,7 @@ export function isSameList<T>(one: ArrayLike<T>, other: ArrayLike<T>): boolean {
   return true;
 }
 
-/** {@link eachOnce} removes duplicates only from lists longer than this. */
+/** A list with at most this many items may keep its duplicates: {@link eachOnce} returns it unchanged. */
 const MAX_WITH_DUPLICATES = 32;
 
 /**

@@ -6,7 +6,7 @@
 import type { Steps } from "./steps.ts";
 import type { Turns } from "./turns.ts";
 
-/** How long work may take in a turn of the event loop, in milliseconds. */
+/** How long work may run in one iteration of the event loop, in milliseconds. */
 const TURN_MS = 4;
 /**
  * A shorter time slice, in milliseconds. Work gets this slice if other work has already used up {@link TURN_MS} in the
@@ -56,7 +56,7 @@ interface Background {
   /** Counts client operations. */
   readonly activity: { readonly operations: number };
   readonly timers: { sleep(delayMs: number): Promise<void> };
-  /** True for work that falls behind and must not pause. */
+  /** True if the work is urgent because it is falling behind. It then does not pause while clients are active. */
   readonly isUrgent?: boolean;
   /**
    * An optional tracker that consecutive runs of the same work share. With it, a new run knows whether clients were
@@ -159,7 +159,10 @@ class Run<R> {
   #taken = 0;
   #mayTake = 1;
   #lookedMs: number;
-  /** Tracks client activity for background work; null for other work. */
+  /**
+   * Detects whether clients were active recently, so that background work can pause. Null if this is not background
+   * work.
+   */
   readonly #clients: RecentClients | null;
   #isGivenUp = false;
 

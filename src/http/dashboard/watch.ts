@@ -87,7 +87,7 @@ export class Watch {
     }
     this.#isRunning = false;
     if (this.#context.stopping?.aborted) return this.#end();
-    // Restarts sampling if a page has opened while the loop was ending.
+    // Restarts sampling if a browser started to watch while the sampling loop was ending.
     if (this.#watchers.size > 0) this.#begin();
   }
 

@@ -189,7 +189,7 @@ function countedOf({ bytesIn, bytesOut, recordsIn, recordsOut }: Counted): Count
 const ZERO_COUNTS: Counted = { bytesIn: 0, bytesOut: 0, recordsIn: 0, recordsOut: 0 };
 const NO_PERCENTILES: LatencyPercentiles = { p50Ms: null, p95Ms: null, p99Ms: null };
 
-/** The changes per second between two samples. */
+/** Computes per-second rates from two samples of the counters. */
 class Rates {
   readonly #now: CounterSample;
   readonly #before: CounterSample | null;

@@ -52,7 +52,10 @@ const FORMS: ReadonlyMap<string, "serialized" | "resolved" | "withoutExtensions"
   ["ignore_extensions", "withoutExtensions"],
 ]);
 
-/** The schema's tags that the request asks for, if any. */
+/**
+ * Builds the response field `schemaTags` from the tags that match the query parameter `findTags`. Returns `{}` without
+ * that parameter.
+ */
 export async function tagsJson(one: StoredSchema, { query, registry }: RegistryRequest): Promise<object> {
   const wanted = query.getAll("findTags").filter((tag) => tag !== "");
   if (wanted.length === 0) return {};
@@ -67,7 +70,7 @@ export async function tagsJson(one: StoredSchema, { query, registry }: RegistryR
   return { schemaTags };
 }
 
-/** A version of a subject, in the requested format. */
+/** Builds the JSON of a schema version. The schema's text has the format that the request asks for. */
 export async function versionInFormat(one: StoredSchema, request: RegistryRequest): Promise<object> {
   return {
     ...versionJson(one, request),

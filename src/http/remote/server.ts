@@ -25,7 +25,7 @@ export interface RemoteCluster {
   readonly access: RemoteAccess | AccessFor;
 }
 
-/** A request that has changed a cluster. */
+/** Describes an HTTP request that modified a cluster. */
 export interface Change {
   readonly cluster: string;
   /** The user who made the change; null if the dashboard has no login. */
@@ -38,7 +38,7 @@ export interface RemoteOptions {
   readonly platform: Pick<Platform, "clock" | "timers" | "random">;
   readonly logger: Logger;
   readonly isReadOnly: boolean;
-  /** The accepted names in a Host header, beside localhost and addresses. */
+  /** Additional host names that the Host header may contain. `localhost` and IP addresses are always accepted. */
   readonly hostNames: readonly string[];
   onChange(change: Change): void;
 }

@@ -198,7 +198,7 @@ function* refuseRecords(payload: Uint8Array, wanted: Wanted): Generator<void, Ap
   return found.length === 0 ? null : refuseNamed(found, error);
 }
 
-/** Refuses a batch because of some of its records. */
+/** Builds the error for a batch that is rejected because it contains invalid records. The error lists these records. */
 export function refuseNamed(records: readonly RefusedRecord[], error: AppendError): AppendRefused {
   const [first] = records;
   const message = `append: ${records.length} records were rejected; record ${first!.index}: ${

@@ -52,7 +52,9 @@ export interface CompactionOptions {
 }
 
 export interface CompactionResult {
-  /** The size of the compacted segments, before and after. */
+  /**
+   * The total size of the segments that this pass compacted: `bytesBefore` before the pass, and `bytesAfter` after it.
+   */
   readonly bytesBefore: number;
   readonly bytesAfter: number;
   readonly bytesRead: number;

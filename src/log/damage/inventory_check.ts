@@ -7,7 +7,7 @@ import type { Holdings } from "./inventory.ts";
 
 /** The files and checkpoint values found for a log at startup. */
 export interface FoundFiles {
-  /** The names of the directory's files, and a function for a file's size. */
+  /** `names` lists the files in the log's directory. `sizeOf` returns the size of one of these files. */
   readonly names: readonly string[];
   readonly sizeOf: (name: string) => number;
   /** The log start offset, recovery point and leader epochs, as read from the checkpoint files. */
@@ -26,7 +26,7 @@ export interface InventoryFindings {
   /** The base offsets of the missing segments. An empty file must be created for each, and a repair fills it later. */
   readonly absent: readonly number[];
   readonly damage: readonly (DamagedRange & { readonly reason: string })[];
-  /** The segments below this offset are durable, with their indexes. */
+  /** Each segment below this offset is already synced to disk, and so are its index files. */
   readonly settledOffset: number;
   /** The expected minimum log end offset. */
   readonly endOffset: number;

@@ -16,7 +16,7 @@ export const WRONG_OFFSET = "a wrong offset";
  * start or end of the segment.
  */
 export interface Gap extends OffsetRange {
-  /** The file positions where the gap starts and ends. */
+  /** The gap starts at the file position `position` and ends at `endPosition`. */
   readonly position: number;
   readonly endPosition: number;
   /**

@@ -29,7 +29,7 @@ export type Copy =
   | { readonly kind: "found"; readonly to: number; readonly batches: Uint8Array; readonly origin: string }
   /** No copy exists. */
   | { readonly kind: "lost"; readonly to: number }
-  /** A copy may exist, but is unavailable now. */
+  /** A copy of the damaged batches may exist, but it cannot be read now. */
   | { readonly kind: "unknown"; readonly to: number };
 
 /** Looks for copies of the batches in a range. */

@@ -49,7 +49,7 @@ export class LogMover {
     this.#settings = settings;
   }
 
-  /** Continues the unfinished moves of the last process. */
+  /** Resumes the log moves that were unfinished when the broker last stopped. */
   start(): void {
     this.#startNext();
   }

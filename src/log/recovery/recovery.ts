@@ -81,7 +81,7 @@ export interface RecoveredSegments {
   readonly isTorn: boolean;
   /** The segments that need a repair. They contain damaged bytes, or a batch with a wrong offset or leader epoch. */
   readonly suspects: readonly SuspectSegment[];
-  /** Whether a whole batch with a wrong checksum was cut off the end. */
+  /** True if recovery truncated the log at a batch that was complete but had a wrong checksum. */
   readonly isEndDamaged: boolean;
 }
 
@@ -89,14 +89,16 @@ export interface RecoveredSegments {
 interface RecoveredSegment {
   readonly nextOffset: number;
   readonly end: number;
-  /** The file position after the last batch below the recovery point. */
+  /**
+   * The file position at which the possibly unflushed data begins. All batches before it are below the recovery point.
+   */
   readonly unflushedFrom: number;
   /** True if the segment has no offset gaps, which means that it was not compacted. */
   readonly isDense: boolean;
   /** Why the batch at {@link end} is invalid; null if all batches are valid. */
   readonly fault: ScanFault | null;
   readonly oddity: string | null;
-  /** The file position of the last batch with correct offsets. */
+  /** The file position of the segment's last batch, not counting batches whose offsets are invalid. */
   readonly lastAt: number;
 }
 

@@ -47,7 +47,7 @@ const WRITE_MS = 3_600_000;
 export class DoubtfulTimeFiles {
   readonly #disk: Disk;
   readonly #directories: readonly LogDirectory[];
-  /** The clock jumps as they were last written to the files. */
+  /** The list of wall-clock jumps that the files currently contain. */
   #written: readonly DoubtfulTime[];
 
   constructor(disk: Disk, directories: readonly LogDirectory[], { doubtful }: LastUse) {

@@ -53,7 +53,9 @@ export class RetentionRunner {
     }
   }
 
-  /** Removes data from the largest logs that exceed their share of the disk. */
+  /**
+   * Enforces retention by disk percentage: removes data from the largest logs that use more of the disk than they may.
+   */
   async runShares(): Promise<void> {
     this.clock.look();
     await this.#clockFiles.update(this.clock);

@@ -123,7 +123,7 @@ export class Segment implements Poolable {
   #file: DiskFile | null = null;
   #closed = false;
   #bytesSinceIndexEntry = 0;
-  /** The byte range of the file whose batches were read and verified. */
+  /** The batches between the file positions `#checkedFrom` and `#checkedTo` have been read and verified. */
   #checkedFrom = 0;
   #checkedTo = 0;
   /**

@@ -100,7 +100,7 @@ export class NodeTls {
     };
   }
 
-  /** The first error in the TLS settings of `trial`, or null. */
+  /** Validates the TLS settings in the proposed configuration `trial`. Returns the first error message, or null. */
   async check(trial: BrokerConfig): Promise<string | null> {
     try {
       for (const name of this.#securedNames(trial)) {

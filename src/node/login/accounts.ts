@@ -49,7 +49,10 @@ export class Accounts {
    * The SCRAM credentials of delegation tokens, cached by mechanism and token id, so that each is computed only once.
    */
   readonly #tokens = new Map<string, Promise<ScramCredential>>();
-  /** The credential that {@link findPeer} computed last, with its cache key. */
+  /**
+   * Caches the last SCRAM credential that {@link findPeer} computed. `key` consists of the mechanism, salt and
+   * iteration count.
+   */
   #peer: { readonly key: string; readonly credential: Promise<ScramCredential> } | null = null;
   readonly #salting = new LimitedRuns(MAX_AT_ONCE);
 

@@ -55,7 +55,7 @@ class CurrentLogin implements ListenerLogin {
   readonly #config: BrokerConfig;
   readonly #logger: Logger;
   #current: ConfiguredLogin;
-  /** The settings from which the current login was built. */
+  /** The config values that `#current` was built from. */
   #made: readonly Overrides[];
 
   constructor(config: BrokerConfig, listener: string, tools: LoginTools) {

@@ -30,7 +30,10 @@ export interface WireContext {
   readonly gossipKeys?: GossipKeys | undefined;
 }
 
-/** A response in raft's form, plus the bytes that raft does not read. */
+/**
+ * A peer's response, converted for the raft state machine. `bytes` holds the fetched data, which the state machine does
+ * not read.
+ */
 export interface PeerResponse {
   readonly response: RaftResponse;
   readonly bytes: Uint8Array | null;

@@ -21,7 +21,7 @@ function enter(replica: Replica, state: RoleState): void {
   if (old.role === "leader" && state.role !== "leader") dismiss(replica, old);
 }
 
-/** Responds to all requests that are still waiting at a former leader. */
+/** Sends an error response to every request that is still waiting when this replica stops being the leader. */
 function dismiss(replica: Replica, leader: LeaderState): void {
   leader.held.dismiss(replica);
   const change = leader.change;

@@ -21,7 +21,7 @@ export interface Progress {
   /** The time of the replica's last fetch; -1 if it has not fetched in this epoch. */
   lastFetchMs: number;
   lastCaughtUpMs: number;
-  /** The leader's log end at the replica's last fetch. */
+  /** The log end offset that the leader had when this replica last fetched. */
   logEndAtLastFetch: Offset;
 }
 

@@ -172,7 +172,9 @@ export class Replica {
     this.emit({ type: "refuseProposal", token, errorCode, leaderId, leaderEpoch });
   }
 
-  /** The leader fields of every response. */
+  /**
+   * Builds the fields that every raft response has: the error code, and the current leader's id, epoch and endpoints.
+   */
   leaderInfo(errorCode: number = NONE): LeaderInfo {
     const isLocal = this.leaderId === this.localKey.id;
     return {

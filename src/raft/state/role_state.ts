@@ -56,7 +56,7 @@ export interface FollowerState {
   /** The leader's last known high watermark; -1 when unknown. */
   leaderHighWatermark: Offset;
   download: SnapshotDownload | null;
-  /** The time of the next check of this replica's entry in the voter set. */
+  /** The time at which this follower next checks whether its own entry in the voter set must be added or updated. */
   upkeepAtMs: number;
 }
 

@@ -10,7 +10,7 @@ const VERSION = "confluent:version";
 
 type Contract = Pick<StoredSchema, "metadata" | "ruleSet">;
 
-/** The version number that a schema will get. */
+/** Describes the version that a schema is about to be registered as. */
 export interface ComingVersion {
   readonly number: number;
   /** Whether the client specified a version number in its request. */
@@ -45,7 +45,7 @@ export function contractOf(
   return { metadata: { ...metadata, properties }, ruleSet };
 }
 
-/** The lists of rules in a rule set, by their names. */
+/** Returns each list of rules in a rule set as a pair: the name of the list, and its rules. */
 export function listsOf(ruleSet: RuleSet | null | undefined): [name: string, rules: readonly Rule[]][] {
   return Object.entries(ruleSet ?? {}).flatMap(([name, list]) =>
     Array.isArray(list) ? [[name, list.filter(isFields)]] : []

@@ -54,7 +54,7 @@ export interface Order {
   readonly body?: readonly Uint8Array[];
 }
 
-/** A helper and the schemas that it has cached. */
+/** The state of one helper process. `keys` identifies the schemas that the process has cached. */
 interface Seat {
   readonly helper: Helper;
   readonly keys: Set<number>;

@@ -2,7 +2,7 @@
 
 import type { Draft } from "./documents.ts";
 
-/** The data types that have keywords of their own. */
+/** The JSON types that have type-specific keywords, such as `minLength` for strings. */
 export type Group = "string" | "number" | "object" | "array";
 
 type PlainForm = "count" | "number" | "flag" | "text" | "pattern" | "names" | "list" | "anything";

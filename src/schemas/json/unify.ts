@@ -64,7 +64,7 @@ class Unifier {
     if (keyword !== undefined) {
       const index = this.#refer(schema[keyword], place, { path, isDynamic: keyword !== "$ref" });
       unified["$ref"] = `#/$defs/${index}`;
-      // Older drafts ignore keywords beside a reference.
+      // Drafts before 2019 ignore all other keywords in a schema that has `$ref`.
       if (place.draft < 2019) {
         return "default" in schema ? { ...unified, default: schema["default"] } : unified;
       }

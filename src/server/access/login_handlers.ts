@@ -11,7 +11,7 @@ import {
 } from "../../protocol/messages/36_sasl_authenticate.ts";
 import { type Handler, handler } from "../handlers.ts";
 
-/** The response to an unexpected token. */
+/** The error response to a SaslAuthenticate request that arrives when no login is in progress. */
 export const UNASKED: SaslAuthenticateResponse = {
   errorCode: ErrorCode.ILLEGAL_SASL_STATE,
   errorMessage: "SaslAuthenticate request received after successful authentication",

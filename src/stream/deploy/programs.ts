@@ -4,7 +4,7 @@ import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
 import { SENT_BY } from "../../protocol/records/stream_programs.ts";
 import type { RecordHeader } from "../../records/record.ts";
 
-/** Flags of `sluice stream run` without their dashes, with their values. */
+/** Maps flags of `sluice stream run` to their values. The flag names have no leading dashes. */
 export type ProgramFlags = Readonly<Record<string, string>>;
 
 /** The state of a program on one broker. */
@@ -142,7 +142,7 @@ function parsed(bytes: Uint8Array): object {
   }
 }
 
-/** The records that deploy a program, or its new version. */
+/** Returns the records to write in order to deploy a new program, or a new version of an existing program. */
 export function deployment(name: string, text: string, flags: ProgramFlags): ProgramRecord[] {
   const headers = [{ key: FLAGS, value: encodeUtf8(JSON.stringify(flags)) }];
   return [{ key: encodeUtf8(`program/${name}`), value: encodeUtf8(text), headers }, pause(name, false)];

@@ -38,7 +38,7 @@ export async function createProgramTopics(cluster: Cluster, wantedReplicas: numb
   await createMissingTopics(cluster, topics);
 }
 
-/** Follows the topic of deployed programs. */
+/** Keeps an up-to-date list of the deployed stream programs by reading the topic that stores them. */
 export class ProgramsReader {
   readonly #cluster: Cluster;
   #programs = new Programs();

@@ -27,7 +27,7 @@ export interface KnownStore {
    * the program named the store.
    */
   readonly family: string | null;
-  /** Whether a new store is filled from the source topic of its table. */
+  /** Whether the store, when it is new, gets its initial rows from the topic that its table reads. */
   readonly isFilled: boolean;
 }
 

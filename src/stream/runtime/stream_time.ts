@@ -94,7 +94,7 @@ export class StreamTime {
     this.#internal = internalTopics(parts.topology);
   }
 
-  /** Whether any task needs {@link look}. */
+  /** Whether {@link look} must be called, because the stream time of some task depends on its result. */
   get isNeeded(): boolean {
     const { idleTimeoutMs, topology } = this.#parts;
     return this.#held.size > 0 || (idleTimeoutMs !== null && topology.subtopologies.some(usesTime));
@@ -171,7 +171,7 @@ export class StreamTime {
       return;
     }
     const quietMs = nowMs - followed.quiet.sinceMs;
-    // Advances in whole seconds, because each advance causes a commit.
+    // The time advances only in whole seconds, because each advance causes a commit.
     if (quietMs >= idleTimeoutMs) {
       followed.clockMs = followed.quiet.timeMs + Math.floor(quietMs / 1_000) * 1_000;
     }

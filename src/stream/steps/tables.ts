@@ -145,7 +145,7 @@ export const derivedView = (of: View, { open }: Derivation, stores: View["stores
   },
 });
 
-/** The changes of a table as the records of a stream. */
+/** Creates a step that converts a table to a stream. Each change of a row becomes a record with the row's new value. */
 export const streaming = (keyOf: ((value: unknown, key: unknown) => unknown) | null): MakeStep => (_, next) =>
   changeStep((key, change, timestamp, headers) =>
     next(keyOf === null ? key : keyOf(change.next, key) ?? null, change.next, timestamp, headers)

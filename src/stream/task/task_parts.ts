@@ -1,4 +1,4 @@
-/** The parts of a task that its operators use. */
+/** The interfaces through which a stream operator uses the task that runs it, for example to access a store. */
 
 import type { AsyncWork } from "./async_work.ts";
 import type { Step, TopicName } from "../graph/node.ts";

@@ -5,7 +5,7 @@
 
 export const BACKUP = "backup/";
 
-/** The prefix of one kind of backup, with its slash. */
+/** The object key prefix for one kind of backup, such as `backup/CLUSTER_ID/metadata/`. It ends with a slash. */
 export type BackupFolder = `${typeof BACKUP}${string}/`;
 
 /** Returns the backup folder for snapshots of the metadata log. */

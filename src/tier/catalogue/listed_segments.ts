@@ -15,15 +15,20 @@ import { readManifests } from "./read_manifests.ts";
 import type { SegmentEntry } from "./segment_manifest.ts";
 
 export interface ListedSegments {
-  /** The segments that have all their batches, by key. */
+  /** The segments whose batches are complete in the store, by segment key. */
   readonly segments: ReadonlyMap<string, SegmentEntry>;
-  /** The listed objects of the incomplete segments, by key. */
+  /**
+   * The segments with a missing or damaged object, by segment key. Each entry has the objects that the listing found.
+   */
   readonly incomplete: Map<string, IncompleteSegment>;
 }
 
 export interface IncompleteSegment {
   readonly objects: SegmentObjects;
-  /** Whether all batches of the segment may still exist. */
+  /**
+   * True if the object with the segment's batches seems to be intact, so that the segment's other objects can be
+   * rebuilt.
+   */
   readonly isRepairable: boolean;
 }
 

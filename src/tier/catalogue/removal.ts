@@ -43,7 +43,7 @@ export async function removeSegment(
  */
 export class Orphans {
   readonly #parts: RemovalParts;
-  /** The time at which each orphan was first seen, on the monotonic clock. */
+  /** For each unneeded object, the time at which a listing first found it, on the monotonic clock. */
   #sinceMs = new Map<string, number>();
   /** The orphans that are old enough to be removed, mapped from key to the reason for the removal. */
   readonly #due = new Map<string, string>();
@@ -52,7 +52,10 @@ export class Orphans {
     this.#parts = parts;
   }
 
-  /** Records the orphans of a listing, with the reason for each. */
+  /**
+   * Remembers the unneeded objects that a listing of the store found. `reasons` maps each object key to the reason for
+   * removing it.
+   */
   onListed(reasons: ReadonlyMap<string, string>): void {
     const nowMs = this.#parts.clock.monotonicMs();
     const before = this.#sinceMs;

@@ -67,7 +67,9 @@ function encryptionIn(fields: ManifestFields): SegmentEncoding["encryption"] {
   return { dataKey: String(fields.value("dataKey")), aad };
 }
 
-/** Adds the given encoding to the manifest of a plain segment. */
+/**
+ * Converts the manifest of an unencoded segment to a manifest that describes the segment's compression and encryption.
+ */
 export function encodedManifest(
   plain: Uint8Array,
   { chunks, isCompressed, encryption }: Omit<SegmentEncoding, "indexes">,

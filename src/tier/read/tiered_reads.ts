@@ -106,7 +106,7 @@ export class TieredReads {
   async stretchAt(offset: number): Promise<Stretch> {
     const held = this.#find(offset);
     if (held === undefined) return await this.#load(offset);
-    // Pins the buffer permanently, because the callers never release it.
+    // Marks the buffer as in use forever, because the callers of this method never release it.
     this.#parts.memory.lend(held);
     return held.stretch;
   }

@@ -8,7 +8,7 @@ import { type Style, styleFor } from "../../shared/terminal/style.ts";
 import { TextOutput } from "../text_output.ts";
 import type { VerifyCommandOptions } from "./command.ts";
 
-/** The target of a verification. */
+/** A verification that is ready to run. `verify` runs it and adds its findings to the report. */
 export interface Verification {
   /** The number of partitions to verify. */
   readonly partitions: number;

@@ -82,7 +82,7 @@ export async function drain(cluster: Cluster, options: DrainOptions, context: Cl
   );
 }
 
-/** The flags that drain and remove share. */
+/** The arguments that `sluice cluster drain` and `sluice cluster remove` have in common. */
 export const drainFlags = {
   node: argument(integer({ metavar: "NODE", min: 0 }), { description: message`The broker id.` }),
   fewerReplicas: toggle(

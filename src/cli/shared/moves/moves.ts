@@ -16,7 +16,7 @@ import { counted, printResult, sizeCell } from "../terminal/output.ts";
 export interface Move extends ReplicasWanted {
   readonly replicas: readonly number[];
   readonly current: readonly number[];
-  /** The brokers that get a replica, and those that lose theirs. */
+  /** `adding` lists the brokers that get a new replica. `removing` lists the brokers that lose their replica. */
   readonly adding: readonly number[];
   readonly removing: readonly number[];
   /** The bytes to copy; null when the size of the partition is unknown. */

@@ -3,7 +3,7 @@
 import { compareTexts } from "../../../core/collections/lists.ts";
 import type { Subscription, TopicPartitions } from "../consumer_protocol.ts";
 
-/** A member as the leader sees it. */
+/** A group member, with the data that the group leader needs to assign partitions to it. */
 export interface AssignorMember {
   readonly memberId: string;
   /** Set for static members (KIP-345). */

@@ -79,7 +79,7 @@ export function balanceUnequal(ownership: Ownership): Owners {
   return owners;
 }
 
-/** The ranks of the members that subscribe to each topic. */
+/** Maps each topic to the members that subscribe to it. A member is identified by its rank: its index in `members`. */
 function candidatesByTopic({ members }: Ownership): Map<string, number[]> {
   const found = new Map<string, number[]>();
   for (const [rank, { subscription }] of members.entries()) {

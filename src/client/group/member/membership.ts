@@ -50,7 +50,10 @@ export interface Joined {
   readonly assignor: Pick<Assignor, "name">;
   readonly assigned: TopicPartitions;
   readonly isLeader: boolean;
-  /** The value of {@link Membership.losses} when this generation began. */
+  /**
+   * How many times the member had been removed from the group when this generation began. See {@link
+   * Membership.losses}.
+   */
   readonly losses: number;
 }
 

@@ -1,4 +1,4 @@
-/** Listeners, connections, sockets and requests. */
+/** The broker configs for listeners, connections, sockets and requests. */
 
 import { boolean, choice, int, INT_MAX, list, long, LONG_MAX, text } from "../../definition.ts";
 import { atLeastOne, countsOfHosts, protocolMap } from "../../changes/rules.ts";

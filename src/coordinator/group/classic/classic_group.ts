@@ -91,7 +91,7 @@ export function newMember(
 
 /** The state of the initial delay of a group's first rebalance. More members may join during this delay. */
 export interface InitialRebalance {
-  /** The length of the current waiting period, in milliseconds. */
+  /** The initial delay consists of one or more waits. This is the length of the current wait, in milliseconds. */
   delayMs: number;
   /** How much longer the initial delay may be extended for new members, in milliseconds. */
   remainingMs: number;

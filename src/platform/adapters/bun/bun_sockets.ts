@@ -41,7 +41,7 @@ export interface BunTlsSocket<Data> extends BunSocket<Data> {
 export interface BunTlsOptions<Data> {
   readonly isServer: boolean;
   readonly tls: {
-    /** A native context: the `context` property of a context of node:tls. */
+    /** The native TLS context. Pass the `context` property of a `SecureContext` from node:tls. */
     readonly secureContext: unknown;
     /** The server name that a client sends. */
     readonly serverName?: string;

@@ -2,7 +2,7 @@
 
 import type { OpenLibrary, Signature } from "../libc.ts";
 
-/** Deno's names for the types of `bun:ffi`, where they differ. */
+/** Maps type names of `bun:ffi` to the names in Deno's FFI. Types with the same name in both are not listed. */
 const TYPES: Readonly<Record<string, string>> = { ptr: "buffer", i64_fast: "i64" };
 
 const typeOf = (name: string) => (TYPES[name] ?? name) as Deno.NativeType;

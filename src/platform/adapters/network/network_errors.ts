@@ -5,7 +5,7 @@ import { formatAddress } from "../../network/address.ts";
 import { type Address, NetworkError, type NetworkErrorCode } from "../../network/network.ts";
 import { handshakeError } from "./tls_errors.ts";
 
-/** The meaning of a runtime's error: our code and the message. */
+/** The error code and message that Sluice reports for a network error of the JavaScript runtime. */
 type Meaning = readonly [code: NetworkErrorCode, reason: string];
 
 const refused: Meaning = ["refused", "connection refused"];

@@ -17,7 +17,7 @@ import { tellReady } from "../process/service_manager.ts";
 import { makeTemporaryDirectory } from "../disk/temporary_directory.ts";
 import process from "node:process";
 
-/** Older versions of Bun have no JIT policy. */
+/** The type of Bun's global object. `setJITPolicy` is optional, because older versions of Bun lack it. */
 type WithBun = { readonly Bun?: { readonly unsafe: { setJITPolicy?(scale: number): void } } };
 
 /** Standard input. It is opened only at the first read, because an open input keeps the process alive. */

@@ -14,7 +14,7 @@ import { savedText } from "../../../core/text/text_file.ts";
 import { CODE_FILE, moduleText, runtimeName, withModuleMark } from "./user_modules.ts";
 
 export interface BundleOptions {
-  /** The name of a module that Sluice provides. */
+  /** The import name of the library module that Sluice supplies to the user's code. */
   readonly provided: string;
   /**
    * The source text of the module named in `provided`. Pass null if the bundle will run on other machines. The bundle

@@ -20,7 +20,7 @@ export const SCALARS: ReadonlyMap<string, Type> = new Map(
   ),
 );
 const NO_KEYS = ["double", "float", "bytes"];
-/** The exclusive upper bounds of field numbers and of enum values. */
+/** Field numbers must be below `MAX_FIELD_END`, and enum values must be below `MAX_ENUM_END`. */
 export const MAX_FIELD_END = 0x2000_0000;
 export const MAX_ENUM_END = 0x8000_0000;
 

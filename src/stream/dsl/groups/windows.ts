@@ -29,7 +29,7 @@ export interface TimeWindows extends Window {
   readonly kind: "time";
   readonly sizeMs: number;
   readonly advanceMs: number;
-  /** The start of the first window. */
+  /** The time at which the earliest possible window starts, in Unix milliseconds. */
   readonly startMs: number;
 }
 

@@ -25,7 +25,7 @@ interface Incoming {
   readonly headers: readonly Header[];
 }
 
-/** Applies a record to the windows of its key. */
+/** The operations that update the sliding windows of a key when a record arrives. */
 interface Writer {
   readonly rows: TimeStore<unknown, unknown>;
   readonly differenceMs: number;

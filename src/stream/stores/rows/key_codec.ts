@@ -29,7 +29,9 @@ export function idOfBytes(bytes: Uint8Array): string {
   return id;
 }
 
-/** The bytes of an id, with room for `more` bytes after them. */
+/**
+ * Converts an id, which has one character per key byte, back to bytes. The result has `more` spare bytes at its end.
+ */
 export function bytesOfId(id: string, more = 0): Uint8Array {
   const bytes = roomFor(id.length + more);
   for (let index = 0; index < id.length; index++) bytes[index] = id.charCodeAt(index);

@@ -1,4 +1,4 @@
-/** Reads a whole log into memory; for small compacted logs. */
+/** Reads a whole log into memory. Use it only for small, compacted logs. */
 
 import { replayLog } from "../../../broker/coordination/log_replay.ts";
 import { ByteWriter } from "../../../core/bytes/bytes.ts";

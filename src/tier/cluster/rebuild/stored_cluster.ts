@@ -45,9 +45,12 @@ export interface StoredCluster {
    * metadata.
    */
   readonly unknownFolders: readonly string[];
-  /** Batches with committed offsets, by partition of `__consumer_offsets`. */
+  /**
+   * The record batches that hold the groups' committed offsets. The key is the partition number in
+   * `__consumer_offsets`.
+   */
   readonly positions: ReadonlyMap<number, Uint8Array>;
-  /** The log of the topic with the schemas; null when there is none. */
+  /** The record batches of the schema registry's topic; null if the store has no backup of that topic. */
   readonly schemas: Uint8Array | null;
   /** The end offset of each partition at the last backup, by {@link partitionKey}. */
   readonly ends: ReadonlyMap<string, number>;
@@ -59,7 +62,7 @@ export function partitionKey(topicId: Uuid, index: number): string {
   return `${topicId} ${index}`;
 }
 
-/** How many topics, and how many partitions, are examined concurrently. */
+/** The concurrency limit for reading the store. It applies once to topics and once to partitions. */
 const TOPICS = 8;
 
 /**

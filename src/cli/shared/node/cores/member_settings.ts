@@ -12,7 +12,7 @@ import type { Ports, PortWish } from "./ports.ts";
 /** Configs that override the common ones; null removes a config. */
 export type MemberSettings = Readonly<Record<string, string | null>>;
 
-/** The settings of a broker process, as JSON in an environment variable. */
+/** The settings that a broker process receives at startup. They are passed as JSON in an environment variable. */
 export interface MemberPlace {
   /** The broker's number on this machine, starting at 1. Broker 1 always exists, and the other brokers join it. */
   readonly core: number;

@@ -107,7 +107,10 @@ function findStatic(
   return { group, member, isNew: false, replaces: null };
 }
 
-/** SyncGroup: returns the member's partitions. */
+/**
+ * Handles SyncGroup from a member that uses the classic protocol. The response contains the member's assigned
+ * partitions.
+ */
 export function syncConsumerGroup(
   shard: GroupShardState,
   group: ConsumerGroup,

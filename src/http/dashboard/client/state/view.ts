@@ -73,7 +73,7 @@ export const groupViews = computed(() => groupsOf(groups.value));
  * update.
  */
 export const topicShapes = computed(() => topicsOf(layout.value, null, null));
-/** The partitions of {@link topicShapes}. */
+/** All partitions of the topics in {@link topicShapes}, as one flat list. */
 export const partitionShapes = computed(() => topicShapes.value.flatMap(({ partitions }) => partitions));
 
 /** Whether the user can see the topic that stores deployed stream programs. False if the cluster has no such topic. */

@@ -23,7 +23,7 @@ interface Move {
   readonly after: number;
 }
 
-/** The effect of a reset, for each partition. */
+/** Shows a table with each partition's committed offset before and after the reset. */
 function Moves({ moves }: { moves: readonly Move[] }) {
   if (moves.length === 0) return <Note>No offset would change.</Note>;
   return (
