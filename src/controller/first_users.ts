@@ -90,8 +90,8 @@ export function tellLateUsers(
   }
   if (users.length === 0) return;
   logger.warn(
-    "this cluster has no users: the configured initial users were ignored, because they are created " +
-      "only in a new cluster",
+    "the configured initial users were not created, because the cluster already existed. The cluster " +
+      'has no users yet; create them with "sluice user create"',
     {
       users: [...new Set(users.map(({ name }) => name))].join(", "),
       do: "sluice user create NAME, over a listener without authentication",

@@ -59,7 +59,9 @@ export class DiskBallast {
       const size = disk.exists(this.#path) ? disk.fileSize(this.#path) : 0;
       if (size > 0 && freeBytes < wanted / 2) {
         this.#resize(size, 0);
-        logger.warn("the disk is full: using the space reserved for metadata", { bytes: size });
+        logger.warn("the disk is full: released the reserved space, so that metadata can still be written", {
+          bytes: size,
+        });
       } else if (mayFill && size < wanted && freeBytes > wanted * FREE_SPACE_FACTOR) {
         this.#resize(size, Math.min(wanted, size + PIECE_BYTES));
       }

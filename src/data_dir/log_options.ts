@@ -92,7 +92,7 @@ export class LogReports {
     if (event.kind === "compacted") return this.#logger.debug("compacted a log", fields);
     if (event.kind === "unflushed") {
       return this.#logger.warn(
-        "stopped before all logs were flushed; they will be recovered at the next start",
+        "the node stopped before all logs were flushed; it will recover them at the next start",
         fields,
       );
     }
@@ -101,14 +101,18 @@ export class LogReports {
     }
     if (event.kind === "rebuilt") {
       return this.#logger.warn(
-        "rebuilt or ignored an index, checkpoint or producer snapshot of a log",
+        "a log's index, checkpoint or producer snapshot was unusable, so it was rebuilt or ignored",
         fields,
       );
     }
     this.#recovered++;
     this.#scannedBytes += event.scannedBytes;
     if (event.cutBytes === 0) this.#logger.debug("recovered a log", fields);
-    else this.#logger.warn("recovered a log and truncated its end", fields);
+    else {this.#logger.warn(
+        "log recovery removed incomplete or damaged data from the end of a log; the records in that data " +
+          "are lost on this replica",
+        fields,
+      );}
   }
 
   #onUnchecked(logs: number, bytes: number): void {

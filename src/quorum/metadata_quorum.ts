@@ -406,7 +406,7 @@ export class MetadataQuorum {
   #fail(error: unknown): void {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
-    this.#options.logger.error("the metadata log has failed", { reason: messageOf(error) });
+    this.#options.logger.error("this node can no longer use the metadata log", { reason: messageOf(error) });
     this.#driver.close();
     this.#commits.close();
     this.#setLeadership({ ...this.#leadership, leaderId: NO_NODE, isActive: false });

@@ -116,8 +116,8 @@ class References {
     this.#length += found.schema.length;
     if (this.#texts.size + this.#open.size >= MAX_REFERENCES || this.#length > MAX_REFERENCED_LENGTH) {
       throw new SchemaError(
-        `the referenced schemas exceed a limit: at most ${MAX_REFERENCES} schemas and ` +
-          `${MAX_REFERENCED_LENGTH} characters in total are allowed`,
+        `the referenced schemas are too many or too large; the limits are ${MAX_REFERENCES} schemas and ` +
+          `${MAX_REFERENCED_LENGTH} characters in total`,
       );
     }
     this.#open.add(found);

@@ -186,7 +186,7 @@ function storeFailure(error: unknown): unknown {
     return new RegistryError(50002, `The topic _schemas is unavailable: ${(error as Error).message}`);
   }
   if (error instanceof BrokerError) {
-    return new RegistryError(50001, `The topic _schemas failed: ${error.message}`);
+    return new RegistryError(50001, `A request for the topic _schemas failed: ${error.message}`);
   }
   return error;
 }

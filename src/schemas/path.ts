@@ -11,7 +11,7 @@ export class Path {
   #depth = 0;
 
   enter(step: string | number): void {
-    if (this.#depth === MAX_NESTING) this.fail(`it is nested deeper than ${MAX_NESTING} levels`);
+    if (this.#depth === MAX_NESTING) this.fail(`the value is nested deeper than ${MAX_NESTING} levels`);
     this.#steps[this.#depth++] = step;
   }
 

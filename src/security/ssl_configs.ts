@@ -94,13 +94,13 @@ async function trusted(configs: StoreConfigs): Promise<string | null> {
  */
 function typed(bytes: Uint8Array, type: string): Uint8Array {
   if (type.toUpperCase() === "PEM" && !isPem(bytes)) {
-    throw new UsageError("its type is set to PEM, but it is not a PEM file");
+    throw new UsageError("the store type is set to PEM, but the file is not a PEM file");
   }
   return bytes;
 }
 
 function certificatesOf({ certificates, trusted = certificates }: StoreContent): string {
-  if (trusted.length === 0) throw new UsageError("it contains no certificate");
+  if (trusted.length === 0) throw new UsageError("the trust store contains no certificate");
   return trusted.join("");
 }
 

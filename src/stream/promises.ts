@@ -25,7 +25,6 @@ export function refusePromise(value: unknown, what: string): void {
   if (!isPromise(value)) return;
   value.then(undefined, () => {});
   throw new UsageError(
-    `${what} is a promise, but Sluice does not await it there; use mapAsync or mapValuesAsync for ` +
-      "asynchronous code",
+    `${what} is a promise, which is not supported; use mapAsync or mapValuesAsync for asynchronous code`,
   );
 }

@@ -218,7 +218,10 @@ export class PartitionTier {
     if (failure !== null) this.#copies.copyErrors++;
     const damage = this.#describeDamage();
     if (damage !== null && damage !== this.#reported) {
-      this.#context.logger.warn("remote storage is damaged", { partition: this.#name, damage });
+      this.#context.logger.warn("a partition's data in remote storage is damaged", {
+        partition: this.#name,
+        damage,
+      });
     }
     this.#reported = damage;
   }
@@ -440,8 +443,8 @@ export class PartitionTier {
     const to = Math.min(firstOffset, this.#owner.log.logStartOffset);
     if (to <= this.#start || isFirstOffsetCertain || this.#schedule.hasWaited) return;
     throw new StoreError(
-      `remote storage lists no segment for offsets ${this.#start} to ${to} of ${this.#name} yet; the ` +
-        "listing may be incomplete",
+      `no segment was found in remote storage for offsets ${this.#start} to ${to} of ${this.#name}; the ` +
+        "listing may still be incomplete",
     );
   }
 
@@ -527,7 +530,9 @@ export class PartitionTier {
     for (const range of this.missing) {
       // Refuses to accept the loss if the batches may still exist and only their manifest has to be rebuilt.
       if (this.#damage.mayRepair({ inForce: this.#inForce, missing: [range] })) {
-        throw new StoreError(`${this.#name}: the records from offset ${range.from} on are being repaired`);
+        throw new StoreError(
+          `${this.#name}: the records that start at offset ${range.from} are being repaired`,
+        );
       }
       await recordLoss(this.#parts, range, this.#inForce);
       this.#use();

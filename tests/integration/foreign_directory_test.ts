@@ -41,7 +41,10 @@ Deno.test("without its metadata log a node sets its topics aside, says how to ha
     await using node = await startNode(settings);
     const text = node.log.join("\n");
     assert.match(text, /^error the metadata log is missing, .*rename.*"partitions":1/m);
-    assert.match(text, /^warn renamed a stray partition that is unknown to the cluster .*orders-0/m);
+    assert.match(
+      text,
+      /^warn renamed the directory of a stray partition, which is not in the cluster metadata .*orders-0/m,
+    );
   }
   const stray = names(directory).find((name) => name.endsWith("-stray"))!;
   assert.match(stray, /^orders-0\.[0-9a-f]{32}-stray$/);

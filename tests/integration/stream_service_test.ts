@@ -161,7 +161,9 @@ Deno.test("a large record passes where topics allow it, and is a dead letter whe
     large.groupBy(() => "all").reduce((_, text) => text).to(to);
     large.to(w.output);
   }, { deadLetterTopic });
-  await run.says(/was written there without its value: .* at offset 0: .* is too large for topic .*\.out"/);
+  await run.says(
+    /was written to the topic ".*" without its value, because the record is too large: .* at offset 0: .* is too large for topic .*\.out"/,
+  );
   await eventually(async () => assert.equal((await w.values(to))[0]?.length, 2_000_000));
   assert.deepEqual(await w.values(deadLetterTopic), [null]);
 });

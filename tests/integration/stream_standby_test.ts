@@ -36,7 +36,7 @@ function collecting() {
     ...logger,
     tasksOf: (message: string) => new Set(of(message).map(({ task }) => task)),
     /** How many records it has read to restore stores. */
-    restored: () => of("restored a task").reduce((sum, { records }) => sum + Number(records), 0),
+    restored: () => of("restored the state of a task").reduce((sum, { records }) => sum + Number(records), 0),
   };
 }
 
@@ -80,7 +80,7 @@ Deno.test("work goes on from copies when an instance with large stores is killed
   await until(() => survivor.tasks().length === 4, "the tasks of the other");
   await writeAll();
   await allCounted(2);
-  assert.equal(logger.tasksOf("restored a task").size, 2);
+  assert.equal(logger.tasksOf("restored the state of a task").size, 2);
   assert.ok(logger.restored() < 100, `${logger.restored()} records`);
 });
 

@@ -156,7 +156,7 @@ Deno.test("history: a snapshot of a running node does not get what that stored l
   await restored.write("new", 4);
   const all = [...filled(0, 30), ...written("new", 30, 70)];
   assert.deepEqual(await readTiered(restored.client, place, 0), all);
-  await untilLogged(restored.node, "discarded records in remote storage");
+  await untilLogged(restored.node, "remote storage had records that are not in the leader's log");
   await reader.at(LATEST, 60);
   assert.deepEqual(await readTiered(reader.client, place, 0), all.slice(0, 60));
   const { code, stdout } = await runCommand(["log", "verify", `file://${folder}`]);

@@ -184,7 +184,7 @@ Deno.test("recover: refuses to write over records whose manifest cannot be read"
   assert.notEqual(code, 0);
   assert.match(
     stderr,
-    /orders-.*\/0{18}30-.*rsm-manifest: cannot read manifest: .*if you accept the loss of those records, delete the object first/,
+    /orders-.*\/0{18}30-.*rsm-manifest: cannot read manifest: .*To rebuild without those records, delete the object first/,
   );
 });
 
@@ -280,9 +280,9 @@ Deno.test("recover: refuses a directory with data, and storage without a cluster
   };
   await refused(recover(full), /is not empty \(it contains meta\.properties\); use an empty/);
   const free = `${full}/new`;
-  await refused(recover(free), /no cluster metadata .*is empty/);
+  await refused(recover(free), /no cluster metadata was found in the remote storage \(it is empty/);
   Deno.mkdirSync(`${storage}/photos`);
-  await refused(recover(free), /no cluster metadata .* photos/);
+  await refused(recover(free), /no cluster metadata was found in the remote storage \(it has photos/);
   for (const cluster of ["one", "two"]) {
     Deno.mkdirSync(`${storage}/backup/${cluster}/metadata`, { recursive: true });
     Deno.writeTextFileSync(
@@ -291,7 +291,7 @@ Deno.test("recover: refuses a directory with data, and storage without a cluster
     );
   }
   await refused(recover(free), /several clusters: use --cluster to choose one of one, two/);
-  await refused(recover(free, "--cluster", "three"), /no cluster three, only one, two/);
+  await refused(recover(free, "--cluster", "three"), /cluster three is not in .* are one, two/);
   await refused(
     recover(free, "--cluster", "one"),
     /2\.checkpoint is damaged: cannot read record batch at 0: truncated/,

@@ -53,10 +53,14 @@ export class SlowDisks {
       if (tookMs >= limitMs) {
         this.#slow.set(path, nowMs);
         if (calmSinceMs !== undefined) continue;
-        logger.warn("a disk is slow: asking the controller to move its leaders to other brokers", {
-          directory: path,
-          tookMs,
-        });
+        logger.warn(
+          "a disk is slow: asking the controller to move the leadership of its partitions to other " +
+            "brokers",
+          {
+            directory: path,
+            tookMs,
+          },
+        );
         onChange();
       } else if (calmSinceMs !== undefined && nowMs - calmSinceMs >= RECOVERY_MS) {
         this.#slow.delete(path);

@@ -51,7 +51,7 @@ async function acceptLoss(
     return ErrorCode.NONE;
   } catch (error) {
     if (!(error instanceof DiskError || error instanceof StoreError)) throw error;
-    logger.error("cannot accept the loss of records: failed to save the operator's decision", {
+    logger.error("failed to save the operator's decision to accept the loss of records", {
       log: partition.log.name,
       reason: error.message,
     });

@@ -208,7 +208,7 @@ export class DamagedReplicas {
       if (next === null) return;
       partition.useLog(next);
       care.offlineSinceMs = null;
-      logger.info("reopened a log", { log: log.name });
+      logger.info("reopened a log that was offline", { log: log.name });
     });
   }
 }

@@ -266,7 +266,7 @@ export class ReplicaManager {
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       this.#parts.logger.error(
-        "failed to rename the directory of a stray partition that is unknown to the cluster",
+        "failed to rename the directory of a partition that is not in the cluster metadata",
         {
           log: log.name,
           reason: error.message,
@@ -278,10 +278,13 @@ export class ReplicaManager {
   #setAside(topic: string, partition: number): void {
     const directory = this.logs.setAside(topic, partition);
     const name = `${topic}-${partition}`;
-    this.#parts.logger.warn("renamed a stray partition that is unknown to the cluster", {
-      log: name,
-      directory,
-    });
+    this.#parts.logger.warn(
+      "renamed the directory of a stray partition, which is not in the cluster metadata",
+      {
+        log: name,
+        directory,
+      },
+    );
   }
 
   /** Completes all requests that wait for a partition. The log manager closes the logs. */

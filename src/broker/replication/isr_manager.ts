@@ -207,7 +207,7 @@ export class IsrManager {
         // arrives in the metadata. Until then, a replica counts as in sync if it is in the old ISR or in the proposed
         // ISR.
         this.#parts.logger.info(
-          "the controller has a newer partition state; the ISR change stays pending until that state arrives",
+          "the ISR change is pending until this broker receives the controller's newer partition state",
           fields,
         );
         return true;

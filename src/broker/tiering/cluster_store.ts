@@ -160,7 +160,7 @@ export class ClusterStore {
       await this.store.check();
       await this.store.confirm();
       await note.writeTerms(this.#history.terms, { hasWritten: true });
-      if (this.#reason !== null) logger.info("this node writes to remote storage again");
+      if (this.#reason !== null) logger.info("this node can write to remote storage again");
       this.#reason = null;
     } catch (error) {
       if (!(error instanceof StoreError || error instanceof DiskError)) throw error;

@@ -119,7 +119,7 @@ export class Queue {
       for (const one of results) mustSucceed(`set the start offsets of share group "${this.#groupId}"`, one);
     } else if ((await unstarted()).some(({ logStartOffset, endOffset }) => logStartOffset < endOffset)) {
       this.#cluster.options.logger.warn(
-        "cannot set the group's start offset, so existing records may be skipped",
+        "cannot set the start offset of the share group, so the group may skip existing records",
         {
           reason: "the group has other members, and this user is not authorized to set the group config " +
             `${OFFSET_RESET}`,

@@ -47,7 +47,7 @@ function sectionsOf(text: string): Map<string, string[]> {
     } else entries = null;
     part = "";
   }
-  if (entries !== null || part.trim() !== "") throw new Error("the last section is not closed");
+  if (entries !== null || part.trim() !== "") throw new Error("the last JAAS section is not closed");
   return sections;
 }
 

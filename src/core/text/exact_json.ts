@@ -105,7 +105,7 @@ export function parseExact(text: string): unknown {
 /** Throws `SyntaxError` for nesting deeper than {@link MAX_NESTING}. */
 export function checkNesting(text: string): void {
   if (text.length > MAX_NESTING && isTooDeep(text)) {
-    throw new SyntaxError(`it is nested deeper than ${MAX_NESTING} levels`);
+    throw new SyntaxError(`the JSON text is nested deeper than ${MAX_NESTING} levels`);
   }
 }
 

@@ -184,7 +184,8 @@ export class LogMover {
 function append(log: PartitionLog, copy: PartitionLog, bytes: Uint8Array): boolean {
   if (bytes.length === 0) {
     throw new Error(
-      `cannot move the log: no records were found between offset ${copy.logEndOffset} and its end`,
+      `cannot move the log: reading from offset ${copy.logEndOffset} returned no records, although the ` +
+        "log ends at a later offset",
     );
   }
   copy.config = log.config;

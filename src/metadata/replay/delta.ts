@@ -163,7 +163,7 @@ export class MetadataDelta {
     if (level > max) {
       throw new DecodeError(
         `the cluster uses ${name} level ${level}, but this version of Sluice supports only levels up to ` +
-          `${max}; run a newer Sluice, or the Kafka version that upgraded the cluster`,
+          `${max}; run a version of Sluice or Kafka that supports level ${level}`,
       );
     }
     this.#features ??= new Map(this.base.features);

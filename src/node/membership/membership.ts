@@ -109,7 +109,10 @@ async function lookFor(
     return await findCluster(members, 0, search);
   } catch (error) {
     if (!(error instanceof UnreachableError)) throw error;
-    search.logger.info("starting with the cached addresses of the cluster", { reason: messageOf(error) });
+    search.logger.info(
+      "the cluster is unreachable; this node starts with the addresses that it saved earlier",
+      { reason: messageOf(error) },
+    );
     return null;
   }
 }

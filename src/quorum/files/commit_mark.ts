@@ -52,7 +52,9 @@ export class CommitMark {
     const bytes = readIfPresent(parts.disk, this.path);
     this.found = bytes && decode(bytes);
     if (bytes !== null && this.found === null) {
-      parts.logger.warn("ignored a corrupt file", { path: this.path });
+      parts.logger.warn("ignored a corrupt file that stores the committed offset of the metadata log", {
+        path: this.path,
+      });
     }
   }
 
@@ -121,8 +123,8 @@ export function checkCommitted(
   const accept = `delete ${path} (this accepts the loss of the newest topics and configs)`;
   if (found.voters > 1) {
     return logger.warn(
-      `${lost}; waiting for a controller that has them. If no controller has them, ${accept} and ` +
-        "restart this node",
+      `${lost}. This node is waiting for a controller that has those records. If no controller has ` +
+        `them, ${accept} and restart this node`,
     );
   }
   // The log is new, so an operator has deleted the metadata directory. By doing that, the operator accepts the loss of
@@ -142,9 +144,9 @@ export function checkCommitted(
 export function checkTruncation(endOffset: Offset, { found, path }: CommitMark): void {
   if (found === null || endOffset >= found.offset) return;
   throw new UsageError(
-    `this node has the committed metadata offsets ${endOffset} to ${found.offset - 1}, but the active ` +
-      `controller does not. To keep them, stop all nodes and run "sluice cluster recover" on this node's ` +
-      `directory. To discard this node's metadata, delete ${path}`,
+    "the active controller is missing metadata records that this node has stored as committed (offsets " +
+      `${endOffset} to ${found.offset - 1}). To keep them, stop all nodes and run "sluice cluster ` +
+      `recover" on this node's directory. To discard this node's metadata, delete ${path}`,
   );
 }
 

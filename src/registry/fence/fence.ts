@@ -157,7 +157,9 @@ export class Fence {
 
   /** Assigns idle helpers to the jobs that may run, in arrival order. */
   #serve(): void {
-    if (this.#isClosed) return this.#failWaiting(new HelperError("was stopped"));
+    if (this.#isClosed) {
+      return this.#failWaiting(new HelperError("the helper process for schemas was stopped"));
+    }
     for (const waiting of this.#waiting) {
       if (!this.#mayRun(waiting.party)) continue;
       const seat = [...this.#seats].find(({ party }) => party === null);
@@ -206,7 +208,9 @@ export class Fence {
       // If another helper is still running, the jobs can wait for it instead of failing.
       if (this.#seats.size > 0) return;
       this.#failWaiting(
-        error instanceof HelperError ? error : new HelperError(`cannot start: ${messageOf(error)}`),
+        error instanceof HelperError
+          ? error
+          : new HelperError(`the helper process for schemas cannot start: ${messageOf(error)}`),
       );
     } finally {
       this.#isStarting = false;
@@ -225,7 +229,7 @@ export class Fence {
     ]);
     const helper = this.#starting = new HelperProcess(child, limits);
     if (await within(platform.timers, START_TIMEOUT_MS, helper.ready.then(() => true)) === null) {
-      throw new HelperError(`did not start within ${START_TIMEOUT_MS} ms`);
+      throw new HelperError(`the helper process for schemas did not start within ${START_TIMEOUT_MS} ms`);
     }
     return helper;
   }

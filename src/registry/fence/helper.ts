@@ -44,7 +44,7 @@ export class LimitError extends SchemaError {
 /** The error for a helper process that failed to start, or that exited without exceeding a limit. */
 export class HelperError extends RegistryError {
   constructor(reason: string) {
-    super(50001, `the helper process for schemas ${reason}`);
+    super(50001, reason);
   }
 }
 
@@ -73,7 +73,10 @@ export class HelperProcess implements Helper {
     const bytes = await readBytes(this.#child.stdout, GREETING.length).catch(() => null);
     if (bytes === null) throw await this.#failure();
     if (decodeUtf8(bytes, 0, bytes.length) === GREETING) return;
-    throw new HelperError("has a different version; restart this process if the executable was replaced");
+    throw new HelperError(
+      "the helper process for schemas runs a different version of Sluice; if the executable was " +
+        "replaced, restart Sluice",
+    );
   }
 
   async run(job: Job, body: readonly Uint8Array[]): Promise<Message<Reply>> {
@@ -97,7 +100,11 @@ export class HelperProcess implements Helper {
     this.stop();
     const [code, words] = await Promise.all([this.#child.ended, this.#lastWords]);
     const line = words.split("\n").findLast((one) => one.startsWith(`${LIMIT_MARK}{`));
-    if (line === undefined) return new HelperError(`exited with code ${code}${words && `: ${words.trim()}`}`);
+    if (line === undefined) {
+      return new HelperError(
+        `the helper process for schemas exited with code ${code}${words && `: ${words.trim()}`}`,
+      );
+    }
     const { limit, place } = JSON.parse(line.slice(LIMIT_MARK.length));
     const { maxMs, maxMemoryBytes } = this.#limits;
     return new LimitError(

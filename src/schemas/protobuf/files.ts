@@ -86,7 +86,7 @@ class Files {
   /** Converts a base64-encoded file descriptor to .proto text. */
   #textOf(base64: string): string {
     const bytes = fromBase64(base64);
-    if (bytes === null) throw new SchemaError("it is neither the text of a .proto file nor base64");
+    if (bytes === null) throw new SchemaError("the schema is neither .proto text nor base64");
     try {
       const file = fromBinary(FileDescriptorProtoSchema, bytes);
       const imports = this.#imports(file);
@@ -94,7 +94,7 @@ class Files {
       return printFile(file);
     } catch (error) {
       if (error instanceof SchemaError) throw error;
-      throw new SchemaError(`it is not the base64 of a FileDescriptorProto: ${messageOf(error)}`);
+      throw new SchemaError(`the schema is not a FileDescriptorProto in base64: ${messageOf(error)}`);
     }
   }
 }

@@ -30,13 +30,13 @@ export function readJks(bytes: Uint8Array, passwords: StorePasswords): StoreCont
   if (passwords.store !== null) {
     const seal = sha1(passwordBytes(passwords.store), SEAL, body);
     if (!isSameList(seal, bytes.subarray(body.length))) {
-      throw new UsageError("its password is wrong, or it is damaged");
+      throw new UsageError("the store password is wrong, or the file is damaged");
     }
   }
   try {
     return readEntries(new ByteReader(body), passwords.key ?? passwords.store);
   } catch (error) {
-    if (error instanceof DecodeError) throw new UsageError("it is damaged");
+    if (error instanceof DecodeError) throw new UsageError("the file is damaged");
     throw error;
   }
 }
@@ -86,7 +86,7 @@ function shown(stored: Uint8Array, password: string): Uint8Array {
     }
   }
   if (isSameList(sha1(secret, key), hidden.subarray(hidden.length - DIGEST_BYTES))) return key;
-  throw new UsageError("the password of its private key is wrong");
+  throw new UsageError("the password of the private key is wrong");
 }
 
 /** Encodes a password as JKS does: UTF-16, big-endian. */

@@ -62,11 +62,11 @@ export function pemContent(text: string): StoreContent {
  */
 export function keyWithChain({ keys, certificates }: StoreContent, password: string | null): KeyWithChain {
   const [text] = keys;
-  if (text === undefined) throw new UsageError("it contains no private key");
+  if (text === undefined) throw new UsageError("the key store contains no private key");
   const key = privateKey(text, password);
   const all = certificates.map((one) => new X509Certificate(one));
   const own = all.find((one) => one.checkPrivateKey(key));
-  if (own === undefined) throw new UsageError("none of its certificates matches its private key");
+  if (own === undefined) throw new UsageError("no certificate in the key store matches the private key");
   const chain = [own];
   for (let next = issuerIn(all, own); next !== undefined; next = issuerIn(all, next)) {
     if (chain.includes(next)) break;
@@ -85,11 +85,11 @@ function privateKey(text: string, password: string | null) {
     // Looks at the key's PEM text to find out whether the key is encrypted. The error message cannot be used for this,
     // because it differs between runtimes.
     const isEncrypted = text.includes("ENCRYPTED");
-    if (!isEncrypted) throw new UsageError("its private key is damaged or of an unknown kind");
+    if (!isEncrypted) throw new UsageError("the private key is damaged or of an unknown kind");
     throw new UsageError(
       password === null
-        ? "its private key is encrypted, and no password is set"
-        : "the password of its private key is wrong",
+        ? "the private key is encrypted, and no password is set"
+        : "the password of the private key is wrong",
     );
   }
 }

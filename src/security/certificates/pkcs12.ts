@@ -45,7 +45,7 @@ function structureOf(bytes: Uint8Array): forge.asn1.Asn1 {
   try {
     return forge.asn1.fromDer(forge.util.createBuffer(bytes as unknown as ArrayBuffer));
   } catch {
-    throw new UsageError("it is neither PEM nor PKCS#12 nor JKS");
+    throw new UsageError("the file is neither PEM nor PKCS#12 nor JKS");
   }
 }
 
@@ -63,7 +63,7 @@ function opened(structure: forge.asn1.Asn1, password: string): forge.pkcs12.Pkcs
   } catch (error) {
     const isPassword = /password|MAC/i.test(String(error));
     throw new UsageError(
-      isPassword ? "its password is wrong" : "it is damaged, or encrypted in an unknown way",
+      isPassword ? "the store password is wrong" : "the file is damaged, or encrypted in an unknown way",
     );
   }
 }

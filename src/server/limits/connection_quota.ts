@@ -41,9 +41,13 @@ export class ConnectionQuota {
     if (this.#quotas !== quotas) return;
     this.#setLimits(quotas);
     if (unknown.length === 0) return;
-    this.#logger.warn("cannot resolve hosts that have a quota; retrying at the next change of any quota", {
-      hosts: unknown.join(", "),
-    });
+    this.#logger.warn(
+      "cannot resolve the host names of some connection quotas; the broker tries again when any quota " +
+        "changes",
+      {
+        hosts: unknown.join(", "),
+      },
+    );
   }
 
   #setLimits(quotas: QuotaMap): void {

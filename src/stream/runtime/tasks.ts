@@ -248,7 +248,7 @@ export class Tasks {
     if (!this.#isHere(running)) return;
     this.#restoring.delete(running);
     const tookMs = Math.round(clock.monotonicMs() - startMs);
-    logger.info("restored a task", { task: running.name, records: count, tookMs });
+    logger.info("restored the state of a task", { task: running.name, records: count, tookMs });
     for (const input of inputs) consumer.resume(input);
     this.#tellState();
   }
@@ -272,7 +272,8 @@ export class Tasks {
     const letter = deadLetter(failure, partition, (record) => limits.fits(topic, record));
     if (letter.value === null && failure.record.value !== null) {
       clusters.writes.options.logger.warn(
-        `a failed record is too large for the topic "${topic}", so it was written there without its value`,
+        `a record that could not be processed was written to the topic "${topic}" without its value, ` +
+          "because the record is too large",
         {
           reason: new RecordFailure(failure, partition).message,
         },

@@ -43,7 +43,7 @@ export function isJson(value: unknown, depth = 0): boolean {
   if (typeof value === "number") return Number.isFinite(value);
   if (typeof value !== "object") return false;
   if (depth > MAX_DEPTH) {
-    throw new UsageError(`a key or value contains itself, or is more than ${MAX_DEPTH} levels deep`);
+    throw new UsageError(`a key or value has a circular reference, or is more than ${MAX_DEPTH} levels deep`);
   }
   if (Array.isArray(value)) {
     for (let index = 0; index < value.length; index++) if (!isJson(value[index], depth + 1)) return false;

@@ -152,8 +152,8 @@ export class TaskState {
         const bytes = id.length + (held === null ? 0 : bytesOfHeld(held).length);
         if (bytes <= maxBytes) return;
         throw new UsageError(
-          `a row of ${bytes} bytes is too large for store "${name}"; the limit is ${maxBytes} bytes. It ` +
-            `depends on max.request.size and on max.message.bytes of topic "${topic}"`,
+          `a row of ${bytes} bytes is too large for store "${name}"; the limit is ${maxBytes} bytes. ` +
+            `The limit depends on max.request.size and on max.message.bytes of topic "${topic}"`,
         );
       },
     };

@@ -29,7 +29,7 @@ export async function readManifests(
       }
       // The manifest is read below with a range request, which fails if the response is truncated. With a plain read, a
       // truncated response would look like a corrupt manifest, and the segment would be treated as deleted.
-      if (sizeBytes === 0) throw new DecodeError("it is empty");
+      if (sizeBytes === 0) throw new DecodeError("the manifest is empty");
       const bytes = await store.get(key, { position: 0, byteLength: sizeBytes });
       segments.set(key.slice(0, -MANIFEST.length), decodeManifest(bytes, key));
     } catch (error) {

@@ -117,7 +117,7 @@ function decodeSizes(text: string, count: number): number[] {
     const bytes = zstdDecompress(compressed, MAX_SIZES_BYTES);
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     if (view.getInt32(0) !== count) {
-      throw new DecodeError(`found ${view.getInt32(0)} chunks, expected ${count}`);
+      throw new DecodeError(`the list of chunk sizes has ${view.getInt32(0)} chunks, expected ${count}`);
     }
     if (count <= 1) return count === 1 ? [view.getInt32(4)] : [];
     const [base, width] = [view.getInt32(4), view.getInt8(8)];

@@ -61,8 +61,8 @@ export class KeyRing {
     if (pair !== undefined) return pair;
     const known = [...this.#pairs.keys()].map((one) => `"${one}"`).join(", ") || "none";
     throw new DecodeError(
-      `it is encrypted with the key pair "${id}", which is not in rsm.config.encryption.key.pairs ` +
-        `(configured: ${known})`,
+      `the object is encrypted with the key pair "${id}", which is not in ` +
+        `rsm.config.encryption.key.pairs (configured: ${known})`,
     );
   }
 }

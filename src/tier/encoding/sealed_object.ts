@@ -39,7 +39,7 @@ export async function openObject(
 ): Promise<Uint8Array> {
   if (!MARK.every((byte, index) => object[index] === byte)) return object;
   const end = object.indexOf(LINE_END);
-  if (end < 0) throw new DecodeError("the header line with its data key is incomplete");
+  if (end < 0) throw new DecodeError("the header of the encrypted object is incomplete");
   const dataKey = keys.unwrap(new TextDecoder().decode(object.subarray(MARK.length, end)));
   return await unseal({ dataKey, aad: encodeUtf8(key) }, object.subarray(end + 1), loop);
 }

@@ -53,7 +53,7 @@ export async function unseal(cipher: SegmentCipher, sealed: Uint8Array, loop: Lo
 
 function* unsealing({ dataKey, aad }: SegmentCipher, sealed: Uint8Array): Steps<Uint8Array> {
   if (sealed.length < SEAL_BYTES) {
-    throw new DecodeError(`${sealed.length} bytes are too short for encrypted data`);
+    throw new DecodeError(`the encrypted data is too short: it has only ${sealed.length} bytes`);
   }
   const end = sealed.length - TAG_BYTES;
   const cipher = createDecipheriv(ALGORITHM, dataKey, sealed.subarray(0, NONCE_BYTES))
@@ -67,7 +67,7 @@ function* unsealing({ dataKey, aad }: SegmentCipher, sealed: Uint8Array): Steps<
   try {
     cipher.final();
   } catch {
-    throw new DecodeError("it was changed, or encrypted with another key");
+    throw new DecodeError("the data was changed, or was encrypted with another key");
   }
   return bytes;
 }

@@ -74,8 +74,8 @@ export async function readHistory(store: ObjectStore, clusterId: string): Promis
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     throw new StoreError(
-      `${error.message}. If the cluster is running, it repairs this object. If the cluster is stopped, ` +
-        "delete the object",
+      `${error.message}. A running cluster repairs this object automatically. If the cluster is ` +
+        "stopped, delete the object",
     );
   }
 }
@@ -99,7 +99,8 @@ function decodeClaim(bytes: Uint8Array): Claim {
     fields.value("version") !== 1 || state === undefined || !Array.isArray(terms) || terms.length > MAX_TERMS
   ) {
     throw new DecodeError(
-      `invalid content; expected version 1, a valid "state", and at most ${MAX_TERMS} entries in "terms"`,
+      `the object has invalid content; expected version 1, a valid "state", and at most ${MAX_TERMS} ` +
+        'entries in "terms"',
     );
   }
   const takeover = fields.value("takeover") === null ? null : fields.fields("takeover");

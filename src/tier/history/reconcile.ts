@@ -34,16 +34,16 @@ export async function discardDiverging(parts: Reconciliation): Promise<void> {
       ? "this broker may no longer be the leader"
       : `the log is damaged: ${log.damage}`;
     throw new StoreError(
-      `the local log ${log.name} differs from its segments in remote storage, and this cannot be ` +
-        `corrected now: ${why}`,
+      `the local log ${log.name} differs from its segments in remote storage, and the broker cannot ` +
+        `correct the difference now: ${why}`,
     );
   }
   await stored.discard(
     new Map(diverging.map(({ segment, offset }) => [stemOf(stored.keyOf(segment)), offset])),
   );
   logger.warn(
-    "discarded records in remote storage that the leader's log does not have; the cause is a restore or " +
-      "an unclean election",
+    "remote storage had records that are not in the leader's log, so the broker discarded them; the " +
+      "cause is a restore or an unclean election",
     {
       partition: log.name,
       from: diverging.reduce((lowest, { offset }) => Math.min(lowest, offset), Infinity),

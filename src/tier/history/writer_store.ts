@@ -132,7 +132,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
     await this.confirm();
     if (!this.mayRemove(key)) {
       throw new StoreError(
-        `cannot remove ${key}: the cluster that wrote to this remote storage before may still need it`,
+        `cannot remove ${key}: the cluster that previously used this remote storage may still need the ` +
+          "object",
       );
     }
   }
@@ -258,8 +259,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
 
   #takeOver({ current: term }: History): Decision {
     this.#parts.logger.warn(
-      "taking over remote storage from another cluster that has the same id, after a restore or a " +
-        "rebuild; existing objects are kept for the time set in remote.storage.takeover.hold.ms",
+      "this cluster is taking over remote storage from another cluster with the same id (after a " +
+        "restore or a rebuild). Existing objects are kept for remote.storage.takeover.hold.ms",
     );
     return { state: "firm", takeover: { wallMs: Math.floor(this.#parts.platform.clock.wallMs()), term } };
   }

@@ -61,7 +61,7 @@ export class StretchLoader {
     const at = indexOfOffset(inForce, offset);
     const found = inForce[at];
     if (found === undefined) {
-      throw new StoreError(`cannot read ${this.#name}: offset ${offset} is not stored`);
+      throw new StoreError(`cannot read ${this.#name}: offset ${offset} is not in remote storage`);
     }
     const segmentKey = this.#keyOf(found.segment);
     if (found.segment.isEncoded) await this.indexes.rangesOf(found.segment);

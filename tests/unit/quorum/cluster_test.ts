@@ -199,7 +199,7 @@ Deno.test("a controller keeps its log when the two others have begun again with 
   await cluster.until(() => failures.length > 0);
   assert.match(
     failures[0]!,
-    /has the committed metadata offsets \d+ to \d+, but the active controller does not.*cluster recover/,
+    /the active controller is missing metadata records .* committed \(offsets \d+ to \d+\).*cluster recover/,
   );
   assert.deepEqual(cluster.disk(3).readFile(FIRST_SEGMENT), before);
   await cluster.stop();

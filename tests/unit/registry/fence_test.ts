@@ -78,7 +78,7 @@ Deno.test("fence: a helper that cannot start, or that is of another version, is 
   for (
     const [start, reason] of [
       [fake("", "not a command\n"), /exited with code 2: not a command$/],
-      [fake("sluice 99.0.0 schema helper 1\n", ""), /has a different version/],
+      [fake("sluice 99.0.0 schema helper 1\n", ""), /runs a different version/],
       [() => assert.fail("no such file"), /cannot start: no such file/],
     ] as const
   ) {

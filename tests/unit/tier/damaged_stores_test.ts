@@ -145,7 +145,7 @@ Deno.test("tier: missing batches are named and not passed over, and count again 
       tier.sample.failure,
       `offsets ${at * 10} to ${at * 10 + 9} of orders-0 are missing in remote storage`,
     );
-    await assert.rejects(readStored(tier, 0, 40), /is not stored/);
+    await assert.rejects(readStored(tier, 0, 40), /is not in remote storage/);
     for (const [key, bytes] of lost) objects.set(key, bytes);
     time.advance(TIER_TIMES.listingMs);
     await work(tier);
@@ -160,7 +160,7 @@ Deno.test("tier: an accepted loss lets all leaders read on, and keeps the other 
   objects.delete(keys(SUMMARY)[0]!);
   const tier = leader();
   await tier.whenLoaded();
-  await assert.rejects(tier.acceptLoss(), /from offset 20 on are being repaired/);
+  await assert.rejects(tier.acceptLoss(), /that start at offset 20 are being repaired/);
   await work(tier);
   await tier.acceptLoss();
   for (const one of [tier, leader()]) {
@@ -182,7 +182,10 @@ Deno.test("tier: a partition whose whole folder is gone begins later, and says s
   const { objects, leader } = await storedPartition();
   objects.clear();
   const tier = leader();
-  await assert.rejects(work(tier), /no segment for offsets 0 to 40 of \S+ yet/);
+  await assert.rejects(
+    work(tier),
+    /no segment was found in remote storage for offsets 0 to 40 of \S+; the listing/,
+  );
   time.advance(TIER_TIMES.listingMs);
   await work(tier);
   assert.equal(tier.startOffset, 40);

@@ -170,7 +170,7 @@ Deno.test("tier: an encrypted segment without its key, or changed, is an error t
   await assert.rejects(
     storeOn(inner, plain, [["key2", keyPair]]).get(`${key}.rsm-manifest`),
     new StoreError(
-      `cannot read ${key}.rsm-manifest: it is encrypted with the key pair "key1", which is not in ` +
+      `cannot read ${key}.rsm-manifest: the object is encrypted with the key pair "key1", which is not in ` +
         'rsm.config.encryption.key.pairs (configured: "key2")',
     ),
   );
@@ -179,7 +179,7 @@ Deno.test("tier: an encrypted segment without its key, or changed, is an error t
   inner.objects.get(`${key}.log`)![100]! ^= 1;
   await assert.rejects(
     store.get(`${key}.log`, { position: 0, byteLength: 10 }),
-    new StoreError(`cannot read ${key}.log: it was changed, or encrypted with another key`),
+    new StoreError(`cannot read ${key}.log: the data was changed, or was encrypted with another key`),
   );
 });
 
@@ -194,7 +194,10 @@ Deno.test("encoded store: what is beside the segments is encrypted with them, ea
   await storeOn(inner).put(second, contentOf(content));
   assert.deepEqual(await sealing.get(second), content);
   inner.objects.set(second, inner.objects.get(first)!);
-  await assert.rejects(sealing.get(second), /2\.checkpoint: it was changed, or encrypted with another key/);
+  await assert.rejects(
+    sealing.get(second),
+    /2\.checkpoint: the data was changed, or was encrypted with another key/,
+  );
   await assert.rejects(storeOn(inner, plain, []).get(first), /encrypted with the key pair "key1"/);
 });
 

@@ -40,7 +40,10 @@ Deno.test("tier: a new leader does not take for gone what the store lists late",
       (await folder.list(prefix)).filter(({ key }) => !isLate || !key.includes("/00000000000000000000-")),
   }));
   const next = tierOn(disk, log, store);
-  await assert.rejects(work(next), /no segment for offsets 0 to 10 of \S+ yet/);
+  await assert.rejects(
+    work(next),
+    /no segment was found in remote storage for offsets 0 to 10 of \S+; the listing/,
+  );
   assert.equal(next.isLoaded, false);
   isLate = false;
   await work(next);

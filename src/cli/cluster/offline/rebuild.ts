@@ -61,8 +61,8 @@ function checkEnds({ partitions }: StoredCluster): void {
     for (const [key, reason] of faults) {
       if (baseOffsetOf(key) < (inForce.at(-1)?.to ?? deletedTo)) continue;
       throw new CommandError(
-        `cannot rebuild from the segment ${key}: ${reason}. It may hold the newest records of the ` +
-          "partition. Try again; if you accept the loss of those records, delete the object first",
+        `cannot rebuild from the segment ${key}: ${reason}. The segment may hold the newest records of ` +
+          "the partition. Try again. To rebuild without those records, delete the object first",
       );
     }
   }

@@ -84,7 +84,7 @@ export async function readLine(stdin: InputStream): Promise<Uint8Array> {
   const byte = new Uint8Array(1);
   const line: number[] = [];
   while (await stdin.read(byte) > 0 && byte[0] !== 10) {
-    if (line.push(byte[0]!) > MAX_BYTES) throw new UsageError(`it is longer than ${MAX_BYTES} bytes`);
+    if (line.push(byte[0]!) > MAX_BYTES) throw new UsageError(`the line is longer than ${MAX_BYTES} bytes`);
   }
   return new Uint8Array(line);
 }

@@ -78,7 +78,7 @@ export async function drain(cluster: Cluster, options: DrainOptions, context: Cl
     if (code !== ExitCode.DONE) return code;
   }
   throw new CommandError(
-    `cannot drain broker ${options.node}: new replicas keep being assigned to it during the drain`,
+    `cannot drain broker ${options.node}: the broker keeps getting new replicas during the drain`,
   );
 }
 

@@ -34,12 +34,12 @@ export async function askProvider(
       new Request(url, { ...request, signal: abort.signal, redirect: "error" }),
       await credentialsOf(jaas, disk),
     );
-    if (!response.ok) throw new Error(`it responded with status ${response.status}`);
+    if (!response.ok) throw new Error(`the identity provider responded with status ${response.status}`);
     let text = "";
     const decoder = new TextDecoder();
     for await (const bytes of response.body ?? []) {
       text += decoder.decode(bytes, { stream: true });
-      if (text.length > maxBytes) throw new Error(`its response exceeds ${maxBytes} bytes`);
+      if (text.length > maxBytes) throw new Error(`the response exceeds ${maxBytes} bytes`);
     }
     return text;
   } catch (error) {

@@ -105,10 +105,12 @@ export function unsecuredTokens(
     const { decodeJwt, decodeProtectedHeader } = await import("jose");
     const payload = decodeJwt(token);
     const isUnsigned = decodeProtectedHeader(token).alg === "none" && token.endsWith(".");
-    if (!isUnsigned) throw new Error("it is signed, but this listener has no keys to verify it");
+    if (!isUnsigned) throw new Error("the token is signed, but this listener has no keys to verify it");
     const nowMs = clock.wallMs();
-    if (!((payload.exp ?? 0) * 1000 + rules.allowedSkewMs > nowMs)) throw new Error("it has expired");
-    if ((payload.iat ?? 0) * 1000 - rules.allowedSkewMs > nowMs) throw new Error("it is not valid yet");
+    if (!((payload.exp ?? 0) * 1000 + rules.allowedSkewMs > nowMs)) throw new Error("the token has expired");
+    if ((payload.iat ?? 0) * 1000 - rules.allowedSkewMs > nowMs) {
+      throw new Error("the token is not valid yet");
+    }
     return loginOf(payload, rules.subjectClaim);
   };
 }
@@ -116,7 +118,7 @@ export function unsecuredTokens(
 function loginOf(payload: JWTPayload, subjectClaim: string): SaslLogin {
   const name = payload[subjectClaim];
   if (typeof name !== "string" || name.trim() === "") {
-    throw new Error(`its claim "${subjectClaim}" is missing or empty`);
+    throw new Error(`the token's claim "${subjectClaim}" is missing or empty`);
   }
   return { principal: { type: "User", name }, expiresAtMs: Math.floor(payload.exp! * 1000) };
 }

@@ -62,7 +62,10 @@ export async function prepareQueries(cluster: Cluster, applicationId: string): P
     return true;
   } catch (error) {
     if (!isDenied(error)) throw error;
-    cluster.options.logger.warn("the stores cannot be queried", { reason: messageOf(error) });
+    cluster.options.logger.warn(
+      "the state stores cannot be queried, because access to the topic for queries was denied",
+      { reason: messageOf(error) },
+    );
     return false;
   }
 }

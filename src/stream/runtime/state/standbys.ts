@@ -313,7 +313,10 @@ export class Standbys {
   }
 
   #refuse(copy: Following, reason: string): void {
-    this.#cluster.options.logger.warn("dropped a standby copy", { task: copy.name, reason });
+    this.#cluster.options.logger.warn("dropped the standby copy of a task's state", {
+      task: copy.name,
+      reason,
+    });
     this.#refused.add(copy.name);
     this.#drop(copy);
   }

@@ -81,7 +81,8 @@ export class TableFill {
     const policy = (await topicConfigValues(this.#cluster, [topic], "cleanup.policy")).get(topic);
     if (policy === "compact") return;
     this.#cluster.options.logger.warn(
-      `store "${name}" is restored from its source topic, and may be missing rows`,
+      `store "${name}" may be missing rows, because it is restored from a source topic whose oldest ` +
+        "records were deleted",
       {
         reason: `${topic}-${partition} has time or size retention, and has no records before offset ${start}`,
       },

@@ -54,7 +54,8 @@ export class StateMemory {
     while (bytes > 0 && this.usedBytes + bytes > this.limitBytes) {
       if (this.onFull()) continue;
       throw new StateMemoryError(
-        `store "${store}" is full: the stores of this process may hold ${this.limitBytes} bytes in memory`,
+        `store "${store}" is full: the memory limit for all stores of this process is ` +
+          `${this.limitBytes} bytes`,
       );
     }
     this.usedBytes += bytes;

@@ -122,7 +122,9 @@ async function readSnapshot(store: ObjectStore, key: string) {
     return decodeSnapshot(bytes);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    throw new DecodeError(`${key} is damaged: ${error.message}; restore this object or an earlier version`);
+    throw new DecodeError(
+      `${key} is damaged: ${error.message}; restore this object from a backup or from an earlier version`,
+    );
   }
 }
 

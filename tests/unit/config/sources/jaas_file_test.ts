@@ -46,7 +46,7 @@ Deno.test("a file that cannot be used is named with the reason, and without its 
   for (
     const [text, reason] of [
       [`KafkaServer { ${PLAIN} user_a="secret" };`, /logins\.conf: unexpected "}" in section number 1$/],
-      [`KafkaServer { ${PLAIN} user_a="secret";`, /logins\.conf: the last section is not closed$/],
+      [`KafkaServer { ${PLAIN} user_a="secret";`, /logins\.conf: the last JAAS section is not closed$/],
       [`KafkaClient { ${PLAIN}; };`, /has no section KafkaServer for listener in$/],
       [
         "KafkaServer { com.sun.security.auth.module.Krb5LoginModule required; };",

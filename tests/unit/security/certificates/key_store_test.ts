@@ -26,7 +26,7 @@ for (const { name, keyPassword, hasKey, content } of stores) {
     if (keyPassword !== null) {
       await assert.rejects(
         openStore(bytes, { store: password, key: "wrong" }),
-        /password of its private key is wrong/,
+        /password of the private key is wrong/,
       );
     }
   });
@@ -81,15 +81,19 @@ Deno.test("what is wrong with a store is said with its config, and without a sec
     [
       { "ssl.keystore.location": "a" },
       node.certificate,
-      /^ssl\.keystore\.location: "a": it contains no private key/,
+      /^ssl\.keystore\.location: "a": the key store contains no private key/,
     ],
-    [{ "ssl.keystore.location": "a" }, node.key + stranger.certificate, /none of its certificates matches/],
+    [
+      { "ssl.keystore.location": "a" },
+      node.key + stranger.certificate,
+      /no certificate in the key store matches/,
+    ],
     [{ "ssl.keystore.location": "a" }, "what is this", /neither PEM nor PKCS#12 nor JKS/],
     [{ "ssl.keystore.location": "a", "ssl.keystore.type": "PEM" }, "what is this", /not a PEM file/],
     [
       { "ssl.truststore.location": "a" },
       node.key,
-      /^ssl\.truststore\.location: "a": it contains no certificate/,
+      /^ssl\.truststore\.location: "a": the trust store contains no certificate/,
     ],
     [{ "ssl.keystore.key": node.key }, "", /must be set together/],
     [{ "ssl.enabled.protocols": "TLSv1.1" }, "", /no TLS version is usable .* to allow TLSv1\.2 or TLSv1\.3/],
@@ -127,6 +131,6 @@ Deno.test("ssl.protocol is the newest version, and a store of trusted certificat
   const typed = configsOf({ "ssl.truststore.location": "a", "ssl.truststore.type": "PEM" });
   await assert.rejects(
     tlsMaterial({ ...typed, readFile: () => bytes }),
-    /its type is set to PEM, but it is not a PEM/,
+    /the store type is set to PEM, but the file is not a PEM/,
   );
 });

@@ -30,7 +30,7 @@ Deno.test("an object that would lose its methods, a function and a cycle are ref
   cycle.push(cycle);
   assert.throws(() => storedText({ at: new URL("http://host/") }), /class URL cannot be stored/);
   assert.throws(() => storedText({ add: () => 1 }), /cannot store a value of type function/);
-  assert.throws(() => storedText(cycle), /contains itself/);
+  assert.throws(() => storedText(cycle), /has a circular reference/);
 });
 
 Deno.test("a sink writes the nearest JSON, and refuses what has none", () => {

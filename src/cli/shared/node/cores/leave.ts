@@ -37,7 +37,8 @@ export async function stayAfterAll(
     disk.remove(note);
   } catch (error) {
     run.logger.error(
-      `failed to clear this broker's "leaving the cluster" mark, so the broker gets no new replicas`,
+      "this broker gets no new replicas: it is still marked as leaving the cluster, and removing the " +
+        "mark failed",
       {
         reason: messageOf(error),
       },

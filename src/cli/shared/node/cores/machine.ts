@@ -146,7 +146,7 @@ export class Machine {
   async restart(): Promise<void> {
     const { logger, load } = this.#run;
     if (this.#isRestarting || !this.isReady) {
-      return logger.warn("restart ignored: the brokers are already starting");
+      return logger.warn("ignored the restart request: the brokers are still starting or restarting");
     }
     this.#isRestarting = true;
     try {

@@ -42,7 +42,10 @@ export class Ports {
       this.keep(core, wish, next);
       return next;
     }
-    throw new UsageError(`listeners: no port above ${port} is free for broker ${core} of this machine`);
+    throw new UsageError(
+      `listeners: cannot find a free port above ${port}; each broker on this machine needs its own ` +
+        `port, and broker ${core} has none`,
+    );
   }
 
   /** Remembers the port of a broker for its next start. */

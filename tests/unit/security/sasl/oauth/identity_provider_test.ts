@@ -41,12 +41,12 @@ const answers: readonly [string, () => Response, RegExp][] = [
   [
     "a status",
     () => new Response("", { status: 401 }),
-    /^failed to get a token from http.*\/token: it responded with status 401$/,
+    /^failed to get a token from http.*\/token: the identity provider responded with status 401$/,
   ],
   [
     "too much",
     () => new Response("x".repeat(100_000)),
-    /^failed to get a token from http.*: its response exceeds 65536 bytes$/,
+    /^failed to get a token from http.*: the response exceeds 65536 bytes$/,
   ],
   ["a page", () => new Response("<html>"), /^the response from http.*\/token has no access_token$/],
   ["null", () => new Response("null"), /^the response from http.*\/token has no access_token$/],
