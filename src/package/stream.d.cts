@@ -44,11 +44,10 @@ declare class GlobalKTable<K, V> {
 
 interface StoreOptions<K, V> extends SerdeOptions<K, V> {
   /**
-   * The NAME part of the store's changelog topic, `APPLICATION-NAME-changelog`. By default, NAME consists of the
-   * stream's first topic and the operator's name, plus a number if that operator is used more than once.
+   * The store's name. Its changelog topic is `APPLICATION-NAME-changelog`.
    *
-   * Inserting an operator into a program can therefore change the default names of later stores. A renamed store loses
-   * its state.
+   * The default name consists of the stream's first topic and the operator's name. A number is added if the operator is
+   * used more than once. So inserting an operator can rename later stores, and a renamed store loses its state.
    */
   readonly store?: string;
 }
@@ -80,7 +79,7 @@ interface Serde<T> {
     headers: readonly Header[],
   ) => Promise<void> | null;
   readonly beforeWriting?: ((topic: string) => Promise<void> | null) | undefined;
-  /** The serde for stores and internal topics, if it differs from this one. */
+  /** The serde to use instead of this one when data is written to state stores and internal topics. */
   readonly inner?: Serde<T>;
   /** Set if the serde uses a schema from the registry. It selects the schema for writing. */
   readonly schema?: SchemaChoice;
@@ -196,14 +195,13 @@ declare class KStream<K, V> {
    */
   toTable(options?: HistoryOptions<K, V>): KTable<K, V>;
   /**
-   * Joins each record with matching data of the same key. In a join with a stream, a record matches the other stream's
-   * records within the join window. In a join with a table, a record matches the table's current row. Records without a
-   * key, a value or a match are dropped.
+   * Joins each record with the data that has the same key in another stream or in a table. Drops records that have no
+   * key, no value or no match.
    *
-   * A join of two streams keeps their records in stores with a changelog, for the join window plus its grace period. A
-   * record that arrives later finds no match.
+   * With a stream: a record matches the other stream's records within the join window. Both streams keep their records
+   * in stores with a changelog, for the join window plus its grace period. A record that arrives later finds no match.
    *
-   * In a join with a table, a change of a row does not update earlier results.
+   * With a table: a record matches the table's current row. A later change of the row does not update the result.
    */
   join<V2, R>(
     other: KStream<K, V2>,
@@ -217,9 +215,10 @@ declare class KStream<K, V> {
     joiner: (value: V, other: V2, key: K) => R,
   ): KStream<K, R>;
   /**
-   * Like {@link join}, but also emits records that have no match or no key, with null as the other value. In a join of
-   * two streams, an unmatched record is emitted once stream time has passed its join window. A record that arrives
-   * after its window has closed is emitted immediately.
+   * Like {@link join}, but also emits records that have no match or no key. The other value is then null.
+   *
+   * In a join of two streams, an unmatched record is emitted when stream time passes the end of its join window. If the
+   * window has already closed when the record arrives, the record is emitted immediately.
    */
   leftJoin<V2, R>(
     other: KStream<K, V2>,
@@ -244,8 +243,8 @@ declare class KStream<K, V> {
   /**
    * Runs a custom processor with its own stores and timers. Each store has a changelog.
    *
-   * The function that handles a record may be a generator. The records that the generator yields are forwarded, and
-   * their types become the key and value types of the resulting stream.
+   * The processor's record handler may be a generator. Each record that it yields goes to the resulting stream, and
+   * TypeScript infers the stream's key and value types from these records.
    */
   process<K2 = K, V2 = V, S extends ProcessorStores = Record<never, never>, R = void>(
     processor: Processor<K, V, K2, V2, S, R>,
@@ -273,8 +272,8 @@ interface AsyncOptions {
   /** The maximum number of calls in progress at a time; 16 by default. */
   readonly concurrency?: number;
   /**
-   * How long a call may take before its record fails. The default is 3/4 of the transaction timeout, which is also the
-   * maximum.
+   * How long a call may take before its record fails. Both the default and the maximum are 3/4 of the transaction
+   * timeout.
    */
   readonly timeout?: Duration;
 }
@@ -315,8 +314,10 @@ interface PartitionerOptions<K, V> {
 }
 
 /**
- * The records of a stream, grouped by key. Aggregates skip records with a null key or value, and include late records.
- * Without windows, results are kept forever in a store with a changelog.
+ * The records of a stream, grouped by key.
+ *
+ * Aggregates skip records with a null key or value. They do count records that arrive late. An aggregate without
+ * windows keeps its results forever, in a store with a changelog.
  */
 declare class GroupedStream<K, V> {
   /** Counts the records of each key. */
@@ -376,11 +377,11 @@ declare class KTable<K, V> {
     options?: StoreOptions<K, NoInfer<V2>>,
   ): KTable<K, V2>;
   /**
-   * Like {@link mapValues}, but the transformer has its own stores and timers. The transformer is also called for
-   * removals, with a null value.
+   * Like {@link mapValues}, but the transformer has its own stores and timers. When a row is removed, the transformer
+   * is called with a null value.
    *
-   * Without the `store` option, results are not stored. The transformer then runs again whenever a later operator looks
-   * up a row, or subtracts the row's old value from an aggregate.
+   * The results are stored only if the `store` option is set. Otherwise the transformer runs again whenever a later
+   * operator needs a row's value, for a look-up or to update an aggregate.
    */
   transformValues<V2, S extends ProcessorStores = Record<never, never>>(
     transformer: ValueTransformer<K, V, V2, S>,
@@ -400,18 +401,20 @@ declare class KTable<K, V> {
     options?: GroupOptions<NoInfer<K2>, NoInfer<V2>>,
   ): GroupedTable<K2, V2>;
   /**
-   * Delays changes and emits only the last change of each key. Pass `untilWindowCloses()` or `untilTimeLimit("1m")`.
-   * Delayed changes wait in a store with a changelog. They are emitted when the timestamp of a later record shows that
-   * the delay is over.
+   * Delays changes, and emits only the last change of each key. Pass `untilWindowCloses()` or `untilTimeLimit("1m")`.
+   *
+   * The delay is measured with record timestamps, so a change is emitted only when a later record arrives. Until then,
+   * the change waits in a store with a changelog.
    */
   suppress(suppressed: Suppressed | ((closesAfterMs: number | undefined) => Suppressed)): KTable<K, V>;
   /**
-   * Joins the rows of two tables. By default, rows with the same key are joined. With `foreignKey`, each row of this
-   * table is joined with the row of `other` whose key `foreignKey` returns. A change in either table produces a new
-   * result.
+   * Joins the rows of this table with the rows of `other`. A change in either table produces a new result.
    *
-   * In a foreign-key join, the tables may have different numbers of partitions. Their tasks exchange requests and
-   * responses through two internal topics, which delays the results slightly.
+   * By default, rows with the same key are joined. If `foreignKey` is given, it takes a row of this table and returns
+   * the key to look up in `other`.
+   *
+   * A foreign-key join allows tables with different numbers of partitions. It sends its look-ups through two internal
+   * topics, which delays the results slightly.
    */
   join<V2, R>(
     other: KTable<K, V2>,
@@ -455,19 +458,20 @@ interface StoreOf<K, V> extends HistoryOptions<K, V> {
   readonly types?: readonly [K, V];
 }
 
-/** Options of a store that may have a history. */
+/** The options of a table's store, including the option to keep old versions of its rows. */
 interface HistoryOptions<K, V> extends StoreOptions<K, V> {
   /**
-   * How long the earlier values of a row are kept (KIP-889), measured back from the latest timestamp. In a join with a
-   * stream, each record sees the row as it was at that record's timestamp. A late change does not replace a newer
-   * change.
+   * Makes the table versioned (KIP-889). Old values of a row are kept for this long, counted back from the latest
+   * timestamp.
+   * - A stream record that is joined with the table sees the row as it was at the record's timestamp.
+   * - An update that arrives late does not replace a newer update.
    */
   readonly history?: Duration;
 }
 
 /**
- * Creates the function that computes the new value for each change of a table. It is called once for each task, and
- * again for each operator that looks up rows of the resulting table.
+ * A factory for the function that computes the new value when a table row changes. The factory is called once per task,
+ * and once more for each operator that looks up rows in the resulting table.
  */
 type ValueTransformer<K, V, V2, S extends ProcessorStores> = (
   context: Omit<ProcessorContext<K, V, S>, "forward">,
@@ -515,13 +519,14 @@ interface WindowStoreOf<K, V> extends StoreOf<K, V> {
 interface WindowStateStore<K, V> {
   get(key: K, timeMs: number): V | null;
   /**
-   * Stores a row; a null value removes it. If `timeMs` is older than the retention, the current record counts as late.
+   * Stores a row; a null value removes it. If `timeMs` is older than the store's retention, the record that is being
+   * processed is reported as a late record.
    */
   put(key: K, timeMs: number, value: V | null): void;
   delete(key: K, timeMs: number): void;
   /** Returns the rows of `key` from `fromMs` to `toMs` (both inclusive), oldest first. */
   fetch(key: K, fromMs: number, toMs: number): Iterable<[timeMs: number, value: V]>;
-  /** The rows of all keys from one time to another, both included. */
+  /** Returns the rows of all keys whose timestamps are from `fromMs` to `toMs` (both inclusive). */
   fetchAll(fromMs: number, toMs: number): Iterable<[key: K, timeMs: number, value: V]>;
 }
 
@@ -550,7 +555,7 @@ interface StateStore<K, V> {
   delete(key: K): void;
   /** Iterates over all rows, sorted by the bytes of their keys. */
   all(): Iterable<[K, V]>;
-  /** The rows from one key to another, both included. */
+  /** Returns the rows whose keys are from `from` to `to` (both inclusive). */
   range(from: K, to: K): Iterable<[K, V]>;
 }
 
@@ -607,17 +612,22 @@ interface WindowOptions {
   /** How long a window still accepts late records after it has ended. Defaults to 0. */
   readonly grace?: Duration;
   /**
-   * Whether a window emits every update (the default) or only its final value. As in Kafka Streams, "onClose" never
-   * emits the final value if stream time jumps forward by more than the window size plus the grace period.
-   * `suppress(untilWindowCloses())` does not have this problem.
+   * When a window emits: after every update ("onUpdate", the default), or only once with its final value ("onClose").
+   *
+   * As in Kafka Streams, "onClose" can lose a final value. This happens if stream time jumps forward by more than the
+   * window size plus the grace period. `suppress(untilWindowCloses())` does not have this problem.
    */
   readonly emit?: "onUpdate" | "onClose";
 }
 
 /**
- * The records of a stream, grouped by key and window. Aggregates skip records without a key. They also skip a late
- * record if the `grace` period of its window is over. Sliding windows also skip records without a value. Results stay
- * in a store with a changelog until the grace period of their window is over.
+ * The records of a stream, grouped by key and window. A window's result stays in a store with a changelog until the
+ * window's `grace` period is over.
+ *
+ * Aggregates skip:
+ * - records without a key
+ * - records that arrive after the grace period of their window
+ * - records without a value, in sliding windows only
  */
 declare class WindowedStream<K, V> {
   /** Counts the records of each key and window. */
@@ -663,17 +673,17 @@ interface Window {
 }
 
 /**
- * The records of a stream, grouped by key and session window. A record can fill the gap between two sessions. The two
- * sessions are then merged into one, so aggregates need a merge function.
+ * The records of a stream, grouped by key and session window.
  *
- * Aggregates skip records without a key, and late records whose session has closed. A session closes when the
- * inactivity gap plus `grace` has passed since its last record. Until then, the session's result stays in a store with
- * a changelog.
+ * A new record can connect two sessions, which then become one session. Aggregates therefore need a merge function.
+ *
+ * A session closes when the inactivity gap plus `grace` has passed since its last record. Until then, its result stays
+ * in a store with a changelog. Aggregates skip records for closed sessions, and records without a key.
  */
 declare class SessionWindowedStream<K, V> {
   /** Counts the records of each session. */
   count(options?: StoreOptions<K, number>): KTable<Windowed<K>, number>;
-  /** Combines all values, starting with the first one. */
+  /** Combines the values of each key and session with `reducer`. The first value is the initial result. */
   reduce(reducer: (all: V, value: V, key: K) => V, options?: StoreOptions<K, V>): KTable<Windowed<K>, V>;
   /**
    * Like {@link reduce}, but `initializer` creates the first value, and `merger` combines the aggregates of two
@@ -694,7 +704,7 @@ interface TimeWindows extends Window {
   readonly kind: "time";
   readonly sizeMs: number;
   readonly advanceMs: number;
-  /** The start of the first window. */
+  /** The time at which the earliest possible window starts, in Unix milliseconds. */
   readonly startMs: number;
 }
 
@@ -850,7 +860,7 @@ declare function unlimited(options?: {
   readonly start?: number;
 }): TimeWindows;
 
-/** A serde that writes keys or values with a schema of the registry, and reads data that were written with a schema. */
+/** Returns a serde that uses schemas from the schema registry to write and read keys or values. */
 declare function schema<T = unknown>(choice?: SchemaChoice): Serde<T>;
 
 /**
@@ -880,7 +890,9 @@ interface QueriedStore<V, K> {
     readonly untilMs?: number;
     readonly limit?: number;
   }): Promise<WindowRow<V, K>[]>;
-  /** The name of the instance that has a key; null when none has it. */
+  /**
+   * Returns the name of the program instance whose store contains `key`; null if no instance has that key.
+   */
   instanceOf(key: K): Promise<string | null>;
 }
 

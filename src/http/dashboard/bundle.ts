@@ -400,7 +400,7 @@ function parseExact(text) {
 }
 function checkNesting(text) {
   if (text.length > MAX_NESTING && isTooDeep(text)) {
-    throw new SyntaxError(\`it is nested deeper than \${MAX_NESTING} levels\`);
+    throw new SyntaxError(\`the JSON text is nested deeper than \${MAX_NESTING} levels\`);
   }
 }
 function parseDigits(text) {
