@@ -170,7 +170,7 @@ const failures: Readonly<Record<string, Setup & { readonly reason: RegExp }>> = 
   "nobody has signed on": { ...config(SSO), reason: /aws sso login/ },
   "the role is denied": { env: { ...WEB_IDENTITY, AWS_ROLE_ARN: "arn:1" }, reason: /of arn:1: Not you/ },
   "the container refuses": { files: { "~/token": "other" }, reason: /of the container from .*403/ },
-  "there is no source": { env: NO_CONTAINER, reason: /found no credentials .* metadata service is disabled/ },
+  "there is no source": { env: NO_CONTAINER, reason: /found no credentials .* metadata is disabled/ },
 };
 for (const [name, { reason, ...setup }] of Object.entries(failures)) {
   Deno.test(`s3: nobody else signs when ${name}`, async () => {
