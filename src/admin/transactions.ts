@@ -106,8 +106,8 @@ export const abortTransaction = operation({
   needs: [TransactionRight.WRITE],
   input: { transactionalId },
   async run(cluster, { transactionalId }) {
-    // Checks first that the transactional id exists. The abort starts a new producer with this id, and that would
-    // create an unknown id.
+    // Checks first that the transactional id exists. The abort works by starting a new producer with this id, which
+    // would create the id if it did not exist.
     await client.abortTransaction(cluster, await existingTransaction(cluster, transactionalId, "abort"));
   },
 });

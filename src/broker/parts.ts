@@ -34,8 +34,10 @@ export class Parts implements Required<Part> {
   }
 
   /**
-   * Creates a function that calls each handler in `names` on every component. One event can need several handlers. For
-   * example, a log that is opened late also makes its replica a leader or follower.
+   * Creates the callback for one event. The callback calls each handler in `names` on every component.
+   *
+   * One event can need several handlers. For example, when a log opens after a delay, its replica also becomes a leader
+   * or follower.
    */
   #event(...names: readonly (keyof ReplicaEvents)[]): (partition: Partition) => void {
     return (partition) => {

@@ -34,7 +34,10 @@ export interface ClusterOptions {
   readonly logger: Logger;
   /** Any brokers of the cluster. The first broker that responds lists the others. */
   readonly bootstrap: readonly Address[];
-  /** The brokers that an earlier client knew; tried when no other broker responds. */
+  /**
+   * Broker addresses that were cached from an earlier connection to this cluster. They are tried when no other broker
+   * responds.
+   */
   readonly met?: MetBrokers | null;
   /** The preferred broker for requests that any broker can handle. It is used only while the metadata lists it. */
   readonly nearestBrokerId?: number;
@@ -133,8 +136,10 @@ export class Cluster {
   }
 
   /**
-   * Returns a topic and its partitions. Waits while they are being created, but some partitions may still have no
-   * leader. Throws {@link BrokerError} if the topic is not available within `timeoutMs`.
+   * Returns a topic and its partitions. Waits for a topic that is still being created. The wait for partition leaders
+   * is short, so the result may include partitions without a leader.
+   *
+   * Throws {@link BrokerError} if the topic is not available within `timeoutMs`.
    */
   async topic(
     name: string,
@@ -163,8 +168,10 @@ export class Cluster {
   }
 
   /**
-   * Switches to another broker for requests that any broker can handle. Call this after receiving stale metadata: a
-   * broker that has lost its connection to the controller keeps returning the same stale metadata.
+   * Switches to another broker for requests that any broker can handle.
+   *
+   * Call this after receiving stale metadata. The current broker may have lost its connection to the controller, and
+   * would then keep returning stale metadata.
    */
   askAnother(): void {
     this.#turn++;
@@ -245,7 +252,10 @@ export class Cluster {
     }
   }
 
-  /** Finds the cluster through a broker that an earlier client knew. Returns false if there is no such broker. */
+  /**
+   * Tries to reach the cluster through the cached broker addresses in the option `met`. Returns false if there are
+   * none, or if none of them works.
+   */
   async #recall(): Promise<boolean> {
     const { met, timers, logger } = this.options;
     if (!met) return false;

@@ -33,8 +33,8 @@ export interface LeaderCall<Place extends TopicPartition, Result> {
 }
 
 /**
- * The maximum back-off between attempts, in milliseconds. It is short, so that attempts continue until shortly before
- * `connectTimeoutMs` expires.
+ * The maximum back-off between attempts, in milliseconds. A long back-off would leave the last part of
+ * `connectTimeoutMs` without any attempt.
  */
 const MAX_BACKOFF_MS = 500;
 
@@ -59,7 +59,8 @@ export async function askLeaders<Place extends TopicPartition, Result>(
     const isOutage = problem instanceof UnreachableError;
     const isOver = !await retries.next(isOutage ? Math.min(connectTimeoutMs, timeoutMs) : timeoutMs);
     cluster.askAnother();
-    // Drops the cached metadata even after the last attempt, so that the next call does not use a leader that is gone.
+    // The cached metadata may name a leader that is gone. It is dropped even if no retry follows, so that the next call
+    // starts with fresh metadata.
     for (const { topic } of open) cluster.forget(topic);
     if (isOver) throw problem;
   }

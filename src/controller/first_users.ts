@@ -1,7 +1,9 @@
 /**
  * Creates the initial users of a new cluster from the configs. Without these users, nobody could log in to create other
- * users. Users are created only at the cluster's first start, so the configs may stay set afterwards. If an existing
- * cluster has no users, the configs only cause a warning.
+ * users.
+ *
+ * Only the cluster's first start creates users, so it is safe to leave the configs set. On an existing cluster without
+ * users, the configs create nothing and a warning is logged.
  */
 
 import type { BrokerConfig } from "../config/broker_config.ts";

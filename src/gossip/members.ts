@@ -100,11 +100,11 @@ export class Members {
   }
 
   /**
-   * Returns how many nodes must fail to reach `target` before it is declared dead: a majority of the other nodes, but
-   * at most three.
+   * Returns how many nodes must fail to reach `target` before `target` is declared dead. The number is a majority of
+   * the other nodes, but at most three.
    *
-   * Suspected nodes are included when the majority is computed. Otherwise an isolated node, which suspects everyone,
-   * would be a majority by itself.
+   * Suspected nodes count toward the total. Otherwise an isolated node, which suspects all others, would form a
+   * majority alone.
    */
   witnessesNeeded(target: NodeId): number {
     let others = 1;

@@ -69,8 +69,10 @@ export function learn(circle: Circle, news: News): void {
 }
 
 /**
- * Handles a report that this node may be dead. Announces a higher incarnation number, which shows that the node is
- * alive (SWIM). Also lengthens this node's timeouts, because the report suggests that this node is slow.
+ * Handles another node's report that the local node may be dead.
+ *
+ * The local node refutes the report by announcing a higher incarnation number (SWIM). It also lengthens its own
+ * timeouts, because the report suggests that it is running slowly.
  */
 function defend(circle: Circle, { standing, incarnation }: News): void {
   if (standing === "alive" || incarnation < circle.incarnation) return;

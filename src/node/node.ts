@@ -146,8 +146,8 @@ export class Node {
     const search = { ...platform, ...link, logger, brokers };
     const membership = await findMembership(options.config, directories.metadata, search);
     const { roles, joining, joins, existing } = membership;
-    // Validates the configs of the initial users now, so that an error fails the startup. The controller does not read
-    // these configs until it creates the cluster.
+    // Validates the configs of the initial users now, so that an invalid config stops the startup. The controller reads
+    // these configs only later, when it creates the cluster.
     if (joining === null && existing === null) firstUserRecords(options.config, platform);
     const isBroker = roles.includes("broker");
 

@@ -68,8 +68,8 @@ export async function copySegment(store: ObjectStore, copy: SegmentCopy): Promis
       return described;
     }
   } catch (error) {
-    // Removes the uploaded objects, unless the upload of the manifest has begun. The store may have saved the manifest
-    // despite the error, and another leader may then already rely on the segment.
+    // Removes the uploaded objects only if the upload of the manifest has not begun. A manifest upload can succeed even
+    // though it reports an error, and another leader may then already rely on the segment.
     if (!mayCount) await copy.remove(key, "its copy failed").catch(() => {});
     throw error;
   }
@@ -113,8 +113,9 @@ async function copyFiles(
 async function describe({ log, segment, id, brokerId, isEncoded }: SegmentCopy & { readonly id: Uuid }) {
   await log.segments.ensureIndexes(segment, log.config.indexIntervalBytes);
   const endOffset = log.endOf(segment);
-  // Selects the leader epochs that begin before the segment's end, and always the log's first epoch. Offsets before the
-  // first epoch belong to lost records whose epoch is unknown. They are counted as part of the first epoch.
+  // Selects the leader epochs that begin before the end of the segment. The log's first epoch is always selected, even
+  // if it begins later. The offsets before that epoch belong to lost records whose epoch is unknown, so they count as
+  // part of the first epoch.
   const epochs = log.epochs.entries.filter(({ startOffset }, index) =>
     startOffset < endOffset || index === 0
   );
@@ -125,9 +126,9 @@ async function describe({ log, segment, id, brokerId, isEncoded }: SegmentCopy &
       readIfPresent(log.context.disk, offsetPath(log.directory, endOffset, SNAPSHOT_SUFFIX)) ??
       new ProducerSnapshotWriter(0).toBytes(),
     leaderEpoch: new LeaderEpochCache(epochs).encode(),
-    // Lists all aborted transactions with records in this segment, including those whose abort marker is in a later
-    // segment. A future leader could not list them when it uploads that later segment, because its local log may no
-    // longer have the records.
+    // Lists all aborted transactions with records in this segment, even if their abort marker is in a later segment.
+    // They cannot wait for the upload of that later segment. A different leader may upload it, and that leader's local
+    // log may no longer have their records.
     transaction: TxnIndex.of(abortedTransactions(log, segment.baseOffset, { endOffset })).encode(),
   };
   const { indexes, ranges } = joinIndexes(parts);
@@ -148,10 +149,9 @@ async function describe({ log, segment, id, brokerId, isEncoded }: SegmentCopy &
 }
 
 /**
- * Returns the leader epochs that have records at or after `offset`. The first epoch's start offset is changed to
- * `offset`.
+ * Returns the leader epochs that have records at or after `offset`. In the result, the first epoch starts at `offset`.
  *
- * As in Kafka, readers of the segment treat any records before that start offset as deleted.
+ * As in Kafka, readers of the segment then treat the records before `offset` as deleted.
  */
 function epochsIn(epochs: TieredSegment["epochs"], offset: number): TieredSegment["epochs"] {
   const first = epochs.findLastIndex(({ startOffset }) => startOffset <= offset);

@@ -110,8 +110,8 @@ export class Field {
   }
 
   /**
-   * Awaits a request. If the request is rejected, throws an error with the location of this field and the rejection as
-   * its `cause`.
+   * Awaits a request. If the cluster or its schema registry rejects the request, throws an error that names this
+   * field's location. The original error becomes its `cause`.
    */
   async requested<T>(request: Promise<T>): Promise<T> {
     try {

@@ -125,11 +125,11 @@ class Redrive {
   readonly #options: RedriveOptions;
   #lettersRead = 0;
   /**
-   * The original records that were already handled. A leader change can create two dead letters for one record, and the
-   * record must be resent only once.
+   * The original records that were already handled. This set prevents resending a record twice, because a leader change
+   * can create two dead letters for one record.
    *
-   * An entry holds the record's position and a hash of its value. The hash is needed because a recreated topic reuses
-   * offsets.
+   * An entry holds the record's position and a hash of its value. The position alone is not unique, because a recreated
+   * topic reuses offsets.
    */
   readonly #seen = new Set<string>();
   /** Caches the most recently fetched original records, by offset. They all come from one partition. */
@@ -204,8 +204,8 @@ class Redrive {
   /**
    * Returns the key, value and headers to resend, or null if they are no longer available.
    *
-   * By default, Kafka does not copy the failed record into the dead letter, so this method reads the original record.
-   * It skips that read if the dead letter has the record's headers, which shows that it is a complete copy.
+   * A dead letter that has the failed record's headers is a complete copy of that record. For any other dead letter,
+   * this method reads the original record, because Kafka does not copy the record by default.
    */
   async #contentOf(letter: Letter): Promise<Content | null> {
     const { copy } = letter;
@@ -230,7 +230,7 @@ class Redrive {
       this.#originals = { key, records };
     }
     const found = this.#originals.records.get(letter.offset);
-    // If the record is newer than the dead letter, the topic was recreated and this is not the original record.
+    // A record that is newer than its dead letter cannot be the original record. The topic must have been recreated.
     return found === undefined || found.timestamp > letter.timestamp + CLOCK_SKEW_MS ? null : found.content;
   }
 
@@ -246,8 +246,8 @@ class Redrive {
 /**
  * Parses a dead letter. Returns null if the record is not a dead letter, or belongs to another group.
  *
- * If a header name occurs twice, uses the last value. The dead letter's own headers come after the headers that were
- * copied from the original record.
+ * A header name can occur twice: first as a copy from the original record, and then as a header of the dead letter
+ * itself. This function uses the last value.
  */
 function letterOf(record: FetchedRecord, group: string): Letter | null {
   const { headers } = record;

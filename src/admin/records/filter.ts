@@ -25,14 +25,18 @@ jsep.plugins.register(arrow, regex);
 
 const MAX_LENGTH = 2_000;
 /**
- * `MAX_PATTERN_SIZE` limits the number of instructions in a compiled regular expression.
+ * Limits for regular expressions in a filter:
  *
- * A filter may do only a limited amount of work per record. A regular expression counts as `PATTERN_COST` units of work
- * per instruction and input character.
+ * - `MAX_PATTERN_SIZE` is the maximum number of instructions in a compiled expression.
+ * - `PATTERN_COST` is the cost of running one instruction on one input character. Costs count toward the filter's cost
+ *   limit for each record.
  */
 const MAX_PATTERN_SIZE = 1_000;
 const PATTERN_COST = 4;
-/** Visiting one array element counts as this many units of work per character of the filter expression. */
+/**
+ * The cost of visiting one array element is this factor times the length of the filter text. Costs count toward the
+ * filter's cost limit for each record.
+ */
 const ELEMENT_COST = 2;
 
 export interface Filter {

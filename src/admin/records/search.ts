@@ -181,8 +181,9 @@ export class SearchStep {
     };
     while (isOpen(window)) {
       if (this.#bytes - bytesBefore > MAX_STEP_BYTES / 4 && end - start > 1) {
-        // The offset range holds too many bytes, so retries with a smaller range. Resets the byte count too. Otherwise
-        // failed attempts could use up the byte limit of this search step without any progress.
+        // The offset range holds too many bytes, so the read starts again with a smaller range. The bytes of the
+        // abandoned attempt are not counted. Otherwise they could use up this search step's byte limit before it makes
+        // any progress.
         [this.#window, this.#bytes] = [Math.ceil((end - start) / 16), bytesBefore];
         return await this.#readBackward(range, wanted);
       }

@@ -52,10 +52,10 @@ export interface LifecycleOptions
    */
   readonly loads?: () => NonNullable<BrokerHeartbeatRequest["loads"]>;
   /**
-   * Returns the `storeTerms` field of a heartbeat; without this option, the field is null.
+   * Returns the `storeTerms` field of a heartbeat. If this option is omitted, the field is null.
    *
-   * The field lists controller terms, which are ids that mark the objects in remote storage. It holds the terms that
-   * this node has saved locally but that the metadata lacks.
+   * Objects in remote storage are marked with an id, called a controller term. The field lists the terms that this node
+   * has saved locally and that are missing from the metadata.
    */
   readonly storeTerms?: (() => BrokerHeartbeatRequest["storeTerms"]) | undefined;
   /** Called when the broker has registered and received its broker epoch. */
@@ -113,8 +113,8 @@ export class BrokerLifecycle {
   /** The directories that the last heartbeat reported as nearly full. */
   #toldFull = "";
   /**
-   * The send time of the last heartbeat, on the monotonic clock. It is -Infinity unless the controller responded that
-   * this broker is unfenced.
+   * When the last heartbeat was sent, on the monotonic clock, if the response said that this broker is unfenced.
+   * Otherwise -Infinity.
    */
   #unfencedMs = -Infinity;
   /** Whether an operator removed this node from the cluster while it was running. */
@@ -187,9 +187,10 @@ export class BrokerLifecycle {
 
   async #register(): Promise<void> {
     const { channel, timers, nodeId, clusterId, logDirs, previousEpoch, joins = false } = this.#options;
-    // How long the controller has been reporting a duplicate broker id. The duplicate may be this broker's previous
-    // process, so this waits for its session to expire. Time spent waiting for a response is not counted, because a
-    // hanging controller does not expire sessions.
+    // How long the controller has been rejecting this broker's id as a duplicate. The id may still belong to this
+    // broker's previous process, so the loop retries until that process's session has expired.
+    //
+    // The time spent waiting for a response does not count, because a controller that hangs does not expire sessions.
     let rivalMs = 0;
     while (!this.#stopped) {
       let isTaken = false;
@@ -204,8 +205,8 @@ export class BrokerLifecycle {
             clusterId,
             logDirs,
             previousBrokerEpoch,
-            // `joins` lets a node register although its id was removed from the cluster. Only this process's first
-            // registration sets it, so that the process cannot undo a later removal by an operator.
+            // `joins` lets a node register with an id that was removed from the cluster. A process sets the flag only
+            // in its first registration. So if an operator removes the running node, the node cannot add itself back.
             joins: this.#epoch < 0 && joins,
           }),
         );
@@ -216,8 +217,8 @@ export class BrokerLifecycle {
           return;
         }
         if (response.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED) {
-          // Retries without logging. Other code already logs that the node was removed, and what an operator can do
-          // about it.
+          // An operator has removed this node. Retries without logging, because other code already logs the removal and
+          // how to undo it.
           await timers.sleep(REREGISTER_INTERVAL_MS);
           continue;
         }
@@ -262,8 +263,8 @@ export class BrokerLifecycle {
     if (directories().full.join() !== this.#toldFull || this.#hasMoved && !this.#stopping) return;
     const woken = new Promise<void>((resolve) => this.#wake = resolve);
     const timer = this.#options.timers.after(waitMs, () => this.#wake?.());
-    // Compares with the metadata from when the last heartbeat was sent, so that changes during that request are not
-    // missed.
+    // `#told` is the metadata image at the time when the last heartbeat was sent. Comparing with that image also
+    // detects changes that arrived while the heartbeat was in flight.
     const told = this.#told;
     void metadata.waitFor((image) => this.#isNews(told, image), waitMs).then((hasNews) => {
       if (hasNews) this.#wake?.();
@@ -350,9 +351,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Returns whether this broker was unregistered while running (KIP-631). An unregistered broker may register again
-   * only after a restart. Waits briefly, because the removal may reach the local metadata later than the heartbeat
-   * response.
+   * Returns whether this broker was unregistered while it was running (KIP-631). The heartbeat response can arrive
+   * before the local metadata shows the removal, so this method waits briefly for the metadata.
    */
   #wasRemoved(): Promise<boolean> {
     const { metadata, nodeId } = this.#options;
@@ -361,8 +361,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Returns true if this node had been removed from the cluster, and an operator has allowed it to rejoin since the
-   * previous call.
+   * Returns true if an operator has allowed this removed node to rejoin the cluster. Returns true only once: on the
+   * first call after the metadata shows the permission.
    */
   #mayReturn(): boolean {
     const wasKeptOut = this.#isKeptOut;

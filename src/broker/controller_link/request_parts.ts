@@ -2,8 +2,8 @@
  * Splits a large request to the controller into smaller requests, and merges their responses. Related items stay in the
  * same request.
  *
- * A large request would block the event loop of every node. It becomes one batch in the metadata log, and a node
- * applies a whole batch without a pause.
+ * Each request becomes one batch in the metadata log, and nodes apply a batch without pausing. So without splitting, a
+ * large request would block the event loop of every node.
  */
 
 import { collisionKey } from "../../core/topic_names.ts";
@@ -32,11 +32,11 @@ export interface Cutting {
 }
 
 /**
- * Splits a CreateTopics request at the controller's limit for topics per request. `within` has the topics up to the
- * limit. `beyond` has the rest, or is null.
+ * Splits a CreateTopics request that has more topics than the controller allows in one request. `within` has the topics
+ * up to the limit. `beyond` has the rest, or is null.
  *
- * The caller need not send `beyond`. The controller would only reject these topics, and that work would delay other
- * requests.
+ * The caller need not send `beyond`. The controller would reject all its topics, and would delay other requests while
+ * doing so.
  */
 export function withinReach<R>(api: Api, request: R): readonly [within: R, beyond: R | null] {
   if (api.key !== createTopics.key) return [request, null];

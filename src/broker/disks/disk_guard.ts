@@ -77,8 +77,8 @@ export class DiskGuard {
     try {
       const { totalBytes, freeBytes } = disk.space(directory);
       const reserved = Math.min(reservedBytes(), totalBytes * LARGEST_PART);
-      // Sets how many bytes producers may append before the next check: half of the free space that is not reserved. To
-      // limit the number of checks, the amount is at least a quarter of the reserved space.
+      // Until the next check, producers may fill half of the unreserved free space. They always get at least a quarter
+      // of the reserved space, so that checks do not become too frequent.
       guarded.trustedBytes = Math.max((freeBytes - reserved) / 2, reserved / 4);
       const wasFull = guarded.isFull;
       guarded.isFull = reserved > 0 && freeBytes < (wasFull ? reserved * RESUME_FACTOR : reserved);

@@ -27,8 +27,8 @@ export interface FutureReplica {
 }
 
 /**
- * A dummy id with the length of a real id. The directory name of a future replica contains an id, and this value is
- * used to check that the name will not be too long.
+ * A dummy id that is as long as a real id. It is used to check in advance that a future replica's directory name, which
+ * contains an id, will not be too long.
  */
 const ANY_ID = "0".repeat(32);
 

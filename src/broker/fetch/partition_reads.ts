@@ -31,8 +31,8 @@ export interface PartitionReadOptions {
   readonly minOneBatch: boolean;
   readonly byTopicId: boolean;
   /**
-   * True on the first read for a request, and false on a repeated read after the request has waited. Only the first
-   * read updates the follower's progress, because the request's offsets are out of date afterwards.
+   * True for the first read of a fetch request; false when the request is read again after waiting. Only the first read
+   * updates the follower's progress, because the request's offsets may be out of date after the wait.
    */
   readonly isFirst: boolean;
 }
@@ -160,9 +160,9 @@ function servingReplica(
   if (replica?.isLeader === true) return replica;
   const found = byTopicId ? replicas.leaderById(topicId, index) : replicas.leaderOf(topic, index);
   if (typeof found !== "number" || !reader.mayReadFollowers) return found;
-  // A follower may serve the read only if another broker is the leader. If this broker was elected but has not started
-  // to lead, its log may lack the last records. It would then return OFFSET_OUT_OF_RANGE, and consumers would reset
-  // their offsets.
+  // This replica may serve the read as a follower only if another broker is the leader. An elected leader that has not
+  // started to lead must not serve it, because its log may lack the last records. It would return OFFSET_OUT_OF_RANGE,
+  // and consumers would reset their offsets.
   const isFollower = replica?.log.offline === null && replica.state.leader >= 0 &&
     replica.state.leader !== replica.localId;
   return isFollower ? replica : found;
@@ -179,8 +179,8 @@ function finish(
   if (read.kind === "storage-error" || read.kind === "corrupt-message") {
     return refusedRead(ErrorCode.KAFKA_STORAGE_ERROR, partition);
   }
-  // Returns an empty result instead of an error if the records are now only in remote storage. They may have been
-  // deleted locally during the read.
+  // The local records may have been deleted during the read. If remote storage has them, the result is empty instead of
+  // an error.
   if (read.kind !== "records" && isStored(partition, wanted, reader)) return describe(partition, reader);
   if (read.kind !== "records") return refusedRead(outOfRange(partition, wanted), partition);
   const { records } = read;

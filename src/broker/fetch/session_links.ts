@@ -2,13 +2,17 @@
  * Tracks which partitions of a fetch session have changed, so that a fetch can skip the idle partitions. A session may
  * have thousands of partitions, and a follower may fetch a thousand times a second.
  *
- * A fetch reads a partition only if two flags are both set:
+ * Each partition has two flags, "changed" and "named". A fetch reads the partition only if both are set.
  *
- * - "changed" is set when a request lists the partition, records are appended, or the partition's state changes. It is
- *   also set if the last response had no room for the partition, or the next response may differ. It is cleared just
- *   before the partition is read.
- * - "named" is set when a request lists the partition. It is cleared when records of the partition are sent to a
- *   follower. The follower then lists the partition again, with its new fetch offset.
+ * "Changed" is cleared just before each read of the partition. It is set when:
+ *
+ * - a request lists the partition,
+ * - records are appended, or the partition's state changes,
+ * - the last response had no room for the partition, or
+ * - the next response may differ from the last one.
+ *
+ * "Named" is set when a request lists the partition. It is cleared when the partition's records are sent to a follower.
+ * The follower then lists the partition again, with its new fetch offset.
  */
 
 import type { FetchedPartition } from "./session.ts";
@@ -62,10 +66,10 @@ class SessionLink implements FetchWaiter {
   }
 
   /**
-   * Handles a partition change while no fetch is waiting. A consumer's session stops listening to the partition until
-   * the next fetch, because it already knows that the partition has changed.
+   * Handles a partition change while no fetch is waiting. A consumer's session then stops listening to the partition
+   * until the next fetch. The partition is already marked as changed, so further changes add nothing.
    *
-   * This keeps abandoned sessions cheap. They stay in the cache after their connection has closed.
+   * As a result, an abandoned session costs almost no work while it stays in the session cache.
    */
   #onMissed(isUrgent: boolean): void {
     if (this.#links.isFollower) return;
@@ -76,7 +80,7 @@ class SessionLink implements FetchWaiter {
 
 export class SessionLinks {
   readonly isFollower: boolean;
-  /** The partitions that have changed. The next fetch reads those whose `isNamed` is true. */
+  /** The partitions that have changed. The next fetch reads each of them that also has `isNamed` set. */
   readonly #changed = new Set<FetchedPartition>();
   /** True if new records became available to a consumer between two of its fetch requests. */
   hasMissed = false;
@@ -88,15 +92,13 @@ export class SessionLinks {
     this.isFollower = isFollower;
   }
 
-  /** Notes that the current request lists this partition, so that the partition is read. */
+  /** Marks a partition that the current fetch request lists. The fetch will then read that partition. */
   name(one: FetchedPartition): void {
     one.isNamed = true;
     this.#changed.add(one);
   }
 
-  /**
-   * Marks a partition as changed, so that the next fetch reads it. The caller need not be sure that there is a change.
-   */
+  /** Marks a partition as changed, so that the next fetch reads it. Marking an unchanged partition is harmless. */
   change(one: FetchedPartition): void {
     this.#changed.add(one);
   }
@@ -116,8 +118,8 @@ export class SessionLinks {
   set waiting(watch: FetchWatch | null) {
     this.#waiting = watch;
     if (watch === null || this.isFollower) return;
-    // While no fetch was waiting, the session stopped listening to each partition that changed. Listens to these
-    // partitions again, because a further change must wake this fetch.
+    // A consumer's session stops listening to a partition that changes between two fetches. Now that a fetch is
+    // waiting, the session must listen again, so that the next change wakes the fetch.
     for (const one of this.#changed) this.#links.get(one)?.begin();
   }
 
@@ -146,9 +148,9 @@ export class SessionLinks {
   /**
    * Returns the changed partitions that the next fetch must read.
    *
-   * - For a follower, skips a partition whose records were sent, until the follower lists that partition in a request
-   *   again.
-   * - For a consumer, puts the recently served partitions last.
+   * - In a follower's session, a partition is skipped after its records were sent. It is read again when the follower
+   *   lists it in a new request.
+   * - In a consumer's session, the partitions that were served most recently come last.
    */
   toRead(): FetchedPartition[] {
     const found: FetchedPartition[] = [];

@@ -10,8 +10,8 @@ import type { Timer, Timers } from "../../platform/platform.ts";
 /** A waiting fetch, which is notified of events in its partitions. */
 export interface FetchWaiter {
   /**
-   * Whether a fetch request is waiting right now. It is false for a fetch session that is between two requests. That is
-   * rare for followers, but normal for consumers.
+   * Whether a fetch request is waiting right now. It is false while a fetch session is between two requests. A
+   * follower's session is rarely in that state, but a consumer's session often is.
    */
   readonly isWaiting: boolean;
   /** Called when `bytes` more bytes have become readable in the partition. */

@@ -59,8 +59,8 @@ export class GroupCoordinator {
   /**
    * Removes the committed offsets of deleted topics, one `__consumer_offsets` partition per step.
    *
-   * The removal need not be immediate. Nobody commits to a deleted topic, and a new topic with the same name has a
-   * different topic id.
+   * It is safe to do this gradually. Nobody commits offsets for a deleted topic. A new topic with the same name does
+   * not inherit the old offsets, because its topic id differs.
    */
   *#forget(topics: readonly DeletedTopic[]): Generator<void> {
     for (const shard of [...this.shards]) yield shard.onTopicsDeleted(topics);

@@ -84,8 +84,8 @@ async function deleteBelow(
   const outcome = deleted === true || await within(broker.platform.timers, timeoutMs, deleted);
   if (outcome === null) return refuse(ErrorCode.REQUEST_TIMED_OUT);
   if (!outcome) return refuse(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  // Reports a low watermark of at least `target`. The actual low watermark can be lower: a replica that was offline
-  // during the deletion may have just come back.
+  // The reported low watermark is never below `target`. The actual low watermark can be lower, if a replica that was
+  // offline during the deletion has just come back.
   const lowWatermark = Math.max(target, tier?.startOffset ?? partition.lowWatermark);
   return { partitionIndex, lowWatermark, errorCode: ErrorCode.NONE };
 }

@@ -33,8 +33,7 @@ export function describeClientQuotasHandler({ access, metadata }: BrokerContext)
 /**
  * Sorts quota entities into the order in which Kafka returns them, which is the iteration order of a Java hash map.
  *
- * Kafka has one map of all entities, and uses separate index maps for filtered requests. So the order depends on the
- * filter.
+ * The order depends on the request's filter, because Kafka answers filtered requests from separate index maps.
  */
 function ordered(all: readonly QuotaEntity[], components: readonly Component[]): readonly QuotaEntity[] {
   const entities = inMapOrder(all, hashOf);
@@ -42,8 +41,8 @@ function ordered(all: readonly QuotaEntity[], components: readonly Component[]):
   const first = byType.find(({ matchType }) => matchType !== MatchType.SPECIFIED) ?? byType[0];
   if (first === undefined) return entities;
   const found = inMapOrder(entities.filter((one) => matches(one, [first], false)), hashOf, DEFAULT_SLOTS);
-  // Kafka then copies the map. The copy's hash table is sized for the number of entries, and the new size changes the
-  // iteration order again.
+  // Kafka copies the matching entities into a new hash map, which is sized for their number. A different size gives a
+  // different iteration order, so the entities are sorted again.
   return inMapOrder(found, hashOf, 2 ** Math.ceil(Math.log2(Math.floor(found.length / 0.75 + 1))));
 }
 

@@ -142,7 +142,7 @@ async function fetch(broker: BrokerContext, asked: Asked): Promise<FetchResult[]
     partition.isOwed = isFailed;
   };
   const shares = new Map<LedShare, SessionPartition>();
-  // Each request starts with a different partition, so that a full partition does not starve the others.
+  // Each request starts with a different partition, so that a partition with many records cannot starve the others.
   const all = [...session.partitions.values()];
   const first = request.shareSessionEpoch % Math.max(1, all.length);
   for (const partition of [...all.slice(first), ...all.slice(0, first)]) {

@@ -46,8 +46,8 @@ export function shareGroupStateHandlers(broker: BrokerContext): Handler[] {
 }
 
 /**
- * Converts the fields of one partition in a request to an operation of the share coordinator. A `summary` operation
- * ignores all fields, so its leader epoch is not checked.
+ * Converts one partition of a request to an operation of the share coordinator. A `summary` operation gets none of the
+ * partition's fields, so the coordinator does not check a leader epoch for it.
  */
 function operationOf(type: string, fields: object): StateOperation {
   return (type === "summary" ? { type } : { ...fields, type }) as StateOperation;

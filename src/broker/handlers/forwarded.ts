@@ -30,8 +30,9 @@ export function forwardedHandlers(broker: BrokerContext): Handler[] {
   };
   const forward = <A extends Api>(api: A): Handler =>
     handler(api, async (request, context) => {
-      // Config requests are validated asynchronously before they are forwarded. All other requests must be forwarded
-      // without an `await` first. Their fields may point into a network buffer, which is valid only until then.
+      // Only config requests are validated asynchronously before they are forwarded. Any other request must be
+      // forwarded before the first `await`, because its fields may point into a network buffer that is invalid after an
+      // `await`.
       const configs = configsRequest(api, request);
       if (configs !== null) {
         const answer = await checkedConfigs(broker, { request: configs, context }, async (checked) => {

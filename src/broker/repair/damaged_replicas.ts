@@ -51,8 +51,10 @@ const REOPEN_MS = 2_000;
 /** How long to wait for a log's missing directory to reappear. After this time, the log is recreated empty. */
 const ABSENT_MS = 60_000;
 /**
- * The concurrency limits for repairs and for end checks. A repair is expensive: it reads and writes whole segments. An
- * end check is cheap: a new leader asks the other replicas for their log end offsets and compares them with its own.
+ * How many repairs, and how many end checks, may run at the same time.
+ *
+ * - A repair is expensive, because it reads and writes whole segments.
+ * - An end check is cheap: a new leader only compares its log end offset with those of the other replicas.
  */
 const REPAIRS_AT_ONCE = 2;
 const END_CHECKS_AT_ONCE = 64;
@@ -86,8 +88,9 @@ export class DamagedReplicas {
     if (!this.#cares.has(partition)) return false;
     const { state, localId, log } = partition;
     const isHeld = state.isr.some((id) => id !== localId && this.#parts.isAlive(id));
-    // If the log lacks only its last records, normal replication restores them. The replica is still reported as lost
-    // while it is in the ISR, so that the controller removes it. It rejoins once it has caught up.
+    // A log that lacks only its last records needs no repair, because normal replication restores them. But the replica
+    // must leave the ISR until it has caught up. Reporting the replica as lost makes the controller remove it from the
+    // ISR.
     if (!log.integrity.needsRepair && !this.#parts.logs.mayReopen(log)) {
       return log.isShort && isHeld && state.isr.includes(localId);
     }
@@ -95,8 +98,10 @@ export class DamagedReplicas {
   }
 
   /**
-   * Returns whether a follower may fetch. A damaged follower outside the ISR may fetch only after the metadata marks it
-   * as lost. Otherwise it could catch up and join the ISR while its log is still damaged.
+   * Returns whether a follower may fetch.
+   *
+   * A damaged follower outside the ISR must wait until the metadata marks the replica as lost. That mark keeps the
+   * follower from catching up and joining the ISR with a damaged log.
    */
   mayFollow({ log, state, localId, isPaused }: Partition): boolean {
     if (isPaused) return false;
@@ -139,7 +144,7 @@ export class DamagedReplicas {
 
   #needsCare({ closed, log, awaitsEndCheck }: Partition): boolean {
     if (closed) return false;
-    // An offline log needs repair only if it can be reopened. A completely failed disk is reported elsewhere.
+    // An offline log can be repaired only if it can be reopened. Other code reports a disk that has failed completely.
     if (log.offline !== null) return this.#parts.logs.mayReopen(log);
     return awaitsEndCheck || log.integrity.needsRepair || log.integrity.expectedEnd > 0;
   }
@@ -214,8 +219,8 @@ export class DamagedReplicas {
 }
 
 /**
- * Finds the last missing segment that has a copy in remote storage. Drops that segment and all earlier local segments,
- * so that consumers read those offsets from remote storage.
+ * Uses remote storage in place of a missing local segment. Finds the last missing segment that has a remote copy, and
+ * drops the local log up to the end of that segment. Consumers then read those offsets from remote storage.
  */
 function leaveToStore(log: PartitionLog): void {
   const last = log.segments.list.findLast((segment) =>

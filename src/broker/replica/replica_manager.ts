@@ -49,8 +49,8 @@ export interface ReplicaEvents {
   /** Called when a partition is added or its state changes. */
   readonly onRole: (partition: Partition) => void;
   /**
-   * Called when a replica pauses or resumes acting as leader or follower although the metadata has not changed. A log
-   * repair can cause this.
+   * Called when a replica pauses or resumes its role as leader or follower for a local reason, such as a log repair.
+   * The metadata has not changed.
    */
   readonly onLateRole: (partition: Partition) => void;
   /**
@@ -109,8 +109,8 @@ export class ReplicaManager {
   readonly #heardMs = new Map<NodeId, number>();
   #openAgain: Timer | null = null;
   /**
-   * True once the initial metadata is applied. From then on, a log that the metadata does not assign to this broker is
-   * treated as a stray log.
+   * True once the initial metadata is applied. Only then can the broker recognize stray logs, which are logs that the
+   * metadata does not assign to this broker.
    */
   #knowsStrays = false;
   readonly events: ReplicaEvents;
@@ -348,8 +348,8 @@ export class ReplicaManager {
     if (logs.unchecked.has(partitionDirectoryName(name, index))) return;
     try {
       const existing = logs.get(name, index);
-      // If the partition's log directory has failed, does not create a new log in another directory. The disk may come
-      // back, and the second log would then only waste space.
+      // The partition's log directory has failed, but its disk may come back. A new log in another directory would then
+      // only waste space, so none is created.
       if (existing === undefined && hasFailed(directoryOf(state, nodeId))) return;
       // Moves an existing log aside if it has another topic id. The log of a deleted topic must not become the data of
       // a new topic with the same name (KIP-516).

@@ -35,9 +35,9 @@ export class FollowerProgress {
   /**
    * Updates the follower's progress from a fetch.
    *
-   * On a busy partition, a follower may never reach the leader's current log end offset (KAFKA-1546). So it is enough
-   * to reach the offset that was the log end at the follower's previous fetch. The follower then counts as caught up at
-   * the time of that previous fetch.
+   * On a busy partition, a follower may never reach the leader's current log end offset (KAFKA-1546). So the leader
+   * remembers its log end offset at each fetch. If the next fetch reaches the remembered offset, the follower counts as
+   * caught up at the time of the earlier fetch.
    */
   onFetch(fetch: FollowerFetch, leaderEndOffset: number, nowMs: number): void {
     const { fetchOffset } = fetch;
@@ -53,8 +53,8 @@ export class FollowerProgress {
   }
 
   /**
-   * Called before the leader appends. If the follower already has the leader's whole log, moves `caughtUpMs` forward to
-   * `heardMs`, the time of the follower's last fetch.
+   * Called before the leader appends records. If the follower has the leader's whole log at this point, it counts as
+   * caught up at `heardMs`, the time of its last fetch.
    */
   onAppend(leaderEndOffset: number, heardMs: number): void {
     // Ignores a follower that has not fetched since it left the ISR, because its recorded progress is out of date.

@@ -26,8 +26,9 @@ export interface LeaderContext {
   /** The epoch of a broker in the metadata; -1 when it is not registered. */
   readonly brokerEpochOf: (id: NodeId) => number;
   /**
-   * Returns the time of a follower's last fetch from this broker, in monotonic milliseconds; -Infinity if there was
-   * none. A fetch counts for all partitions of its fetch session, even those that the request does not list.
+   * Returns when a follower last fetched from this broker, in monotonic milliseconds; -Infinity if it never did. The
+   * time applies to every partition in the follower's fetch session, including partitions that the last request did not
+   * list.
    */
   readonly heardMs: (id: NodeId) => number;
 }
@@ -78,11 +79,11 @@ export class LeaderState {
   /**
    * Applies a partition state from the controller.
    *
-   * A new leader epoch resets the progress of all followers. They may have truncated their logs in an epoch that this
-   * broker missed.
+   * A new leader epoch resets the progress of all followers, because they may have truncated their logs during an epoch
+   * that this broker missed.
    *
-   * The same state may arrive twice, first in the controller's response and then in the metadata. The second arrival
-   * does not cancel an ISR request that was sent in between.
+   * The same state may arrive twice: first in the controller's response, and then in the metadata. The duplicate does
+   * not cancel a pending ISR change request.
    */
   update(state: PartitionImage, options: { readonly endOffset: number; readonly nowMs: number }): void {
     if (state.leaderEpoch !== this.#state.leaderEpoch) {
@@ -203,12 +204,12 @@ export class LeaderState {
   }
 
   /**
-   * Returns whether a follower may join the ISR. It must have all committed records, and be caught up with the leader's
-   * log end.
+   * Returns whether a follower may join the ISR. The follower must have all committed records, and must be caught up
+   * with the leader's log end.
    *
-   * Reaching the high watermark is not enough. The high watermark stops while the ISR is smaller than
-   * min.insync.replicas (KIP-966), so even a slow follower reaches it. That follower would repeatedly join the ISR and
-   * drop out again.
+   * Having all committed records is not enough. The high watermark does not advance while the ISR is smaller than
+   * min.insync.replicas (KIP-966), so even a slow follower can reach it. A slow follower would then join and leave the
+   * ISR again and again.
    */
   #mayJoin(follower: FollowerProgress, { highWatermark, endOffset, nowMs }: LeaderPoint): boolean {
     return follower.endOffset >= Math.max(highWatermark, this.epochStartOffset) &&

@@ -77,7 +77,7 @@ export class ReplicaFetchers {
 
   /**
    * Tells the leader that this replica's log start offset has increased. Otherwise the leader would redirect consumers
-   * to this replica for records that it has deleted (KIP-392).
+   * to this replica for records that the replica has already deleted (KIP-392).
    */
   onExpired(partition: Partition): void {
     const place = this.#places.get(partition);

@@ -155,8 +155,8 @@ export class ShareFetch implements ShareWaiter {
         readCommitted,
       });
       for (const { view } of batches) missing -= view.sizeBytes;
-      // Also returns true if there is more data than this read returned, so that the fetch does not wait. A read can
-      // stop early at its size limit, at the end of a segment, or at an error.
+      // A read can stop before the end of the available data: at its size limit, at the end of a segment, or at an
+      // error. More data is then available, so the result is true and the fetch does not wait.
       if (missing <= 0 || (batches.at(-1)?.lastOffset ?? offset - 1) + 1 < end) return true;
     }
     return false;

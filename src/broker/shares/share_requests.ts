@@ -100,8 +100,10 @@ export interface AcknowledgeResult extends Place {
 }
 
 /**
- * Applies the acknowledgements of a request, and resolves when they are stored. Returns a result for each partition in
- * the request. If the request has no acknowledgements at all, returns only the partitions that have an error.
+ * Applies the acknowledgements of a request, and resolves when they are stored.
+ *
+ * Normally the result has an entry for each partition in the request. If the request has no acknowledgements, the
+ * result lists only the partitions with an error.
  */
 export async function acknowledge(
   broker: BrokerContext,

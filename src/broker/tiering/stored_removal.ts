@@ -10,8 +10,8 @@ import type { Partition } from "../replica/partition.ts";
 export interface StoredRemovalParts extends RemovalParts {
   readonly random: Random;
   /**
-   * Returns true while the removal may continue: this broker is certainly the leader, and the topic still has remote
-   * storage disabled.
+   * Returns whether the removal may continue. This broker must be sure that it is the leader, and remote storage must
+   * still be disabled for the topic.
    */
   readonly isWanted: () => boolean;
 }
@@ -32,12 +32,18 @@ export class StoredRemoval {
     this.#beganMs = parts.clock.monotonicMs();
   }
 
-  /** Resolves when no removal is in progress. The data in remote storage is not reliable until then. */
+  /**
+   * Resolves when no removal is in progress. During a removal, the partition's data in remote storage may be
+   * incomplete.
+   */
   get whenIdle(): Promise<void> {
     return this.#running.catch(() => {});
   }
 
-  /** Removes all segments. If an upload finishes afterwards, the next call removes that segment. Throws StoreError. */
+  /**
+   * Removes all of the partition's segments from remote storage. A segment whose upload finishes afterwards is removed
+   * by a later call. Throws StoreError.
+   */
   work(): Promise<void> {
     const { clock, times } = this.#parts;
     const isNew = (this.#doneMs ?? 0) - this.#beganMs < times.listingMs;
@@ -65,11 +71,11 @@ export class StoredRemoval {
   }
 
   /**
-   * Writes a marker object which says that the stored records were deleted on purpose. Resolves with its key, or with
-   * an empty list if no marker was written.
+   * Writes a marker object to record that the remote records are being deleted on purpose. Resolves with a list that
+   * holds the marker's key, or with an empty list if no marker was written.
    *
-   * The topic may enable remote storage again when only some objects are removed. Without the marker, that would look
-   * like data loss and start a repair.
+   * A user may enable remote storage again while the removal is half done. Without the marker, the removed objects
+   * would look like data loss and start a repair.
    */
   async #markStart(keys: readonly string[]): Promise<string[]> {
     const { store, rights, random } = this.#parts;

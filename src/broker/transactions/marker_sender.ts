@@ -138,8 +138,10 @@ export class MarkerSender {
   }
 
   /**
-   * Logs that a partition rejected a transaction marker as fenced. That is normal if this coordinator has been
-   * replaced. If it has not, the transaction cannot complete, and its producer is blocked.
+   * Logs that a partition rejected a transaction marker as fenced.
+   *
+   * The rejection is normal if another broker has become the transaction's coordinator. Otherwise the transaction
+   * cannot complete, and its producer is blocked.
    */
   #warn({ job }: Share, { topic, partition }: TopicPartition, errorCode: number): void {
     this.#parts.logger.warn("a partition rejected a transaction marker", {

@@ -164,10 +164,11 @@ interface UnderWay {
  * Forwards a response body from a node to the browser.
  *
  * If the node is killed or disconnected, the result depends on the kind of body:
+ *
  * - An event stream ends normally, and the dashboard page reconnects.
  * - Any other body fails with an error.
  *
- * On abort, this function cancels the body itself, because aborting a request does not always stop its response body.
+ * Aborting a request does not always stop its response body, so this function also cancels the body on abort.
  */
 function passedOn(
   from: ReadableStream<Uint8Array<ArrayBuffer>>,

@@ -30,8 +30,10 @@ const REVENUE_SCHEMA = {
 };
 
 /**
- * Throws for any stream program except the sample program. Every user of this machine can deploy a program by writing
- * to the demo's topics. Such a program would run with the permissions of the user who started the demo.
+ * Throws unless the stream program is the demo's own sample program.
+ *
+ * This is a security check. Any user of this machine can deploy a program by writing to the demo's topics. That program
+ * would run with the permissions of the user who started the demo.
  */
 export function checkIsSample({ name, text, flags }: Program): void {
   if (name === REVENUE && text === PROGRAM && JSON.stringify(flags) === JSON.stringify(FLAGS)) return;

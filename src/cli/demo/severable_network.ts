@@ -87,8 +87,8 @@ export class SeverableNetwork implements Network {
         if (isCut()) await passes();
         return length;
       },
-      // Starts the write synchronously unless the network is disconnected. A delayed write could be lost, because the
-      // caller may close the connection right after this call.
+      // While the network is connected, the write starts without an `await` before it. The caller may close the
+      // connection right after this call, and a delayed write would then be lost.
       async write(bytes) {
         if (isCut()) await passes();
         await inner.write(bytes);

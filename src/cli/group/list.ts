@@ -39,7 +39,8 @@ export const listCommand = defineCommand({
         ...options,
         onUnreachable: (_, error) => failures.push(error),
       });
-      // Fails at once if no group was found, because an empty list would look like a result.
+      // If a broker was unreachable and no group was found, the command fails. An empty list would wrongly suggest that
+      // there are no groups.
       if (found.length === 0 && failures.length > 0) throw failures[0];
       const lags = (await lagsOf(cluster, found)).map((one) => one?.map(({ lag }) => lag));
       const groups = found.map((group, index) => ({

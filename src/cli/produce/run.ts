@@ -58,8 +58,8 @@ class Tally {
   /** Whether the transaction was aborted, so that none of its records is committed. */
   isAborted = false;
   /**
-   * The error that made the rest of the input unreadable, or null. The unread records are not counted, because their
-   * number is unknown.
+   * The error that stopped the reading of the input, or null. Records after that point are missing from the counts,
+   * because their number is unknown.
    */
   unread: string | null = null;
   /** Whether the user was informed that brokers are temporarily rejecting records. */

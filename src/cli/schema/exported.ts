@@ -8,8 +8,8 @@ import { type RegistryClient, RegistryRefusal, type SchemaEntry } from "../share
 import { schemasOf } from "../shared/schemas/schemas.ts";
 
 /**
- * One line of a schema export. Each line includes the settings of its subject and registry context, so that any subset
- * of the lines can be imported. Exports of earlier Sluice releases lack the fields below.
+ * One line of a schema export. Each line repeats the settings of its subject and registry context, so that any subset
+ * of the lines can be imported. The fields below are optional because earlier Sluice releases did not export them.
  */
 export interface ExportedSchema extends SchemaEntry {
   readonly deleted?: boolean | undefined;
@@ -18,8 +18,8 @@ export interface ExportedSchema extends SchemaEntry {
   /** The default compatibility level of this schema's registry context. It applies to subjects that set no level. */
   readonly defaultLevel?: string | undefined;
   /**
-   * The highest schema id ever assigned in this schema's registry context. The schema with that id may have been
-   * deleted permanently.
+   * The highest schema id ever assigned in this schema's registry context, including the ids of permanently deleted
+   * schemas.
    */
   readonly maxId?: number | undefined;
 }

@@ -7,8 +7,8 @@ import { configName, parseConfig } from "../shared/values/config_values.ts";
 import { type Message, message, multiple, option, valueOf } from "../shared/values/options.ts";
 
 /**
- * The value of --config. It is either a topic config or the path of a client config file. In all other commands,
- * --config means only the file.
+ * The value of --config in topic commands: either a topic config or the path of a client config file. In other
+ * commands, --config is always the path of a file.
  */
 type ConfigOrFile = readonly [name: string, value: string] | { readonly file: string };
 

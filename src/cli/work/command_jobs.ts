@@ -39,8 +39,8 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
   // Checks the command in advance, because a mistyped command would use up a record's delivery attempts.
   const obstacle = whyNotRunnable(words[0]!);
   if (obstacle !== null) throw new CommandError(`cannot run "${words[0]}": ${obstacle}`);
-  // Removes variables that describe a record, such as SLUICE_KEY, from the inherited environment. They are present if
-  // another worker started this process, and they describe that other worker's record.
+  // This process may itself be a job of another worker. It has then inherited variables such as SLUICE_KEY that
+  // describe the other worker's record. These variables are not passed on.
   const inherited = Object.entries(process.environment())
     .filter(([name]) => !(name.startsWith(PREFIX) && OPTIONAL_FIELD.test(name.slice(PREFIX.length))));
   const running = new Set<RunningCommand>();

@@ -50,8 +50,11 @@ export function isOpen({ state }: { readonly state: string }): boolean {
 
 /**
  * Lists the transactional ids on all brokers, sorted by name. The options filter the list:
+ *
  * - `openForMs`: only transactions that began more than this many milliseconds ago.
- * - `states`: only transactions in these states. If `openForMs` is set, the default is the open states.
+ * - `states`: only transactions in these states.
+ *
+ * With `openForMs` but without `states`, only open transactions are listed.
  */
 export async function listTransactions(
   cluster: Cluster,
@@ -146,8 +149,8 @@ export async function findHanging(
     if (!isKnown) hanging.push(one);
   }
   if (hanging.length === 0) return [];
-  // Asks the partition leaders again, to rule out transactions that ended normally during this check. Such a
-  // transaction was open at its leader, but had ended when its coordinator was asked.
+  // A transaction that ended normally between the request to its leader and the request to its coordinator looks like a
+  // hanging one. Asking the leaders again rules out such transactions.
   const still = new Set((await openIn(cluster, places)).map(nameOfOpen));
   return hanging.filter((one) => still.has(nameOfOpen(one)));
 }
@@ -195,8 +198,8 @@ export async function abortHanging(cluster: Cluster, hanging: HangingTransaction
     markers: [{
       producerId,
       producerEpoch,
-      // Sends 0 if the coordinator epoch is unknown. A partition learns that epoch only from the producer's first
-      // transaction marker.
+      // Sends 0 if the partition does not know the coordinator epoch. That is the case until the partition has received
+      // its first transaction marker for this producer.
       coordinatorEpoch: Math.max(0, coordinatorEpoch),
       transactionResult: false,
       topics: [{ name: topic, partitionIndexes: [partition] }],

@@ -134,7 +134,10 @@ function knownLag(committedOffset: Long | null, bounds: Bounds | undefined): num
   return lagAt(Number(committedOffset), bounds.start, bounds.end);
 }
 
-/** Finds the start and end of the partitions that exist and whose leader answers. */
+/**
+ * Fetches the start and end offsets of partitions. A partition has no result if it does not exist or its leader does
+ * not respond.
+ */
 export async function boundsOf(
   cluster: Cluster,
   places: readonly TopicPartition[],

@@ -1,8 +1,8 @@
 /**
  * Reads the topology of a stream program from the assignments of its consumer group.
  *
- * The group leader writes the topology into the user data of one member's assignment, where any client can read it by
- * describing the group. In other kinds of groups, the user data holds something else.
+ * The group leader writes the topology into the user data of one member's assignment. Any client can read that data by
+ * describing the group. Groups that are not stream programs use the user data for other purposes.
  */
 
 import { decodeUtf8 } from "../../core/bytes/bytes.ts";

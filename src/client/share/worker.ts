@@ -36,8 +36,8 @@ export interface WorkerOptions {
   /** The worker acquires no records before this promise resolves. It must not reject. */
   readonly ready?: Promise<void> | undefined;
   /**
-   * Called when a worker with `stopsWhenEmpty` has had no job for a while, but cannot stop because some records are
-   * unfinished.
+   * Called when a worker with `stopsWhenEmpty` has been idle for a while, but the topic still has unfinished records.
+   * For example, other workers may hold these records.
    */
   onWaiting?(): void;
   /** Runs one job. If the returned promise rejects, the record is released and the worker stops with that error. */
@@ -86,10 +86,7 @@ export class ShareWorker {
   #outageSinceMs: number | null = null;
   #isEarlyTold = false;
   #mayAcquire: boolean;
-  /**
-   * The time at which to call `onWaiting`. Infinity means that it was already called. Starting a job resets this field
-   * to null.
-   */
+  /** When to call `onWaiting`. The value is Infinity after that call, and is reset to null when a job starts. */
   #tellWaitingMs: number | null = null;
 
   constructor(cluster: Cluster, options: WorkerOptions) {

@@ -52,10 +52,10 @@ export function parseProperties(text: string): Map<string, string> {
 }
 
 /**
- * Removes the quotes around config values, as in `name="value"`. Java would keep them as part of the value.
+ * Removes the quotes around config values, as in `name="value"`. Java would keep the quotes as part of the value.
  *
- * In some values, such as passwords, the quotes may be intended. `mayHaveQuotes` returns true for these values. They
- * keep their quotes and cause a warning.
+ * The quotes may be intended in some values, such as passwords. If `mayHaveQuotes` returns true for a value, the value
+ * keeps its quotes and a warning is returned.
  */
 export function withoutQuotes(
   entries: ReadonlyMap<string, string>,

@@ -70,9 +70,11 @@ export function beginControlledShutdown(view: ClusterView, broker: BrokerImage):
  * Returns the records that move leaderships away from a stopping broker. Skips a partition that still needs the broker
  * to satisfy min.insync.replicas.
  *
- * The stopping broker stays in the ISR, and is fenced only after each new leader has sent a heartbeat. The heartbeat
- * proves that the new leader has not just lost power. After such a power loss, only the stopping broker would have all
- * records. Kafka removes the broker from the ISR at once, and so can lose these records.
+ * The stopping broker stays in the ISR until each new leader has sent a heartbeat, and only then is it fenced. A new
+ * leader that is silent may have just lost power and its latest records. The stopping broker would then be the only
+ * replica with all records.
+ *
+ * Kafka removes the stopping broker from the ISR at once, and can lose records in this case.
  */
 export function leavePartitions(view: ClusterView, { id }: BrokerImage): MetadataRecordDraft[] {
   return partitionChanges(
@@ -84,10 +86,11 @@ export function leavePartitions(view: ClusterView, { id }: BrokerImage): Metadat
 
 /**
  * Returns whether a stopping broker may leave the ISR of a partition now. The broker must wait if both are true:
+ *
  * - Without the broker, the ISR would drop below min.insync.replicas.
  * - Enough other replicas are online to refill the ISR once they catch up.
  *
- * This case is common in a rolling restart. Kafka does not wait, so its acks=all producers get errors until the other
+ * Both are often true in a rolling restart. Kafka does not wait, so producers with acks=all get errors until the other
  * replicas catch up.
  */
 function canDoWithout(view: ClusterView, topic: TopicImage, partition: PartitionImage, id: NodeId): boolean {
@@ -120,7 +123,8 @@ export interface Successor {
  * Returns the records for a broker that registers again after a restart. The broker's previous process loses its roles
  * as leader and follower.
  *
- * If the new process lacks a log directory, the replicas in that directory count as lost, even after a clean shutdown.
+ * If one of the broker's log directories is missing after the restart, the replicas in that directory count as lost,
+ * even after a clean shutdown.
  */
 export function replaceIncarnation(
   view: ClusterView,
@@ -234,8 +238,8 @@ function partitionChangeFor(
   const cancelled = unregistered === true && partition.addingReplicas.includes(removed!)
     ? cancelReassignment(partition)
     : {};
-  // Does not cancel the reassignment if that would leave the ISR empty. Cancelling deletes the newly added replicas,
-  // and here they are the only in-sync replicas. An operator must decide.
+  // Cancelling a reassignment deletes the newly added replicas. If they are the only in-sync replicas, the reassignment
+  // is not cancelled, and an operator must decide what to do.
   const target = cancelled.isr?.length === 0 ? {} : cancelled;
   return partitionChange(partition, {
     ...target,

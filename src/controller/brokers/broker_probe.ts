@@ -88,11 +88,11 @@ export class BrokerProbes {
   }
 
   /**
-   * Decides whether a new broker process may replace an old process that still seems to be connected. Both processes
-   * have the same address and directories. `rival` is the connection of the new process.
+   * Decides whether a broker's new process may replace its old process, which still seems to be connected. Both
+   * processes have the same address and directories. `rival` is the connection of the new process.
    *
-   * Resolves to true if the old connection closes, or if the old process misses its heartbeats. The second check is
-   * needed because a dead connection can look open after a network failure.
+   * Resolves to true if the old connection closes, or if the old process stops sending heartbeats. The heartbeats are
+   * checked too, because a dead connection can look open after a network failure.
    */
   async givesWay(broker: BrokerImage, rival: ConnectionInfo): Promise<boolean> {
     const { platform: { clock, timers }, heartbeats, config } = this.#controller;

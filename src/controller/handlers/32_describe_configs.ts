@@ -1,6 +1,6 @@
 /**
- * DescribeConfigs (32) at a controller, for `kafka-configs --bootstrap-controller` (KIP-919). Controller-only nodes
- * also use the resource type BROKER.
+ * DescribeConfigs (32) at a controller, for `kafka-configs --bootstrap-controller` (KIP-919). A request for a node's
+ * configs uses the resource type BROKER, even if the node is only a controller.
  */
 
 import { topicNameProblem } from "../../core/topic_names.ts";

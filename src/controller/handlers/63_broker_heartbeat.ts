@@ -1,7 +1,9 @@
 /**
- * BrokerHeartbeat (63), versions 0 to 2: keeps a broker's session alive (KIP-631). The controller unfences a broker
- * once the broker has applied its own registration. It lets a broker stop once the broker leads no partitions. A
- * heartbeat also reports failed directories (KIP-858) and cordoned directories (KIP-1066).
+ * BrokerHeartbeat (63), versions 0 to 2: keeps a broker's session alive (KIP-631).
+ *
+ * - The controller unfences a broker after the broker has applied its own registration record.
+ * - The controller lets a broker stop when the broker no longer leads any partition.
+ * - A heartbeat also reports failed directories (KIP-858) and cordoned directories (KIP-1066).
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -126,10 +128,10 @@ function decide(controller: ControllerContext, at: PlanPoint, request: BrokerHea
 }
 
 /**
- * Whether a broker's shutdown must wait, because this new controller has not yet heard from all other brokers.
+ * Whether a broker's shutdown must wait, because this newly active controller has not yet heard from all other brokers.
  *
- * Another broker may have lost power, and some records, while no controller was active. That broker is still in the
- * ISR, so the shutdown could make it the leader.
+ * A silent broker may have lost records in a power failure while no controller was active. That broker is still in the
+ * ISR, so the shutdown could make it a leader.
  */
 function isTooEarlyToStop(
   { heartbeats }: ControllerContext,

@@ -14,8 +14,8 @@ export function isReassigning(partition: PartitionImage): boolean {
 /**
  * Builds the change that starts a reassignment to `replicas`, and cancels any running reassignment.
  *
- * A replica that the cancelled reassignment added is normally dropped. If it is in the ISR, the ELR or the last known
- * ELR, it may be the only replica with all records. It is then kept until the new replicas are in sync.
+ * Cancelling drops the replicas that the old reassignment added, except those in the ISR, the ELR or the last known
+ * ELR. Such a replica may be the only one with all records, so it stays until the new replicas are in sync.
  */
 export function startReassignment(partition: PartitionImage, replicas: readonly NodeId[]): PartitionTarget {
   const { addingReplicas, isr, elr, lastKnownElr } = partition;

@@ -1,9 +1,9 @@
 /**
  * Adds replicas to internal topics when the cluster grows.
  *
- * An internal topic is created on first use, with at most one replica per existing broker. In a cluster that started
- * with one broker, `__consumer_offsets` would otherwise stay on that broker alone. Losing that broker would lose all
- * groups.
+ * An internal topic is created on first use, with at most as many replicas as there are brokers. So a cluster that
+ * starts with one broker has a single replica of `__consumer_offsets`. Without more replicas, losing that broker would
+ * lose all groups.
  */
 
 import { replicaPlaces } from "../../metadata/machines.ts";

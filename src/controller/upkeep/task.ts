@@ -26,8 +26,8 @@ export interface UpkeepTask {
 }
 
 /**
- * Each metadata change restarts the delay before a task runs. So that constant changes cannot postpone the run forever,
- * the total wait is at most this many delays.
+ * Limits how long metadata changes can postpone a task. Each change restarts the task's delay, but the total wait is at
+ * most this number times the delay.
  */
 const MAX_DELAYS = 6;
 
@@ -83,8 +83,8 @@ export class TaskRunner {
     this.#isRunning = false;
     if (!this.#isActive) return;
     const nowMs = this.#controller.platform.clock.monotonicMs();
-    // A metadata change during this run may already have set `#dueMs`. Schedules the next run at the earliest of the
-    // three times.
+    // Schedules the next run after the shortest of three delays: the delay that the task returned, the task's regular
+    // interval, and the time until `#dueMs`. A metadata change during this run may have set `#dueMs`.
     this.#arm(Math.min(againMs ?? Infinity, this.#task.intervalMs(), Math.max(0, this.#dueMs - nowMs)));
   }
 }

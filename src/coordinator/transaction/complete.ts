@@ -6,7 +6,7 @@ import type { Transaction, TransactionShardState } from "./shard_state.ts";
 import { completed, isEnding } from "./transitions.ts";
 import type { MarkersWritten } from "./types.ts";
 
-/** The back-off before retrying a transaction's completion record that the log has rejected. */
+/** How long to wait before appending a transaction's completion record again, after the log has rejected the record. */
 const RETRY_MS = 1_000;
 
 /**

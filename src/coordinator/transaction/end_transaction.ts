@@ -51,8 +51,8 @@ function judge(current: TransactionState, request: EndTransactionRequest): Verdi
  */
 function judgeWithEpochs(current: TransactionState, request: EndTransactionRequest): Verdict {
   const { producerId, producerEpoch, isCommit } = request;
-  // Detects a retry after the producer epoch was exhausted: the transaction has ended, but the client has not received
-  // its new producer id.
+  // Detects a retried EndTxn whose first attempt used up the last producer epoch. That attempt ended the transaction
+  // and assigned a new producer id, but the client did not get the response.
   const isAfterLastEpoch = current.previousProducerId === producerId && isExhausted(producerEpoch) &&
     current.producerEpoch === 0;
   if (current.producerId !== producerId && !isAfterLastEpoch) return ErrorCode.INVALID_PRODUCER_ID_MAPPING;
@@ -64,7 +64,7 @@ function judgeWithEpochs(current: TransactionState, request: EndTransactionReque
   }
   if (!isCurrent) return ErrorCode.PRODUCER_FENCED;
   // No transaction is open. An abort is still allowed, because the client may not know whether its last requests opened
-  // one. The abort gives the client a new epoch, as usual.
+  // a transaction. Like any abort, it gives the client a new producer epoch.
   return isCommit ? ErrorCode.INVALID_TXN_STATE : "end";
 }
 

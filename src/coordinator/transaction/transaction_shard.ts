@@ -2,17 +2,16 @@
  * The transaction coordinator for one `__transaction_state` partition.
  *
  * It is a state machine without I/O. Each step takes an event and the time. It returns replies, log appends,
- * transaction markers to write, and the next deadline.
+ * transaction markers to write, and the next deadline. Requests, appends and the events "tick" and "unload" work as
+ * described in group_shard.ts.
  *
- * To load it, when this broker becomes the partition's leader:
+ * When this broker becomes the partition's leader, the caller must:
  * - Create a TransactionShard, and pass every record of the log to {@link TransactionShard.replay}, in order.
  * - Send the event "loaded" when all these records are committed. Until then, requests get
  *   COORDINATOR_LOAD_IN_PROGRESS.
  *
- * Requests, appends and the events "tick" and "unload" work as described in group_shard.ts.
- *
- * When a step returns `markers`:
- * - Send them to the leaders of the transaction's partitions. The coordinator epoch is the leader epoch of the
+ * When a step returns `markers`, the caller must:
+ * - Send the markers to the leaders of the transaction's partitions. The coordinator epoch is the leader epoch of the
  *   `__transaction_state` partition.
  * - Retry until each partition has its marker or no longer exists.
  * - Report the finished partitions in one or more "markersWritten" events.
@@ -21,9 +20,9 @@
  *
  * The responses match those of Kafka 4.4, with these differences:
  * - A request waits briefly if its transaction is changing state. Kafka returns CONCURRENT_TRANSACTIONS at once.
- * - A transactional id is not kept if the log rejects its first record.
+ * - A new transactional id is forgotten if the log rejects the id's first record.
  * - A request from a fenced producer is rejected without aborting the transaction of the newer producer.
- * - If a request times out while its record is in flight, the state change stays pending. It does not count as failed.
+ * - If a request times out while its record is being replicated, the state change stays pending instead of failing.
  */
 
 import { assert } from "../../core/assert.ts";

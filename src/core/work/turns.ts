@@ -57,10 +57,11 @@ export class Turns {
   }
 
   /**
-   * Detects blocking of the event loop that no recorded work explains. A periodic timer must call this method, with its
-   * due time `dueMs` and its actual time `nowMs`.
+   * Detects that unrecorded work has blocked the event loop. A periodic timer must call this method. `dueMs` is when
+   * the timer should have fired, and `nowMs` is when it did fire.
    *
-   * The longest period between these two times without recorded work is recorded under the name "unknown".
+   * The method finds the longest part of that delay in which no recorded work ran, and records it under the name
+   * "unknown".
    */
   explain(dueMs: number, nowMs: number): void {
     let explainedToMs = dueMs;

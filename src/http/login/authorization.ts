@@ -73,7 +73,10 @@ export class Authorization {
     };
   }
 
-  /** Wraps the response; a streaming response ends as soon as the user is deleted or loses the permission. */
+  /**
+   * Wraps a streaming response so that it ends when the user is deleted or loses a needed permission. Other responses
+   * are returned unchanged.
+   */
   #endingWith(response: Response, client: Client, needs: readonly Need[]): Response {
     if (!isEventStream(response) || response.body === null) return response;
     const { metadata, digestOf, allows } = this.#parts;

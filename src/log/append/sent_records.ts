@@ -109,8 +109,8 @@ export class SentRecords implements SoundRecords {
   }
 
   /**
-   * Continues to check the encoding of the batch's records. Stops when the total number of checked records reaches
-   * `count`.
+   * Checks the encoding of the next records in the batch. Resumes where the previous call stopped, and stops when
+   * `count` records have been checked in total.
    */
   #pass(bytes: Uint8Array, count: number, { batch }: Wanted): AppendRefused | null {
     const walk = this.#walk;

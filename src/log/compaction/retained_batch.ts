@@ -197,7 +197,8 @@ export class BatchFilter {
 
   /**
    * Builds a batch with only the retained records. Their bytes can be copied unchanged, because the batch keeps its
-   * base offset and base timestamp. The next batch reuses the memory.
+   * base offset and base timestamp. The result is valid only until the next batch is filtered, which reuses the same
+   * buffer.
    */
   #withKept(batch: BatchView, payload: Uint8Array): BatchView | Promise<BatchView> {
     const kept = this.#kept;
@@ -230,11 +231,12 @@ export class BatchFilter {
   }
 
   /**
-   * Returns an empty batch with the offsets and leader epoch of `batch`. Compaction keeps such an empty batch in two
+   * Returns an empty batch with the offsets and leader epoch of `batch`. Compaction leaves an empty batch in two
    * places:
-   * - At the start of a leader epoch. Replicas that copy the log later learn from this batch where the epoch begins.
-   *   They need that offset to detect divergence (KIP-101).
-   * - At the end of a segment. Otherwise the records that compaction removed there would look like lost records.
+   *
+   * - At the start of a leader epoch, so that new replicas can see where the epoch begins. They need that offset to
+   *   detect divergence (KIP-101).
+   * - At the end of a segment, so that records removed by compaction do not look like lost records.
    */
   static placeOf(batch: BatchView): BatchView {
     if (batch.recordsCount === 0 && batch.producerId < 0) return batch;
@@ -368,8 +370,8 @@ function horizonOf(batch: BatchView): number | undefined {
 }
 
 /**
- * Keeps an undecodable batch unchanged. Its checksum is correct, so the producer wrote it like this, and consumers
- * cannot read it either.
+ * Keeps a batch unchanged if its records cannot be decoded. The batch's checksum is correct, so the batch is not
+ * damaged: the producer wrote invalid records.
  */
 function unreadable(error: unknown, batch: BatchView): BatchView {
   if (error instanceof DecodeError) return batch;
@@ -392,8 +394,8 @@ function withHorizon(batch: BatchView, deleteHorizonMs: number): BatchView {
 }
 
 /**
- * Returns the options for rebuilding `batch` with a delete horizon, the time from which its tombstones or its marker
- * may be removed.
+ * Returns the options for rebuilding `batch` with a delete horizon. After the delete horizon, compaction may remove the
+ * batch's tombstones or transaction marker.
  */
 function optionsOf(batch: BatchView, deleteHorizonMs: number): BatchOptions {
   return { ...headerOf(batch), compression: compressionOf(batch), deleteHorizonMs };

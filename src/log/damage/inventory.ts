@@ -39,8 +39,8 @@ export interface Holdings extends SavedDamage {
    */
   readonly open: { readonly baseOffset: number; readonly writtenTo: number } | null;
   /**
-   * The checksum of each segment's aborted-transaction index, if the segment has such an index. The checksum for the
-   * segment `open` is updated only at a clean shutdown.
+   * The checksums of the segments' aborted-transaction indexes. Segments without such an index are not listed. The
+   * checksum of the open segment is updated only at a clean shutdown.
    */
   readonly aborted: readonly { readonly baseOffset: number; readonly crc: number }[];
 }
@@ -137,11 +137,11 @@ export class Inventory {
       this.#saved = holdings;
     } catch (error) {
       if (!(error instanceof DiskError && error.code === "no-space")) throw error;
-      // The disk is too full to save the inventory. Retention cannot free space while the file is outdated, so the file
-      // is removed.
+      // The disk is too full to save the inventory. An outdated inventory file would keep retention from freeing space,
+      // so the file is removed.
       //
-      // A damaged log is the exception and keeps its old file, because removing the file would hide the damage. At
-      // worst, the old file reports too much damage.
+      // A damaged log keeps its outdated file, because removing the file would hide the damage. At worst, that file
+      // reports more damage than there is.
       if (holdings.ranges.length > 0 || holdings.expectedEnd > 0) return;
       disk.remove(path);
       await disk.syncDirectory(directory);
@@ -158,8 +158,8 @@ export class Inventory {
     const aborted = (this.#isClosing ? list : settled)
       .map(({ baseOffset, abortedTxns }) => ({ baseOffset, crc: abortedTxns?.crc ?? 0 }))
       .filter(({ crc }) => crc !== 0);
-    // Keeps the index checksum that was saved for the open segment at the last shutdown. Without it, the new inventory
-    // would differ from the file, and the file would be rewritten at every start.
+    // The inventory file may hold an index checksum for the open segment, saved at the last shutdown. That checksum is
+    // copied here. Otherwise the inventory would differ from its file, and the file would be rewritten at every start.
     const ofOpen = this.#isClosing ? [] : this.#saved?.aborted.filter((one) => one.baseOffset === baseOffset);
     return {
       closed: settled.map(({ baseOffset, sizeBytes }) => ({ baseOffset, sizeBytes })),

@@ -10,8 +10,8 @@ import type { OffsetRange } from "./integrity.ts";
 /**
  * The timestamp that identifies a placeholder batch (an empty batch that stands in for lost records).
  *
- * Time-based retention sees this timestamp as expired. So a placeholder is deleted once an operator has accepted the
- * loss and all earlier records are deleted.
+ * The timestamp is so old that time-based retention never keeps a placeholder for its age. Retention deletes the
+ * placeholder after an operator has accepted the loss and all earlier records are deleted.
  */
 const TIMESTAMP_MS = 0;
 

@@ -52,8 +52,8 @@ export function checkOffsetIndex(entries: readonly OffsetIndexEntry[], onWrong: 
 export function checkTimeIndex(entries: readonly TimeIndexEntry[], onWrong: OnWrongEntry): IndexCheck {
   let next = 0;
   let largest: Long = -1;
-  // Like `largest`, but ignores batches that compaction has emptied. Kafka indexes such batches and Sluice does not, so
-  // an index entry may match either value.
+  // The largest timestamp so far, not counting batches that compaction has emptied. Kafka's time index includes empty
+  // batches, but Sluice's does not. So a correct entry may equal either this value or `largest`.
   let largestOfRecords: Long = -1;
   const compare = ({ timestamp, offset }: TimeIndexEntry) => {
     if (timestamp !== largest && timestamp !== largestOfRecords) {

@@ -103,8 +103,11 @@ class Verification {
   /** The exclusive upper limit for offsets in this segment. */
   readonly #endOffset: number;
   /**
-   * The previous batch, if there was an offset gap before it; otherwise null. `from` is the first offset of the gap.
-   * The gap may be real, or the batch may have a corrupt base offset. The next batch will show which.
+   * The previous batch, if it seems to follow a gap in the offsets; otherwise null. `from` is the first offset of the
+   * gap.
+   *
+   * Either the gap is real, or the batch has a corrupt base offset. The offsets of the next batch decide between the
+   * two.
    */
   #early: { readonly batch: BatchOffsets; readonly position: number; readonly from: number } | null = null;
   readonly #misplaced = new MisplacedBatches();
@@ -133,8 +136,8 @@ class Verification {
       counts.bytes = before + reader.readBytes;
     } while (await reader.more());
     counts.bytes = before + size;
-    // Reports the batches with wrong offsets that are not reported yet. Missing records at the end of the log are found
-    // later, by comparing the log end with the high watermark.
+    // Reports the remaining batches with wrong offsets. This step does not detect missing records at the end of the
+    // log. A later check finds those by comparing the log end offset with the high watermark.
     this.#tellMisplaced(this.#options.endOffset ?? Math.max(this.#nextOffset, this.#misplaced.endOffset));
     // Skips the final index checks after damage, because the indexes may correctly refer to batches beyond the damage.
     if (!this.#isCut) { for (const check of this.#checks) check.onEnd(); }
@@ -188,8 +191,8 @@ class Verification {
   }
 
   /**
-   * Decides whether the offset gap before the previous batch was real. If the current batch continues with the offsets
-   * from before the gap, there was no gap, and the previous batch has a corrupt base offset.
+   * Checks a batch that seemed to follow a gap in the offsets, now that the next batch is known. If the next batch
+   * continues from the offsets before the gap, the gap is not real. The checked batch then has a corrupt base offset.
    */
   #checkEarly(followingOffset: number): void {
     if (this.#early === null) return;
@@ -210,8 +213,10 @@ class Verification {
   }
 
   /**
-   * Reports the collected batches that have wrong offsets. A batch that only repeats offsets of other batches gets a
-   * note. It is reported as damage if records may be missing. `to` is the base offset of the next correct batch.
+   * Reports the collected batches that have wrong offsets. `to` is the base offset of the next correct batch.
+   *
+   * A batch is reported as damage if records may be missing. If the batch only duplicates the offsets of other batches,
+   * it is reported as a note instead.
    */
   #tellMisplaced(to: number): void {
     const { report } = this.#options;

@@ -119,8 +119,9 @@ export class FutureLogs {
   }
 
   /**
-   * Called when a partition is deleted. Removes the files that a move has left: the unfinished copy, or the old log.
-   * The removal cannot wait, because a new partition with the same name may be created in the same data directory.
+   * Called when a partition is deleted. Removes any files from a move of that partition: the unfinished copy, or the
+   * old log. They are removed at once, because a new partition with the same name may be created in the same data
+   * directory.
    */
   forget(name: string): void {
     this.drop(name);
@@ -144,8 +145,8 @@ export class FutureLogs {
   }
 
   /**
-   * Returns true if the copy can replace `current` now. If the log is moving back to a data directory that it recently
-   * left, the copy must wait until the old log in that directory is removed.
+   * Returns true if the copy can replace the log `current` now. The copy must wait if its data directory still holds an
+   * old log of this partition from an earlier move.
    */
   isReady(current: PartitionLog): boolean {
     const copy = this.#copies.get(current.name);
@@ -161,8 +162,8 @@ export class FutureLogs {
     const logs = this.#logs;
     const next = this.#copies.get(current.name)!;
     const [from, disk] = [logs.directoryOf(current), logs.diskOf(current)];
-    // Writes a marker file into the old directory. For a short time, the old and the new directory have the same name.
-    // After a crash in that time, the marker shows which directory is the old one.
+    // After the rename below, two data directories briefly hold a log with the same name. If the broker crashes in that
+    // time, this marker file shows which log is the old one.
     const marker = join(current.directory, MOVED_MARKER);
     disk.open(marker, { create: true }).close();
     try {
@@ -180,8 +181,8 @@ export class FutureLogs {
   }
 
   /**
-   * Removes the old log after a move. Before that, it waits for the new log to be flushed, so that no durable record is
-   * lost. It also gives running reads of the old log time to end.
+   * Removes the old log after a move. First waits until the new log is flushed, so that no durable record is lost. Then
+   * waits briefly, so that running reads of the old log can finish.
    */
   async #leave(
     current: PartitionLog,

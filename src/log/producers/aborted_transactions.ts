@@ -7,7 +7,8 @@ import type { PartitionLog } from "../partition_log.ts";
  * Returns the aborted transactions that have records between `offset` and `read.endOffset`, ordered by their last
  * offset.
  *
- * `read.endOffset` is accessed only if the log has aborted transactions, because its getter may have to scan batches.
+ * `read.endOffset` may be a getter that has to scan batches. This function reads it only if the log has aborted
+ * transactions.
  */
 export function abortedTransactions(
   log: PartitionLog,
@@ -25,8 +26,9 @@ export function abortedTransactions(
     for (let at = abortedTxns.ceiling(offset); at < abortedTxns.count; at++) {
       const entry = abortedTxns.at(at);
       if (entry.firstOffset < endOffset) found.push(entry);
-      // Stops early if possible. `lastStableOffset` was recorded at this abort, so the transactions of all later
-      // entries begin at or after it. If it is beyond the range of the read, none of them can match.
+      // `entry.lastStableOffset` is the last stable offset at the time of this abort. Every transaction that was
+      // aborted later begins at or after that offset. So once that offset reaches `endOffset`, no later entry can
+      // match.
       if (entry.lastStableOffset >= endOffset) return found;
     }
   }

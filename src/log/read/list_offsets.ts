@@ -53,8 +53,9 @@ export function offsetOfMaxTimestamp(log: PartitionLog): Promise<TimestampSearch
       log,
       (segment) => isCut(segment) ? largestOfRecords(log, segment) : waitFor(largestTimestamp(log, segment)),
     );
-    // "gone" means that the time index has a timestamp that no record has. Kafka creates such entries for batches that
-    // compaction has emptied. The search is then repeated on the records, without the index.
+    // "gone" means that no record has the timestamp that was found in the time index. Kafka writes such index entries
+    // for batches that compaction has emptied. In that case, the search runs again and reads the records instead of the
+    // index.
     if (found !== "gone") return found;
     const again = yield* findLargest(log, (each) => largestOfRecords(log, each));
     return again === "gone" ? null : again;
@@ -82,10 +83,11 @@ function* findLargest(
 }
 
 /**
- * Runs the timestamp lookup `find`. Returns "storage-error" after a disk error, or if damaged records could hide the
- * correct result.
+ * Runs the timestamp lookup `find`. Returns "storage-error" after a disk error, or if the correct result could be in a
+ * damaged part of the log.
  *
- * Set `isFirstMatch` if the lookup wants the first matching record. Damage after that record is then ignored.
+ * Set `isFirstMatch` if `find` looks for the first matching record. Damage after that record cannot change the result,
+ * and is ignored.
  */
 async function search(
   log: PartitionLog,

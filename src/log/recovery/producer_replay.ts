@@ -69,11 +69,11 @@ function loadNewestSnapshot(
 
 /**
  * Rebuilds `producers` up to the offset `to`, and builds missing aborted-transaction indexes. Returns the offset of the
- * snapshot that it started from. Throws DiskError.
+ * snapshot from which the replay started. Throws DiskError.
  *
- * - Batches below the log start offset are replayed if they still exist. They determine a producer's next sequence
- *   number.
- * - A snapshot from before the first segment is ignored, because the batches that follow the snapshot are gone.
+ * - The replay includes batches below the log start offset that are still on disk, because they determine a producer's
+ *   next sequence number.
+ * - A snapshot that is older than the first segment is ignored, because the batches between the two are gone.
  */
 export function* rebuildProducers(
   context: LogContext,

@@ -5,8 +5,8 @@
  */
 
 /**
- * Returns the largest size limit per log for which all logs together fit into `budget` (max-min fairness). Returns
- * Infinity if the sum of `sizes` already fits.
+ * Returns a size limit that applies to every log. It is the highest limit at which all logs together fit into `budget`
+ * (max-min fairness). Returns Infinity if the sum of `sizes` already fits.
  */
 export function fairCap(sizes: readonly number[], budget: number): number {
   const ascending = [...sizes].sort((a, b) => a - b);
@@ -29,7 +29,9 @@ export interface SharedLog {
 
 /**
  * Returns the size limit in bytes of each log on one disk, in the order of `logs`; Infinity for a log without a limit.
- * The limit satisfies two percentages of the disk: one for all logs of the node, and one for the log's topic.
+ *
+ * The limits keep all logs together within `disk.percent` of the disk, and the logs of each topic within that topic's
+ * percentage.
  */
 export function diskShares(
   logs: readonly SharedLog[],

@@ -11,8 +11,8 @@ import { enforceRetention } from "./retention.ts";
 import { RetentionClock } from "./retention_clock.ts";
 
 /**
- * The minimum number of segments that must fit into a log's disk space limit; the segment size is reduced to achieve
- * this. Retention removes only whole segments, so large segments would make it too coarse.
+ * The segment size is reduced so that at least this many segments fit into a log's disk space limit. Retention removes
+ * only whole segments, so with larger segments it would remove too much at once.
  */
 const SEGMENTS_PER_SHARE = 8;
 const MIN_SEGMENT_BYTES = 64 * 1024;

@@ -29,8 +29,8 @@ export class SegmentPool {
   /** The buffer pool for reads of segment files. */
   readonly readBuffers = new ReadBuffers();
   /**
-   * The maximum number of concurrent flushes, and also of concurrent reads. Each flush or read keeps a file open, so
-   * without this limit the pool could exceed its limit of open files.
+   * How many flushes may run at the same time. The same limit applies separately to reads. Each flush or read keeps a
+   * file open, so too many of them would exceed the pool's maximum of open files.
    */
   readonly maxAtOnce: number;
   readonly flushes: LimitedRuns;
@@ -84,7 +84,8 @@ export class SegmentPool {
   }
 
   #makeRoom(newcomer: Poolable): void {
-    // Limits the eviction sweep to two visits per segment. The first visit may only clear the segment's `used` flag.
+    // Visits each segment at most twice. A recently used segment needs two visits: the first clears its `used` flag,
+    // and the second evicts it.
     let looks = this.#holders.size * 2;
     for (const [segment, indexBytes] of this.#holders) {
       const full = this.#holders.size > this.#limits.maxOpenFiles ||

@@ -67,8 +67,8 @@ export class TimeIndex {
   }
 
   /**
-   * Returns an offset up to which all records are older than `timestamp`. A search for the first record at or after
-   * `timestamp` can begin at that offset.
+   * Returns the offset at which to start searching for the first record at or after `timestamp`. All records before the
+   * returned offset are older than `timestamp`.
    */
   offsetBefore(timestamp: Long): number {
     const older = partitionPoint(this.count, (entry) => this.timestampAt(entry) < timestamp);

@@ -229,9 +229,11 @@ export class ClientListeners {
     const { name, advertised, protocol } = listener;
     const endpoint = endpointOf(listener, this.addresses.get(name)!, this.#context.hostName);
     this.#open.set(name, listener);
-    // A plaintext listener without a configured advertised address gets no entry here. It advertises the IP address
-    // that each client connected to. A TLS listener always needs a fixed host name, because clients check the
-    // certificate against that name.
+    // A plaintext listener without a configured advertised address is not added to `advertised`. Instead, each client
+    // is told the IP address that it connected to.
+    //
+    // A TLS listener is always added. It needs a fixed host name, because clients check the certificate against that
+    // name.
     if (advertised !== null || protocol.endsWith("SSL")) this.advertised.set(name, endpoint);
     else this.advertised.delete(name);
   }

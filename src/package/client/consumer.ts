@@ -43,8 +43,9 @@ const OPTIONS: Readonly<Record<keyof ConsumeOptions, Rule>> = {
   signal: SIGNAL,
 };
 /**
- * How often the consumer commits and handles rebalances between two records, in milliseconds. Without this, a slow
- * application would delay both until it had processed all records of a fetch.
+ * While the application processes the records of one fetch, the consumer commits and handles rebalances at this
+ * interval, in milliseconds. Otherwise a slow application would delay commits and rebalances until the end of the
+ * fetch.
  */
 const KEEP_UP_MS = 250;
 
@@ -93,8 +94,8 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     const { clock } = this.#cluster.options;
     const { signal } = this.#options;
     let isInBody = false;
-    // On abort, closes the consumer at once, unless the application is processing a record. In that case the consumer
-    // closes after that record, so that the last commit includes it.
+    // An abort signal closes the consumer at once. But if the application is processing a record, the consumer closes
+    // only after that record, so that the last commit includes the record.
     const stopListening = onAbort(signal, () => void (isInBody || this.close()));
     try {
       const reader = await this.#open();

@@ -1,11 +1,11 @@
 /**
- * Linux system calls that avoid copies which the runtimes' own functions make. They send from a file to a socket, and
- * receive from a socket directly into the target buffer.
+ * Linux system calls that move socket data with fewer copies than the runtimes' own functions. They send from a file to
+ * a socket, and receive from a socket directly into the target buffer.
  *
  * The calls never block: sockets are non-blocking, and file data is sent only if it is in the page cache.
  *
- * The calls may be unavailable, if {@link loadLibc} or the kernel lacks support. Every file range is then reported as
- * not cached, so callers never use sendfile.
+ * If {@link loadLibc} or the kernel does not support the calls, this module reports that no file data is in the page
+ * cache. Callers then never use sendfile.
  */
 
 import process from "node:process";
@@ -111,8 +111,8 @@ const RENO = new TextEncoder().encode("reno");
 /**
  * Turns off TCP pacing for a connection within this machine.
  *
- * Congestion controls such as BBR pace the sender: they limit its rate to the estimated bandwidth. On a local
- * connection, that estimate reflects only scheduling delays. Pacing then has no benefit, and its timers cost time.
+ * With pacing, congestion control algorithms such as BBR limit the sender's rate to the estimated bandwidth. On a local
+ * connection, that estimate measures only scheduling delays. So pacing has no benefit there, and its timers cost time.
  */
 export function sendUnpaced(socket: number): void {
   available()?.setsockopt(socket, IPPROTO_TCP, TCP_CONGESTION, RENO, RENO.length);

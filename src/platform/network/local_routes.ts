@@ -27,8 +27,9 @@ export function localRoute({ host, port }: Address, bound: Address): LocalRoute 
 /**
  * Wraps a platform so that connections and datagrams to an advertised address go to the local address in `routes`.
  *
- * On such a connection, the TLS certificate may contain any host name that this machine advertises. Requiring the exact
- * name would often fail: by default a controller advertises the machine's host name, which certificates rarely contain.
+ * On such a connection, TLS accepts a certificate for any host name that this machine advertises. An exact match would
+ * often fail, because by default a controller advertises the machine's host name, and certificates rarely contain that
+ * name.
  */
 export function withLocalRoutes(platform: Platform, routes: () => readonly LocalRoute[]): Platform {
   const localOf = (address: Address) =>

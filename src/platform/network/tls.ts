@@ -35,7 +35,10 @@ export interface Tls {
   context(material: TlsMaterial): Promise<TlsContext>;
 }
 
-/** Whether clients must present a certificate. If a client presents one, it must be valid in any case. */
+/**
+ * Whether clients must present a certificate. With "requested", a client may omit the certificate, but an invalid
+ * certificate is still rejected.
+ */
 export type ClientAuth = "none" | "requested" | "required";
 
 /** The TLS settings of a listener. */
@@ -50,8 +53,8 @@ export interface TlsClientSide {
   /** Whether the server's certificate must contain the host name that the client connects to. */
   readonly checksHost: boolean;
   /**
-   * The host names to accept instead of the connected host's name. The certificate must contain one of them. Used when
-   * a connection goes to a local address instead of the advertised address.
+   * If set, the server's certificate must contain one of these host names, instead of the name that the client connects
+   * to. This is needed when the client connects to a local address instead of the advertised address.
    */
   readonly hosts?: readonly string[];
 }

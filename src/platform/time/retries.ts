@@ -29,10 +29,7 @@ export class Retries {
     this.#startMs = platform.clock.monotonicMs();
   }
 
-  /**
-   * Whether the next attempt would begin within `timeoutMs` of this object's creation. The back-off before the attempt
-   * is included.
-   */
+  /** Whether the next attempt, after its back-off, would begin at most `timeoutMs` after this object was created. */
   isWithin(timeoutMs: number): boolean {
     return this.#platform.clock.monotonicMs() + this.#nextWaitMs() - this.#startMs <= timeoutMs;
   }

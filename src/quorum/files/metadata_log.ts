@@ -83,8 +83,8 @@ export class MetadataLog {
       logStartOffset: 0,
       highWatermark: 0,
     });
-    // Syncs the parent directory to make the log directory's entry durable. On a node without partitions, no other code
-    // syncs the parent.
+    // Syncs the data directory, so that a crash cannot lose the log directory inside it. On a node without partitions,
+    // no other code syncs the data directory.
     await disk.syncDirectory(options.dataDirectory);
     if (log.topicId === null) await log.saveTopicId(METADATA_TOPIC_ID);
     const opened = new MetadataLog(log, snapshots, isNew);
@@ -96,10 +96,11 @@ export class MetadataLog {
   }
 
   /**
-   * Whether the log continues a snapshot: it contains the snapshot's last record, or starts at the snapshot's end.
+   * Whether the log follows on from the given snapshot. It does if it contains the snapshot's last record, or starts at
+   * the snapshot's end.
    *
-   * This can be false after a crash. A follower stores the leader's snapshot first and deletes its old log afterwards.
-   * A crash in between leaves the old log, which may be too short or may have diverged.
+   * A follower stores the leader's snapshot first and deletes its old log afterwards. After a crash between these two
+   * steps, the old log may be too short or may have diverged, and the result is false.
    */
   async #leadsTo({ offset, epoch }: OffsetAndEpoch): Promise<boolean> {
     if (this.endOffset < offset) return false;
@@ -232,8 +233,8 @@ export class MetadataLog {
   }
 
   /**
-   * Deletes all but the two newest snapshots, and the records that the older of the two covers. The records between the
-   * two snapshots are kept, so that a slightly lagging follower can catch up without a snapshot.
+   * Keeps the two newest snapshots and deletes the others. Also deletes the log records before the older kept snapshot.
+   * The later records stay, so that a slightly lagging follower can catch up without a snapshot.
    *
    * Returns the new log start offset, or null if it has not changed.
    */

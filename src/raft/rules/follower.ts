@@ -225,8 +225,8 @@ export function followHighWatermark(replica: Replica, leaderHighWatermark: Offse
 }
 
 /**
- * A leader counts as silent after `fetchMaxWaitMs` times this factor without a response. If most nodes also report the
- * leader as unreachable, a follower then acts without waiting for the full fetch timeout.
+ * A leader counts as silent if it has not responded for `fetchMaxWaitMs` multiplied by this factor. A follower gives up
+ * on a silent leader before the fetch timeout if most nodes also report the leader as unreachable.
  */
 const SILENCE_FACTOR = 1.5;
 /**
@@ -244,11 +244,11 @@ export function silenceMs({ fetchMaxWaitMs }: Pick<RaftConfig, "fetchMaxWaitMs">
 }
 
 /**
- * Returns the time at which this follower stops waiting for a leader that gossip reports as unreachable for most nodes.
- * Returns Infinity if there is no such report.
+ * Returns when this follower gives up on a leader that most nodes report as unreachable through gossip. Returns
+ * Infinity if they do not report that.
  *
- * Each response from the leader postpones this time. The leader may be healthy, with a firewall blocking only its
- * gossip traffic.
+ * Each response from the leader postpones this time, because the reports may be wrong: a firewall may block only the
+ * leader's gossip traffic.
  */
 function silentLeaderMs(replica: Replica): number {
   if (!replica.unreachable.has(replica.leaderId)) return Infinity;
@@ -310,10 +310,10 @@ export function pollLeaderSearch(replica: Replica): void {
 }
 
 /**
- * Returns the time at which the search for the leader stops waiting for node `id` and asks another node.
+ * Returns when the search for the leader stops waiting for a response from node `id` and asks another node.
  *
- * An observer waits only briefly. A voter waits for the full request timeout, because an unanswered request to a node
- * would prevent it from sending a vote request to that node.
+ * An observer waits only briefly. A voter waits for the full request timeout. It cannot send a vote request to a node
+ * while an earlier request to that node is unanswered.
  */
 function heldUntilMs({ peers, canStand }: Replica, id: NodeId): number {
   return canStand ? peers.readyAtMs(id) : peers.heldUntilMs(id);
@@ -327,8 +327,8 @@ function searchTargets(
   const others = otherVoters(replica);
   // Prefers reachable voters, because a request to an unreachable voter would delay the search until it times out.
   const reachable = others.filter(({ id }) => !unreachable.has(id));
-  // If its requests to all reachable voters have failed, an observer also tries the voters marked as unreachable. That
-  // mark may be out of date.
+  // A voter that is marked as unreachable may be reachable again. So an observer also tries these voters once its
+  // requests to all other voters have failed.
   const isHopeful = reachable.some(({ id }) => canStand || !peers.hasFailed(id, nowMs));
   return [
     ...(isHopeful ? reachable : others),

@@ -2,8 +2,8 @@
  * Holds fetch requests at the leader until they time out or there is something to return: records, a truncation, a
  * snapshot or a newer high watermark (KIP-1166).
  *
- * A hundred brokers may be waiting. So the leader goes through all waiting fetches only after an event that affects
- * them all, such as an append.
+ * Checking every held fetch is costly, because a hundred brokers may be waiting. The leader checks them all only after
+ * an event that affects them all, such as an append.
  */
 
 import { NONE, NOT_LEADER_OR_FOLLOWER } from "../error_codes.ts";
@@ -32,7 +32,10 @@ export class HeldFetches {
     return this.#earliestMs;
   }
 
-  /** Holds a fetch until the next check. An older fetch of the same replica gets an empty response. */
+  /**
+   * Holds a fetch until {@link answerDue} responds to it. If an older fetch of the same replica is still held, that
+   * fetch gets an empty response.
+   */
   hold(replica: Replica, token: number, request: FetchRequest): void {
     const text = keyText(request.replicaKey);
     const older = this.#held.get(text);

@@ -53,17 +53,14 @@ export class Replica {
   /** Nodes that most of the others cannot reach. */
   unreachable: ReadonlySet<NodeId> = new Set();
   /**
-   * The time of the last response from the leader of {@link heardEpoch}. Until the first response arrives, it is the
-   * time at which this replica learned of that leader.
+   * When this replica last got a response from the leader of {@link heardEpoch}. Before the first response, the value
+   * is the time at which this replica learned of that leader.
    */
   leaderHeardMs = 0;
   heardEpoch: LeaderEpoch = NO_EPOCH;
   /** The time at which this process last resumed after a pause. */
   resumedMs = -Infinity;
-  /**
-   * A follower starts a pre-vote when its leader seems unreachable. This is the earliest time at which it may do so
-   * again.
-   */
+  /** The earliest time at which a follower may start another pre-vote because its leader seems unreachable. */
   nextDoubtMs = 0;
 
   nowMs = 0;
@@ -124,8 +121,10 @@ export class Replica {
   /**
    * Asks the caller of this state machine to write the file `quorum-state`.
    *
-   * The write happens before all later effects, because a server may respond only after its term and vote are durable
-   * (Raft section 5.1). Consecutive writes are merged, so that a single-node cluster syncs only once at startup.
+   * The caller must finish the write before it performs any later action. A server may respond only after its term and
+   * vote are durable (Raft section 5.1).
+   *
+   * Consecutive writes are merged, so that a single-node cluster syncs only once at startup.
    */
   persist(): void {
     const state = { leaderId: this.leaderId, leaderEpoch: this.epoch, votedKey: this.votedKey };
@@ -139,8 +138,8 @@ export class Replica {
     let first = this.effects.length;
     while (first > 0 && isPrivate(this.effects[first - 1]!)) first--;
     const replaced = this.effects.splice(first);
-    // If a `leaderChanged` effect was removed together with the older writes, it will never be delivered. Resetting
-    // `#announced` makes `announceLeader` emit it again.
+    // Merging the writes may also have removed a pending `leaderChanged` effect. Resetting `#announced` makes
+    // `announceLeader` emit that effect again.
     if (replaced.some(({ type }) => type === "leaderChanged")) this.#announced = "";
     this.emit({ type: "persist", state });
   }

@@ -1,6 +1,6 @@
 /**
- * The voter sets and kraft.version values in the log (KIP-853). The newest of each applies, even if it is not committed
- * yet.
+ * Tracks the voter sets and kraft.version values in the log (KIP-853). The newest voter set and the newest version take
+ * effect at once, even before they are committed.
  */
 
 import { type NodeId, type Offset, offset } from "../../core/ids.ts";
@@ -77,10 +77,10 @@ export class VoterHistory {
   }
 
   /**
-   * Whether the replica is a voter, or was one before a change that may still be uncommitted.
+   * Whether the replica is a voter, or was removed from the voters by a change that may not be committed yet.
    *
-   * Such a replica may still become a candidate. Until its removal is committed, it may be the only replica with a log
-   * that can win an election (Raft thesis section 4.2.2).
+   * A removed voter may become a candidate until its removal is committed. Its log may be the only log that is recent
+   * enough to win an election (Raft thesis section 4.2.2).
    */
   mayNeed(key: ReplicaKey): boolean {
     return this.#sets.some(({ voters }) => voters.some((voter) => sameReplica(voter, key)));
@@ -105,8 +105,8 @@ export class VoterHistory {
   }
 
   /**
-   * Replaces all voter sets and kraft.version values with those of a snapshot. The snapshot of a static quorum has
-   * neither; the configured values are then kept.
+   * Replaces all voter sets and kraft.version values with those of a snapshot. In a static quorum, a snapshot contains
+   * no voter set and no kraft.version, so the configured values are kept.
    */
   installSnapshot(voters: VotersAt | null, version: KRaftVersionAt | null): void {
     this.#sets = voters === null ? this.#sets.filter(({ offset }) => offset < 0) : [voters];

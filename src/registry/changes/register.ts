@@ -76,12 +76,12 @@ export async function register(request: SentSchema, basis: Basis): Promise<Decis
 }
 
 /**
- * Returns the existing versions that a schema is compared with, to see whether it is already registered. They depend on
- * the requested `version`:
+ * Returns the versions to search when checking whether a schema is already registered. The result depends on the
+ * `version` in the request:
  *
- * - null: all versions.
- * - -1: the newest version.
- * - any other number: that version in import mode, otherwise none.
+ * - If it is null, all versions.
+ * - If it is -1, the newest version.
+ * - If it is any other number, that version in import mode, and no version in other modes.
  */
 function comparableTo(
   version: number | null,
@@ -156,8 +156,8 @@ function stored(
 }
 
 /**
- * Returns the subject's older, soft-deleted versions that have the same id as this new version. They can be removed.
- * Versions that other schemas refer to are left out.
+ * Returns the old versions that can be removed because this new version replaces them. They are the subject's earlier,
+ * soft-deleted versions with the same schema id. A version is left out if another schema refers to it.
  */
 function replacedBy({ subject, version, id }: StoredSchema, state: RegistryState): readonly StoredSchema[] {
   return state.versions(subject, "only").filter((one) =>

@@ -24,7 +24,7 @@ export async function withTags(
   const hasFormer = areInherited && previous?.schemaType === sent.schemaType;
   const inherited = hasFormer ? await refusing(basis.schemas.stored(previous, basis.state).tags()) : [];
   const schema = await refusing(parsed.withTags({ toAdd, toRemove, inherited }));
-  // A tag change without a version number gets `version` -1, which means "the next version". The registry then writes
-  // the actual number into the new version's metadata.
+  // If the request changes tags but has no version number, `version` is set to -1. For -1, the registry assigns the
+  // next free number and writes that number into the schema's metadata.
   return { ...sent, schema, version: sent.version ?? (toAdd.length + toRemove.length > 0 ? -1 : null) };
 }

@@ -76,7 +76,10 @@ export async function* outcomesOf(
   }
 }
 
-/** Runs one job on the first items of `items`, and returns their outcomes. Always completes at least one item. */
+/**
+ * Runs one job, which processes one or more items from the start of `items`. Returns the outcomes of the processed
+ * items.
+ */
 async function runJob(items: readonly Item[], task: ItemTask, party: string): Promise<Outcome[]> {
   if (task.kind === "decode" && items[0]!.bytes.length > task.maxJsonBytes) {
     return [{

@@ -52,9 +52,9 @@ export interface Use<Found> {
   readonly found: Found;
   readonly isForeign: boolean;
   /**
-   * Set if the data may be a plain number whose first bytes only look like a schema id. The caller still tries to
-   * decode the data, and sets `hasNumbers` if that fails. From then on, all such doubtful data in the topic is treated
-   * as numbers.
+   * Set if the data may be a plain number whose first bytes only look like a schema id. The caller tries to decode the
+   * data anyway, and sets `hasNumbers` if that fails. After such a failure, all data in the topic that may be a number
+   * is treated as a number.
    */
   readonly doubt?: { hasNumbers: boolean };
 }
@@ -88,8 +88,8 @@ interface Known<Found> {
   /** The time when this cache entry expires, in monotonic milliseconds. */
   readonly untilMs: number;
   /**
-   * True once this schema id has appeared in a key or value whose size rules out a plain number. From then on, the id
-   * is trusted in data of any size in this topic.
+   * True once this schema id has appeared in a key or value that cannot be a plain number, because of its size. From
+   * then on, the id is trusted in this topic, whatever the size of the data.
    */
   isProven: boolean;
 }
@@ -118,10 +118,10 @@ export class FoundSchemas<Found extends FoundSchema> {
   }
 
   /**
-   * Looks up the schemas for the keys or values in `named`.
+   * Looks up the schemas that the keys or values in `named` refer to.
    *
-   * Returns a function that takes one of these keys or values, and its size. The function returns the schema to decode
-   * it with, or a message that says why it cannot be decoded.
+   * Resolves with a function to call for each of these keys or values. That function returns the schema to decode with,
+   * or a message that says why decoding is not possible.
    */
   async find(
     named: readonly (SchemaData | null)[],
@@ -190,13 +190,13 @@ export class FoundSchemas<Found extends FoundSchema> {
  * Returns a function that decides whether a key or value really starts with a schema id. The data could also be a plain
  * number whose first bytes look like an id.
  *
- * - A schema that is registered for this topic is always trusted.
- * - A schema of another topic is possible too, for example in copied records. It is trusted once its id appears in data
- *   whose size rules out a number.
- * - Until then, the result is marked with `doubt`, and decoding is only attempted. This requires a schema that
- *   describes a record. For a key, the schema's subject must also be named after the record type.
+ * - An id is always trusted if its schema is registered for this topic.
+ * - The id of another topic's schema can occur too, for example in copied records. That id is trusted once it appears
+ *   in data that does not have the size of a number.
  *
- * The attempts stop after the first data that does not match its schema.
+ * Data with an untrusted id is decoded on trial, and the result has `doubt` set. The trial needs a schema that
+ * describes a record. For a key, the schema's subject must also be named after the record type. The first failed trial
+ * stops all further trials.
  */
 async function judgeOf<Found extends FoundSchema>(
   found: Found,

@@ -28,8 +28,8 @@ const SAMPLE = 64;
 /** The Protobuf message-index prefix that selects the first message of a schema. */
 const FIRST_MESSAGE = Uint8Array.of(0);
 /**
- * The size of the cache of decodings that exceeded a time or memory limit. Repeating such a decoding is slow, and
- * dashboards request the same records again and again.
+ * How many keys and values are remembered after their decoding exceeded a time or memory limit. Another attempt would
+ * be slow, and dashboards request the same records again and again.
  */
 const MAX_REMEMBERED = 1_000;
 
@@ -139,8 +139,8 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
       const { offset, timestamp, key, value, headers } = record;
       group.push({ offset, timestamp, key, value, headers, decodedKey: undefined, decodedValue: undefined });
       bytes += (key?.length ?? 0) + (value?.length ?? 0);
-      // An eight-byte key or value may be a plain number whose first bytes look like a schema id. A larger sample of
-      // records helps to tell the two apart, so more records are collected first.
+      // An eight-byte key or value may be a plain number whose first bytes only look like a schema id. That is easier
+      // to detect across many records, so more records are collected before decoding starts.
       const mayBeNumber = key?.length === NUMBER_BYTES || value?.length === NUMBER_BYTES;
       return group.length < (mayBeNumber ? Math.max(size, SAMPLE) : size) && bytes < JOB_BYTES || show();
     });
@@ -256,8 +256,8 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
 /** Returns true if neither the key nor the value of a record refers to a schema. */
 function isPlain(record: FetchedRecord): boolean {
   const { headers } = record;
-  // Fast path: checks only the first byte of the key and the value, which usually rules out a schema id. This avoids
-  // creating byte views, which would be the largest cost of a topic search.
+  // Fast path: the first byte of a key or value usually shows that it has no schema id. Reading that byte directly
+  // avoids creating a view of each key and value, which would be the slowest part of a topic search.
   if (record instanceof RecordCursor && headers.length === 0) {
     const { payload, keyAt, valueAt } = record;
     if (!mayNameSchema(payload[keyAt]) && !mayNameSchema(payload[valueAt])) return true;
@@ -267,8 +267,10 @@ function isPlain(record: FetchedRecord): boolean {
 }
 
 /**
- * Returns the byte sequences to try when decoding with a user-supplied schema. If the data seems to start with a schema
- * id, returns the data both without and with that prefix, because the prefix may be ordinary data.
+ * Returns the byte sequences to try when decoding with a user-supplied schema.
+ *
+ * Data that seems to start with a schema id is tried twice: without those first bytes, and with them. The bytes may be
+ * ordinary data that only looks like an id.
  */
 function readingsOf({ source }: FencedSchema, bytes: Uint8Array, named: SchemaData | null): Uint8Array[] {
   if (named?.isInHeader) return [named.data];
@@ -276,7 +278,10 @@ function readingsOf({ source }: FencedSchema, bytes: Uint8Array, named: SchemaDa
   return named === null ? [whole] : [named.data, whole];
 }
 
-/** Whether two schemas differ at most in their layout or references. A schema that cannot be parsed equals no other. */
+/**
+ * Whether two schemas are equal, apart from their formatting and their use of references. Returns false if either
+ * schema cannot be parsed.
+ */
 async function isSameSchema(a: FencedSchema, b: FencedSchema): Promise<boolean> {
   try {
     return await a.textIn("normalized") === await b.textIn("normalized") || await a.isSameInFull(b);
@@ -313,8 +318,9 @@ function decodedOf<Found extends FoundSchema>(
       ? { json: bytes, schema: found, problem }
       : { json: bytes, schema: found, problem: `${other}, so the JSON may be wrong`, isOtherSchema: true };
   }
-  // Discards a partly valid result if the schema belongs to another topic. Unrelated bytes often decode partly as Avro
-  // or Protobuf by accident. This does not happen with JSON, so a JSON result is kept.
+  // Discards JSON that was decoded with errors if the schema belongs to another topic. Unrelated bytes can often be
+  // decoded in part as Avro or Protobuf by accident. Bytes do not parse as JSON by accident, so the result of a JSON
+  // Schema is kept.
   const isAccident = use?.isForeign && problem.kind === "breach" && schema.source.type !== "JSON";
   const text = `${found === null ? "the given schema" : `schema ${found.id}`}: ${problem.text}`;
   return {

@@ -7,8 +7,10 @@ import type { RegistryState } from "../state.ts";
 import { contextOf, topicOf } from "../subjects.ts";
 
 /**
- * Finds a schema version by its id or GUID. Several versions can match, for example because each registry context has
- * its own ids. Prefers a version whose subject belongs to `topic`. For an id, the default context is the next choice.
+ * Finds a schema version by its id or GUID.
+ *
+ * Several versions can match, for example because each registry context has its own ids. A version whose subject
+ * belongs to `topic` is preferred. If there is no such version, a search by id prefers the default context.
  */
 export function schemaNamed(name: SchemaName, topic: string, state: RegistryState): StoredSchema | undefined {
   const all = typeof name === "string"

@@ -20,7 +20,7 @@ export function finderOf(pattern: string): ((text: string) => boolean) | null {
   if (foreign !== null) return (text) => foreign.matcher(text).find();
   const own = source === null ? attempt(() => new RegExp(pattern)) : new RegExp(source, "u");
   if (own === null) return null;
-  // `orEnd` matches any text. If it does not, JavaScriptCore gave up silently after too much backtracking.
+  // `orEnd` matches every text. So a failed match means that JavaScriptCore gave up after too much backtracking.
   const orEnd = new RegExp(`${own.source}|$`, own.flags);
   return (text) => {
     const at = text.search(orEnd);

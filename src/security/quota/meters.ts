@@ -70,8 +70,8 @@ export class RateMeters extends Meters<SampledRate> {
   }
 
   /**
-   * Returns how much of its quota, for example in bytes, a client should use in one request at most. A larger request
-   * could cause a throttle time that is longer than all quota windows together.
+   * Returns the most that a client should use in one request, in the quota's unit, such as bytes. A larger request
+   * could be throttled for longer than the total length of the quota windows.
    */
   most(client: MeasuredClient): number {
     const found = this.find(client);

@@ -21,8 +21,9 @@ const CHECK_INTERVAL_MS = 3;
 /** The minimum number of connections served per iteration of the event loop, even if that exceeds the time budget. */
 const MIN_CONNECTIONS_PER_TURN = 8;
 /**
- * Limits how many queued connections are woken per event loop iteration. With the value 4: if an iteration served 100
- * connections before it ran out of time, each following iteration wakes 25.
+ * Limits how many queued connections are woken per event loop iteration. The limit is the number of connections that an
+ * iteration served before it ran out of time, divided by this value. For example, if it served 100, each following
+ * iteration wakes 25.
  */
 const TURN_FRACTION = 4;
 

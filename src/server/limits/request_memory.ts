@@ -33,8 +33,8 @@ export interface Sender {
   /**
    * The time of the connection's last activity, in monotonic milliseconds. It is used to detect stalled clients.
    *
-   * A pause by the server does not count as a stall: the value is Infinity during the pause, and is reset when reading
-   * resumes.
+   * While the server itself pauses reading, the value is Infinity, so that the client does not count as stalled. The
+   * value is reset when reading resumes.
    */
   readonly lastActiveMs: number;
   /** Closes this stalled connection, so that waiting requests can use its memory. */
@@ -55,8 +55,8 @@ export interface MemoryClaim {
 }
 
 /**
- * The memory budget and the queue for one size class of requests. There are two classes: up to about 1 MiB, and larger.
- * A queued request is admitted when its class uses less than its budget.
+ * The memory budget and the queue for requests of one size class. One class holds requests up to about 1 MiB, and the
+ * other holds larger requests. A queued request gets its memory when its class is below the budget.
  */
 class SizeClass {
   readonly granted = new Set<MemoryClaim>();
@@ -150,8 +150,8 @@ export class RequestMemory {
   }
 
   /**
-   * Closes each stalled connection that holds memory for which other requests are waiting. A connection is stalled if
-   * it has sent nothing since `sinceMs`.
+   * Closes stalled connections if other requests are waiting for their memory. A connection is stalled if it has sent
+   * nothing since `sinceMs`.
    */
   #dropStalled(sinceMs: number): void {
     for (const one of [this.#ordinary, this.#large]) {

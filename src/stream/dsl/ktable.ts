@@ -133,8 +133,8 @@ export class KTable<K, V> {
       );
     }
     const options = typeof suppressed === "function" ? suppressed(made.closesAfterMs) : suppressed;
-    // Asks the upstream table to include a row's previous value in each change. The previous value is needed because
-    // look-ups must return it for as long as the change is suppressed.
+    // While a row's change is suppressed, look-ups must return the row's previous value. So the upstream table must
+    // include the previous value in each change.
     made.sendPrevious(true);
     const state = {
       store: timeStore<unknown, readonly unknown[]>({
@@ -227,8 +227,9 @@ export class KTable<K, V> {
     const usual = derivation.isFilter ? former : { ...former, valueSerde: serdeAfter(former.valueSerde) };
     const serdes = chosenSerdes(options, usual);
     const state = this.#state(kind, serdes, options);
-    // A filter can skip the tombstone for a row whose previous value was filtered out too. So the filter asks the
-    // upstream table to send previous values, but only if that table can do so without a new store.
+    // If a filter rejects both the previous and the new value of a row, it need not emit a tombstone. To detect that
+    // case, the filter asks the upstream table for previous values. The upstream table sends them only if it needs no
+    // extra store for that.
     const isFilter = derivation.isFilter && former.hasVersions !== true;
     if (isFilter) state.sendsPrevious = former.sendPrevious(false);
     const node = former.program.add([former.node], {

@@ -6,8 +6,10 @@ import type { StoreSpec } from "../stores/store.ts";
 import type { TaskParts } from "../task/task_parts.ts";
 
 /**
- * A compiled operator of one task. A step is called with each record, and calls the next step. The step of a source
- * receives bytes. The step of a table passes a {@link Change} as the value.
+ * A step is the function that runs one operator in one task. It is called with each record, and it calls the next step.
+ *
+ * A step that reads a source topic receives bytes. A step that produces a table passes on a {@link Change} as the
+ * value.
  */
 export type Step = (key: unknown, value: unknown, timestamp: number, headers: readonly Header[]) => void;
 

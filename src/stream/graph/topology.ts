@@ -21,8 +21,8 @@ export interface Topology {
   /** How the application serializes keys that are objects. It is configured before the first task starts. */
   readonly keyForm: KeyForm;
   /**
-   * The names that were generated because the user chose none. Each is paired with the same name without its number,
-   * such as `["orders-count-2", "orders-count"]`.
+   * The names that were generated because the user did not choose one. Each pair holds a generated name and that name
+   * without its number, such as `["orders-count-2", "orders-count"]`.
    */
   readonly families: readonly (readonly [name: string, family: string])[];
 }
@@ -55,8 +55,8 @@ export interface RepartitionTopic {
   /** The topic name, in the form `APPLICATION-NAME-repartition`. */
   readonly topic: string;
   /**
-   * The partition count of the topic. If null, the topic gets the largest partition count among the sources of the
-   * subtopology that writes it.
+   * The partition count of the topic. Null selects the default: the largest partition count among the source topics of
+   * the writing subtopology.
    */
   readonly partitions: number | null;
   /** Set if the program supplies its own partitioner for this topic. */

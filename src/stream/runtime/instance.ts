@@ -28,8 +28,8 @@ import { TopicLimits } from "./topics/topic_limits.ts";
 
 const BACKOFF = { firstMs: 100, maxMs: 5_000 };
 /**
- * The instance fails after slow processing of the same records has caused this many session timeouts or transaction
- * timeouts.
+ * Slow processing can cause a session timeout or a transaction timeout. The instance fails when that has happened this
+ * many times for the same records.
  */
 const MAX_STALLS = 3;
 /**

@@ -1,6 +1,9 @@
 /**
- * Counts the records that have one kind of problem (see record_problems.ts). Logs a warning for the first such record,
- * each time the count has grown tenfold, and when the instance stops.
+ * Counts the records that have one kind of problem (see record_problems.ts). A warning is logged:
+ *
+ * - for the first such record
+ * - each time the count has grown tenfold
+ * - when the instance stops
  */
 
 import type { Logger } from "../../core/logger.ts";

@@ -15,8 +15,8 @@ export interface Subscription extends Subscriber {
   /** True if the left row subscribes to the right row; false if it unsubscribes. */
   readonly isMade: boolean;
   /**
-   * Whether to respond even if the right table has no such row. The sender needs that response to remove an earlier
-   * join result.
+   * Whether the sender needs a response even if the referenced row does not exist in the right table. The sender uses
+   * that response to remove an earlier join result.
    */
   readonly needsAnswer: boolean;
 }

@@ -43,8 +43,8 @@ export class Marks {
   readonly #marks = new Map<string, Mark>();
   readonly #stores: ReadonlySet<string>;
   /**
-   * The names of the saved timestamps that were loaded from an offset commit. A changelog may hold older values for the
-   * same names, and these must not overwrite them.
+   * The names of the saved timestamps that were loaded from an offset commit. Changelog records must not overwrite
+   * these timestamps, because the changelog may hold older values.
    */
   readonly #committed = new Set<string>();
   /** For each store, the text of the saved timestamps (marks) that were last written to the store's changelog. */
@@ -79,8 +79,10 @@ export class Marks {
   }
 
   /**
-   * Yields changelog records that save the task's timestamps (marks), one record for each store whose marks have
-   * changed. This is a fallback: it yields nothing while all marks fit into the metadata of an offset commit.
+   * Yields changelog records that save the task's timestamps (marks). Each store whose marks have changed gets one
+   * record.
+   *
+   * Yields nothing if all marks fit into the metadata of an offset commit, because they are then saved there instead.
    */
   *changes(): Generator<readonly [store: string, key: Uint8Array, value: Uint8Array]> {
     if (textOf(this.#marks).length <= MAX_TEXT_LENGTH) return;

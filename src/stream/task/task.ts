@@ -307,9 +307,9 @@ export class Task implements TaskParts {
     const joined = subtopologies.flatMap(({ copartitioned }) => copartitioned).find((one) =>
       one.includes(topic)
     );
-    // Normalizes object keys, such as their property order, only if this topic and all topics joined with it are
-    // internal. An external topic has unnormalized keys, so two equal keys could otherwise end up in different
-    // partitions and miss their join.
+    // Keys that are objects are normalized, for example by sorting their properties. This is safe only if this topic
+    // and all topics joined with it are internal. Keys in an external topic are not normalized, so equal keys could
+    // land in different partitions and never be joined.
     const isOwn = (joined ?? [topic]).every((one) => this.#internal.has(one));
     if (isOwn) return (key) => keyInForm(keyForm, serde, key);
     return isOfJson(serde) ? asJson : (key) => key;

@@ -43,7 +43,7 @@ export async function removeSegment(
  */
 export class Orphans {
   readonly #parts: RemovalParts;
-  /** For each unneeded object, the time at which a listing first found it, on the monotonic clock. */
+  /** Maps the key of each orphan to the time at which a listing of the store first found it, on the monotonic clock. */
   #sinceMs = new Map<string, number>();
   /** The orphans that are old enough to be removed, mapped from key to the reason for the removal. */
   readonly #due = new Map<string, string>();

@@ -97,9 +97,11 @@ export function plainChunks(sizeBytes: number): object {
 }
 
 /**
- * Decodes the manifest of a segment that is neither compressed nor encrypted. The `encoding` folder converts other
- * manifests to this form first. If `key` is given, the manifest must match it, and the segment id is taken from it.
- * Throws {@link DecodeError}.
+ * Decodes the manifest of a segment that is neither compressed nor encrypted. Other manifests must first be converted
+ * by the code in tier/encoding.
+ *
+ * `key` is the segment's object key. If it is given, the manifest must match the key, and the key supplies the segment
+ * id. Throws {@link DecodeError}.
  */
 export function decodeManifest(bytes: Uint8Array, key?: string): TieredSegment {
   const manifest = ManifestFields.parse(bytes);

@@ -26,8 +26,8 @@ const STATES = ["tentative", "firm", "released"] as const;
 
 export interface Claim {
   /**
-   * The random ids of the controller terms in the cluster that holds this claim, oldest first. They distinguish that
-   * cluster from a restored copy with the same cluster id.
+   * The controller terms of the cluster that holds this claim, oldest first. Each newly active controller begins a term
+   * with a random id. The list distinguishes the cluster from a restored copy with the same cluster id.
    */
   readonly terms: readonly string[];
   readonly state: (typeof STATES)[number];
@@ -35,8 +35,8 @@ export interface Claim {
   readonly renewal: string;
   readonly renewalMs: number;
   /**
-   * When this cluster took over the store from another cluster with the same id: the wall-clock time, and the id of the
-   * controller term. Null if there was no takeover.
+   * Set if this cluster took over the store from another cluster with the same id; otherwise null. It holds the
+   * wall-clock time of the takeover, and the id of the controller term in which it happened.
    */
   readonly takeover: { readonly wallMs: number; readonly term: string } | null;
 }
@@ -64,8 +64,8 @@ export async function readClaim(store: ObjectStore, clusterId: string): Promise<
 }
 
 /**
- * Reads the ids of a cluster's controller terms from the object `clusters/CLUSTERID.writer`. The ids tell which stored
- * objects belong to that cluster. Use this if the cluster's metadata is not available. Throws StoreError.
+ * Reads a cluster's history from the object `clusters/CLUSTERID.writer`, for callers that do not have the cluster's
+ * metadata. The history tells which stored objects belong to the cluster; see history.ts. Throws StoreError.
  */
 export async function readHistory(store: ObjectStore, clusterId: string): Promise<History> {
   try {
@@ -81,8 +81,8 @@ export async function readHistory(store: ObjectStore, clusterId: string): Promis
 }
 
 /**
- * Returns one `History` for all clusters that share a store. A `History` lists the ids of controller terms, and is used
- * to tell which stored objects belong to these clusters. Throws StoreError.
+ * Returns the combined history of all clusters that share a store. It tells which stored objects belong to any of these
+ * clusters; see history.ts. Throws StoreError.
  */
 export async function readHistories(store: ObjectStore): Promise<History> {
   const marks = await clustersIn(store);

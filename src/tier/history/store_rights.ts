@@ -11,8 +11,11 @@ export class NotWriterError extends StoreError {}
 
 export interface StoreRights {
   /**
-   * The random ids of this cluster's controller terms. Each stored object names the term in which it was written.
-   * Objects with an unlisted term belong to another cluster, and are ignored.
+   * Identifies this cluster's objects in the store.
+   *
+   * Each newly active controller begins a "term" with a random id, and each object's name contains the term in which it
+   * was written. The history lists this cluster's terms. Objects from other terms belong to another cluster, and are
+   * ignored.
    */
   readonly history: History;
   /**

@@ -84,7 +84,10 @@ export class ReadMemory {
     return true;
   }
 
-  /** Marks a cached range as recently used. Starts waiting reads if the range may now be evicted. */
+  /**
+   * Marks a cached range as recently used. If the range has been read to its end, its memory can be reused, so queued
+   * reads get a chance to start.
+   */
   use(held: HeldStretch): void {
     if (!this.#held.delete(held)) return;
     held.usedMs = this.#platform.clock.monotonicMs();

@@ -39,8 +39,8 @@ export class Stretch implements StretchPlace {
     this.endPosition = place.endPosition;
     this.bytes = bytes;
     this.#aborted = aborted;
-    // `bytes` may begin with batches before `from`, which were deleted or replaced by another segment. They are never
-    // served, but the index still starts at the first batch in `bytes`.
+    // `bytes` may begin with batches before the offset `from`. Those batches are never served, because they were
+    // deleted or another segment has replaced them. The index covers them anyway.
     this.#index = new OffsetIndex(bytes.length === 0 ? place.from : new BatchView(bytes).baseOffset);
     let indexedAt = 0;
     const cursor = new BatchCursor(bytes);

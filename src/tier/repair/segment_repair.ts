@@ -58,8 +58,8 @@ export async function repairSegment(parts: RepairParts, damaged: SegmentToRepair
     ...segment,
     ...{ indexes: ranges, hasAborted: ranges.transaction !== null },
   };
-  // A reader must never see a manifest together with indexes that do not belong to it. So if a valid manifest exists,
-  // there are three writes: empty indexes, then the new manifest, then the new indexes.
+  // A reader must never combine the old manifest with the new indexes, or the new manifest with the old indexes. So
+  // replacing a valid manifest takes three writes: empty indexes, then the new manifest, then the new indexes.
   await store.put(key + INDEXES, stored === undefined ? indexes : contentOf(new Uint8Array(0)));
   await store.put(key + MANIFEST, contentOf(encodeManifest(partition, repaired)));
   if (stored !== undefined) await store.put(key + INDEXES, indexes);

@@ -11,8 +11,8 @@ import { StoreError } from "../store/object_store.ts";
  */
 const RENEW_MS = 5 * 60_000;
 /**
- * The delay before a failed renewal is retried. It is also the minimum time that credentials are used, even if they
- * arrive already expired.
+ * The delay before a failed renewal is retried. New credentials are also used for at least this long, even if they have
+ * already expired when they arrive.
  */
 const RETRY_MS = 10_000;
 
@@ -21,7 +21,7 @@ export class TemporaryCredentials {
   readonly #logger: Pick<Logger, "warn"> | null;
   readonly #request: () => Promise<IssuedCredentials>;
   #credentials: AwsCredentials | null = null;
-  /** The time from which the credentials are renewed, on the monotonic clock. */
+  /** The time at which renewal of the credentials begins, on the monotonic clock. */
   #renewFromMs = 0;
   #endMs = 0;
   #requesting: Promise<AwsCredentials> | null = null;

@@ -18,8 +18,8 @@ import {
 /** The number of bytes that are copied per write. */
 const PIECE_BYTES = 1024 * 1024;
 /**
- * The number of bytes written between two syncs. Regular syncs keep each sync short, which matters because other work
- * waits for it.
+ * The number of bytes written between two syncs. Frequent syncs have little data to write, so they delay other work
+ * only briefly.
  */
 const SYNC_BYTES = 32 * PIECE_BYTES;
 
@@ -29,7 +29,10 @@ export class FolderStore implements ObjectStore {
   /** The name suffix of a file that is being written. */
   readonly #unfinished: string;
 
-  /** Processes that may write the same key at the same time need different values of `writerId`. */
+  /**
+   * `writerId` becomes part of the names of temporary files. If several processes may write the same key at the same
+   * time, each needs its own `writerId`.
+   */
   constructor(disk: Disk, folder: string, { writerId = "" }: { readonly writerId?: string } = {}) {
     this.#unfinished = `.unfinished${writerId}`;
     this.#mount = mountOf(disk);
@@ -93,8 +96,8 @@ export class FolderStore implements ObjectStore {
   }
 
   async #walk(prefix: string, found: StoredObject[], after: string): Promise<void> {
-    // Skips files and directories whose keys all sort at or before `after`. For a directory, the highest possible key
-    // inside it decides.
+    // Skips an entry if it cannot hold any key that sorts after `after`. The name plus "/" and U+FFFF stands for the
+    // highest key that a directory can hold.
     const isWanted = (name: string) => `${prefix}${name}/\uffff` > after;
     for (const entry of await this.#entriesOf(this.#pathOf(prefix.slice(0, -1)), isWanted)) {
       const key = prefix + entry.name;

@@ -1,11 +1,11 @@
 /**
- * A store wrapper that checks that the store holds this cluster's marker, an empty object named after the cluster.
+ * Wraps an object store, and checks that it holds this cluster's marker: an empty object named after the cluster.
  *
- * The check detects an unmounted folder or a wrong bucket, which would otherwise look like an empty store. Stored
- * records would seem lost. New segments would be uploaded to the wrong place and then deleted locally.
+ * Without this check, an unmounted folder or a wrong bucket would look like an empty store. Stored records would seem
+ * lost. New segments would be uploaded to the wrong place and then deleted locally.
  *
- * A store without the marker is rejected once this node, or another node of its cluster, has found the marker. Each
- * node records where it found the marker.
+ * Each node remembers the store in which it found the marker. After any node of the cluster has found the marker, a
+ * store without the marker is rejected.
  */
 
 import { DiskError } from "../../platform/disk.ts";
@@ -28,8 +28,9 @@ import type { StoreNote } from "./store_note.ts";
  */
 export const CLUSTERS = "clusters/";
 /**
- * The key of a marker object that stands for another, unidentified cluster in the same store. Sluice writes it if it
- * finds topic folders there. They may belong to Apache Kafka, which writes no marker.
+ * The key of a marker object which records that another, unidentified cluster uses the same store. Sluice writes this
+ * marker if it finds topic folders of unknown origin. Those folders may belong to Apache Kafka, which writes no marker
+ * of its own.
  */
 const UNKNOWN_CLUSTER = `${CLUSTERS}unknown`;
 
@@ -50,7 +51,7 @@ export interface MarkedStoreParts {
   readonly note: StoreNote;
   /** Returns the reason why this node must not create the cluster marker; null if it may. */
   readonly whyNotMark: () => string | null;
-  /** Called the first time that this node finds the marker object that shows that its cluster uses the store. */
+  /** Called when this node finds its cluster's marker object in the store for the first time. */
   readonly onNoted: () => void;
 }
 
@@ -74,8 +75,8 @@ export class MarkedStore extends StoreLayer {
   }
 
   /**
-   * Reads an object. If it is not found, checks that the cluster's marker object still exists. A missing marker means
-   * that the store is unmounted or is the wrong store, not that the object is gone.
+   * Reads an object. If the object is not found, checks that the cluster's marker object still exists. If the marker is
+   * missing too, the store is unmounted or is the wrong store, so the object is not reported as missing.
    */
   override async get(key: string, range?: ObjectRange, into?: Uint8Array): Promise<Uint8Array> {
     if (!this.#isFound) await this.#check(`read ${key}`);
@@ -109,8 +110,8 @@ export class MarkedStore extends StoreLayer {
   async #check(action: string): Promise<void> {
     if (this.#isFound && !this.#isFolder) return;
     try {
-      // Concurrent calls share the first check, which may create the cluster marker. With separate checks, one call
-      // could already upload objects while another is still checking. That check would take the objects for another
+      // Concurrent calls share the first check, which may create the cluster marker. Otherwise one call could upload
+      // objects while a second call is still checking. The second call would mistake these objects for another
       // cluster's data.
       if (this.#isFound) await this.#findMark();
       else await (this.#checking ??= this.#findMark().finally(() => this.#checking = null));

@@ -53,8 +53,8 @@ export async function rebuildCluster(
 }
 
 /**
- * Throws if the last segment of a partition has an unreadable manifest. The rebuilt partition would end before that
- * segment, so new records would reuse the segment's offsets and replace its records.
+ * Throws if the last segment of a partition has an unreadable manifest. Without this check, the rebuilt partition would
+ * end before that segment. New records would then reuse the segment's offsets and replace its records.
  */
 function checkEnds({ partitions }: StoredCluster): void {
   for (const { faults, inForce, deletedTo } of partitions) {

@@ -79,8 +79,8 @@ export async function loginOf(
 }
 
 /**
- * Caches passwords, because one CLI command may log in to both the brokers and a schema registry. The same user name
- * may have a different password on each, so the cache key also includes `sasl.password.command`.
+ * Caches passwords, because one CLI command may log in twice: to the brokers and to a schema registry. A user may have
+ * different passwords for the two logins, so the cache key includes `sasl.password.command` as well as the user name.
  */
 const knownPasswords = new WeakMap<CliContext["process"], Map<string, string>>();
 

@@ -20,7 +20,10 @@ function fileOf(name: string, context: CliContext): string {
   return contextFile(name, context).replace(/\.properties$/, ".brokers");
 }
 
-/** The brokers that the last command in this context has seen; null when there are none, or the file is corrupt. */
+/**
+ * Returns the brokers that were cached by the last command that used the context `name`. Returns null if none are
+ * cached, or if the cache file is corrupt.
+ */
 export function metBrokers(name: string, context: CliContext): MetBrokers | null {
   const { disk } = context.platform;
   const path = fileOf(name, context);

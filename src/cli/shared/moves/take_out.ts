@@ -71,8 +71,10 @@ export async function takeOut(
 }
 
 /**
- * Moves all replicas off the broker. If the broker is down, each partition without an in-sync replica on another broker
- * is lost. The user must accept that loss with --yes.
+ * Moves all replicas off the broker.
+ *
+ * If the broker is down, a partition is lost unless another broker has an in-sync replica of it. The user must accept
+ * such a loss with --yes.
  */
 async function empty(
   cluster: Cluster,

@@ -11,8 +11,10 @@ import { type ProgramWord, WORD_MARK } from "../../../stream/deploy/keeper.ts";
 import { KeptProcess } from "../node/kept_process.ts";
 
 /**
- * The limits and routes that the broker passes to a program. An older broker passes no `routes`. A broker can be older
- * than the program if the executable was replaced while the broker was running.
+ * The limits and routes that a broker passes to a program.
+ *
+ * A broker of an older release passes no `routes`. Such a broker starts a newer program if the Sluice executable was
+ * upgraded while the broker was running.
  */
 type Place = WatchLimits & { readonly routes?: readonly LocalRoute[] };
 

@@ -46,8 +46,10 @@ export function jsonLines(input: ByteSource, maxBytes: number): Lines {
 }
 
 /**
- * Returns a source that yields `first` and then `rest`. The first read returns all of `first`, so its buffer must be
- * large enough. This holds for all callers, because `first` is only a small sample.
+ * Returns a source that yields `first` and then `rest`.
+ *
+ * The buffer of the first read must have room for all of `first`. Callers meet this requirement because `first` is only
+ * a small sample.
  */
 function startingWith(first: Uint8Array, rest: ByteSource): ByteSource {
   let isRead = false;

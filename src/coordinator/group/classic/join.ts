@@ -137,8 +137,8 @@ function makeRoom(shard: GroupShardState, group: ClassicGroup, { request, protoc
 /**
  * Returns whether a joining member's metadata fits into the single log record that stores the whole group.
  *
- * Dynamic members that have not rejoined yet are not counted, because they may have crashed. So new members can take
- * their space. If such a member then rejoins and the record is full, this function evicts new members to make room.
+ * During a rebalance, dynamic members that have not rejoined yet may have crashed, so new members may use their space
+ * in the record. If an old member does rejoin and the record is full, this function evicts new members.
  */
 function makeRoomInRecord(
   shard: GroupShardState,

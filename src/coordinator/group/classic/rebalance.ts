@@ -280,9 +280,10 @@ export function setAssignments(
 export function onSessionDeadline(shard: GroupShardState, group: ClassicGroup, memberId: string): void {
   const member = group.members.get(memberId);
   if (member === undefined) return;
-  // Keeps a member that waits for a JoinGroup or SyncGroup response, because it cannot send heartbeats meanwhile. The
-  // response restarts its session timeout. New members are the exception: this timeout is the only way to notice that
-  // their client is gone.
+  // A member cannot send heartbeats while it waits for a JoinGroup or SyncGroup response. So a waiting member is kept,
+  // and the response restarts its session timeout.
+  //
+  // A new member is removed even while it waits, because only this timeout can detect that its client is gone.
   if (!member.isNew && (member.awaitingJoin !== null || member.awaitingSync !== null)) return;
   dropMember(shard, group, member, ErrorCode.UNKNOWN_MEMBER_ID);
   rebalanceOrCompleteJoin(shard, group, `session of ${memberId} timed out`);

@@ -23,9 +23,11 @@ export function stepOffsetFetch(shard: GroupShardState, event: RequestOf<"offset
   if (errorCode !== ErrorCode.NONE) return shard.reply(token, fetchError(group, errorCode));
   const waits = requireStable && shard.mayHaveAppends(group.groupId);
   if (!waits) return shard.reply(token, fetchOffsets(shard, event));
-  // With requireStable, the response must include offset commits that are still being written, so this waits for them.
-  // A failed wait is reported as NOT_COORDINATOR, which all consumers retry. Consumers before 3.9 do not retry a
-  // timeout error.
+  // With requireStable, the response must include the offset commits that are still being written, so it waits for
+  // them.
+  //
+  // If the wait fails, the error is NOT_COORDINATOR, which all consumers retry. Consumers before Kafka 3.9 would not
+  // retry a timeout error.
   shard.afterInFlight((errorCode) => {
     const isKnown = errorCode === ErrorCode.NONE;
     shard.reply(
@@ -79,8 +81,8 @@ function isOfCurrentTopic({ topics }: GroupShardState, name: string, value?: Off
 }
 
 /**
- * Removes duplicate topic entries from the request, if the topic has committed offsets. The response would repeat the
- * offset metadata for each duplicate, and could become much larger than the request.
+ * Removes the request's duplicate entries for topics that have committed offsets. Otherwise the response would repeat
+ * the offset metadata for each duplicate, and could become much larger than the request.
  */
 function distinct(topics: readonly RequestedTopic[], offsets: GroupOffsets): readonly RequestedTopic[] {
   const stored = topics.filter(({ name }) => offsets.has(name));

@@ -54,8 +54,8 @@ export class ShareGroup implements Group {
   /** The group epoch for which the target assignments were computed. */
   assignmentEpoch = 1;
   /**
-   * The wall-clock time at which the target assignments were last computed. The next computation waits for the
-   * assignment interval after this time. With 0, it does not wait.
+   * The wall-clock time at which the target assignments were last computed. They are not computed again until the
+   * assignment interval has passed. The value 0 allows an immediate computation.
    */
   assignmentTimestampMs = 0;
   readonly members = new Map<string, ShareMember>();
@@ -63,8 +63,8 @@ export class ShareGroup implements Group {
   /** The partitions that have state in the share coordinator; null if the group has never had a topic. */
   partitions: StatePartitions | null = null;
   /**
-   * Lets heartbeats skip the check for partitions to assign or initialize. It holds the topic metadata for which the
-   * last check found nothing to do. Any change of the group resets it to null.
+   * The topic metadata at the last heartbeat that found no partitions to assign or initialize. Later heartbeats skip
+   * that search while the metadata stays the same. Any change of the group resets this field to null.
    */
   settledTopics: TopicsImage | null = null;
   /** The topics with a share coordinator request in progress, each with its deadline on the monotonic clock. */

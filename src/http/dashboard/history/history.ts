@@ -95,8 +95,8 @@ export class History {
   }
 
   /**
-   * Merges the history that the server has recorded into this page's history. The page keeps only those of its own
-   * samples that are newer than the server's last sample.
+   * Merges the history that the server has recorded into this page's history. The server's samples replace the page's
+   * samples up to the time of the server's last sample.
    */
   fill({ times, series }: Past): void {
     const end = times.at(-1);
@@ -116,8 +116,8 @@ export class History {
   }
 
   /**
-   * If two samples are further apart than this, the chart shows a gap. The limit adapts to the interval between the
-   * last two samples, because samples recorded by the server are further apart than the page's own.
+   * The chart shows a gap between two samples that are further apart than this. The limit grows with the interval
+   * between the last two samples, because the server records samples less often than the page does.
    */
   get #maxGapMs(): number {
     const [before, last] = this.times.slice(-2);
@@ -126,8 +126,8 @@ export class History {
   }
 
   /**
-   * Returns the milliseconds that have passed since the partition's end offset was `offset`. Returns null if the page's
-   * history does not reach back that far.
+   * Returns how many milliseconds ago the partition's end offset was last at or below `offset`. Returns null if the
+   * page's history does not reach back that far.
    */
   ageOf(topic: string, partition: number, offset: number): number | null {
     const ends = this.series(`end:${topic}/${partition}`);
@@ -163,10 +163,10 @@ export class History {
   }
 
   /**
-   * Drops at most one old sample, to lower the time resolution of old data. The candidate is the newest sample at or
-   * before `oldSeconds`. It is dropped if it is close in time to the previous sample.
+   * Lowers the time resolution of old data by dropping at most one sample. Takes the newest sample at or before
+   * `oldSeconds`, and drops it if it is close in time to the sample before it.
    *
-   * A sample with only null values is kept, because it marks a gap.
+   * A sample with only null values is never dropped, because it marks a gap.
    */
   #thin(oldSeconds: number): void {
     const old = this.times.findLastIndex((time) => time <= oldSeconds);

@@ -61,8 +61,8 @@ export function recordsOf(
 /**
  * Rejects writes to the topic that stores stream programs, to prevent privilege escalation.
  *
- * A stream program runs with the permissions of the principal that wrote it. The node writes HTTP records as its own
- * principal, so a program sent over HTTP would get all of the node's permissions.
+ * A stream program runs with the permissions of the principal that wrote it to that topic. For an HTTP request, that
+ * principal is the node itself. So a program sent over HTTP would get all of the node's permissions.
  */
 function refusePrograms({ topic }: Destination): void {
   if (topic !== PROGRAMS_TOPIC) return;

@@ -84,8 +84,8 @@ export class BunTcpConnection extends BunConnection {
    * Sends as much of the file range as the socket accepts, skipping the first `done` bytes. Returns the number of bytes
    * sent.
    *
-   * If the socket is full, waits for Bun's `drain` event. Bun emits that event only after an incomplete `write`, so
-   * this method first sends a few more bytes with `write`.
+   * If sendfile fills the socket, this method waits for Bun's `drain` event. Bun emits that event only after its own
+   * `write` was incomplete. So before it waits, the method sends a few more bytes with `write`.
    */
   async #sendSome(descriptor: number, range: FileRange, done: number): Promise<number> {
     if (!range.isIntact()) throw this.#changed();
@@ -123,12 +123,13 @@ function readPart(
 }
 
 /**
- * Returns `before` plus the bytes of the file range up to the next page boundary; null if they cannot be read. The
- * caller sends these bytes first, so that sendfile starts at a page boundary.
+ * Returns `before`, followed by the first bytes of the file range up to the next page boundary. Returns null if these
+ * bytes cannot be read. The caller sends the result first, so that sendfile starts at a page boundary.
  *
  * Without this alignment, a loopback connection can stall for 40 ms:
- * - Linux sends at most 16 pages of a file at once. If the first page is partial, the TCP segment is short.
- * - A Kafka consumer's receive buffer holds only two segments. After a short segment, the next one does not fit.
+ *
+ * - Linux puts at most 16 pages of a file into one TCP segment. If the first page is partial, the TCP segment is short.
+ * - A Kafka consumer's receive buffer holds only two TCP segments. After a short one, the next one does not fit.
  * - Linux is then slow to tell the sender that the buffer has space again.
  */
 function withFirstBytes(descriptor: number, range: FileRange, before: Uint8Array): Uint8Array | null {

@@ -1,8 +1,8 @@
 /**
  * Serves plaintext HTTP on Deno with Deno.serve.
  *
- * Bun, Node, and TLS on Deno use Sluice's own HTTP server instead. On Deno, that server needs 1.8 times as much CPU as
- * Deno.serve for a small REST produce request.
+ * Sluice also has its own HTTP server, which is used on Bun, on Node, and for TLS on Deno. Deno.serve is preferred here
+ * because Sluice's server needs 1.8 times as much CPU on Deno for a small REST produce request.
  */
 
 import type { Http, HttpHandler, HttpRequestInfo, HttpServer, HttpTls } from "../../http.ts";

@@ -1,7 +1,9 @@
 /**
- * The content of a directory's `.lock` file, which is the process id of the lock holder. A second process shows this id
- * in its error message. The lock itself is a kernel lock (flock). So it works between Deno and Bun processes, and a
- * dead process holds no lock.
+ * The content of a directory's `.lock` file: the id of the process that holds the lock. A process that fails to get the
+ * lock shows this id in its error message.
+ *
+ * The lock itself is a kernel lock (flock). It works between Deno and Bun processes, and the kernel releases it when
+ * its process dies.
  */
 
 import process from "node:process";

@@ -32,8 +32,8 @@ const reasons: Readonly<Record<number, string>> = {
 };
 
 /**
- * The number of microtasks to wait before checking whether a body stream has already ended. Every runtime reports the
- * end within fewer microtasks.
+ * How many microtasks to wait for a body stream to report its end. If the stream has already ended, every runtime
+ * reports that within this many microtasks.
  */
 const MICROTASKS = 10;
 const LAST_CHUNK = Buffer.from("0\r\n\r\n");

@@ -40,8 +40,8 @@ export class SystemTlsContext implements TlsContext {
   }
 
   /**
-   * Whether the certificate itself is in the trust store. Deno looks only for the certificate's issuer in the trust
-   * store, so it would miss this case.
+   * Whether the trust store contains this exact certificate. Deno's own check does not cover this case, because Deno
+   * searches the trust store only for the certificate's issuer.
    */
   hasTrusted(certificate: Uint8Array): boolean {
     const { trusted } = this.material;

@@ -56,7 +56,7 @@ function compareNeed(name: string, writer: Properties, reader: Properties): Find
   if (writer.named.has(name)) {
     return writer.needed.has(name) ? NOTHING : finding("REQUIRED_ATTRIBUTE_ADDED", `required/${name}`);
   }
-  // No finding if the writer allows any additional property: `compareMembers` has already reported that case.
+  // If the writer schema allows any additional property, `compareMembers` has already reported the incompatibility.
   return writer.other(name) === true
     ? NOTHING
     : finding("REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL", `properties/${name}`);

@@ -54,8 +54,10 @@ export class CogroupedStream<K, A> {
     this.#members[member]!.aggregator(aggregate, value, key);
 
   /**
-   * Merges the cogrouped streams into one, and tags each value with the index of its stream. Null values are tagged
-   * only if `hasNulls` is true. Windowed aggregates set it, because they do not skip null values.
+   * Merges the cogrouped streams into one, and tags each value with the index of its stream.
+   *
+   * A null value stays null, so that the aggregate skips it. Windowed aggregates must not skip null values. They pass
+   * `hasNulls`, which tags null values too.
    */
   #merged(hasNulls: boolean): GroupedStream<K, Tagged> {
     const { program, ...first } = this.#members[0]!.placed;

@@ -15,8 +15,8 @@ import { SessionWindowedStream, WindowedStream } from "./windowed_stream.ts";
 /**
  * The records of a stream, grouped by key.
  *
- * Aggregates skip records with a null key or value. They do count records that arrive late. An aggregate without
- * windows keeps its results forever, in a store with a changelog.
+ * Aggregates skip records with a null key or value, but include records that arrive late. An aggregate without windows
+ * keeps its results forever, in a store with a changelog.
  */
 export class GroupedStream<K, V> {
   readonly #made: StreamParts;

@@ -92,8 +92,8 @@ export interface TableOptions extends AnyOptions {
 /** Builds a table from a stream. The table holds the latest value for each key. */
 export function tableOf(made: Parts, { kind, isKept, ...options }: TableOptions): TableParts {
   const serdes = chosenSerdes(options, made);
-  // Reserves the store's name even if no store is needed, to keep the names of other stores stable. Default names are
-  // numbered in order, so adding this store in a later program version would otherwise renumber the stores after it.
+  // Reserves a store name even if this table needs no store. Default store names are numbered in order. Without the
+  // reservation, a later program version that does need the store would change the names of all following stores.
   const store = storeFor({ ...made, ...serdes }, kind, options);
   const state: TableState = { store: null, sendsPrevious: false };
   const hasVersions = options.history !== undefined;

@@ -26,8 +26,10 @@ export class Outbox {
   }
 
   /**
-   * Sends a record. The caller may reuse the record's bytes after the call. If the topic's metadata is known, a custom
-   * partitioner runs immediately, and this call throws its errors.
+   * Sends a record. The caller may reuse the record's bytes after the call.
+   *
+   * A custom partitioner runs during this call if the topic's metadata is already known. An error from the partitioner
+   * is then thrown to the caller.
    */
   send(topic: string, given: SinkRecord): void {
     const isKnown = given.partitioner !== undefined && this.#cluster.known(topic) !== undefined;
@@ -36,7 +38,8 @@ export class Outbox {
       : given;
     this.isUsed = true;
     if (this.#sending === null && this.#isReadyFor(topic, record)) {
-      // The result need not be awaited: `send` returns a promise only if the writer is not ready.
+      // The writer's `send` returns a promise only if the writer is not ready. It is ready here, so there is nothing to
+      // await.
       void this.#writer.send(topic, this.#placed(topic, record));
       return;
     }

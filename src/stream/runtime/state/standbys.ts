@@ -49,7 +49,7 @@ const positionOf = ({ copy, topic }: Changelog) => copy.local.positions.get(topi
 
 interface StandbysParts extends StateParts {
   readonly committed: (places: readonly TopicPartition[]) => Promise<readonly CommittedOffset[]>;
-  /** Called when the standby copies are up to date for the tasks that will move to this instance. */
+  /** Called when every task that will move to this instance has an up-to-date standby copy here. */
   readonly onReady: () => void;
 }
 
@@ -59,7 +59,9 @@ export class Standbys {
   /** The standby copies, by task name. */
   readonly #copies = new Map<string, Following>();
   #plan: StandbyPlan = { copies: [], moving: [] };
-  /** The tasks for which no standby copy is started again, because it did not fit into memory or could not be read. */
+  /**
+   * The tasks that get no new standby copy, because their earlier copy did not fit into memory or could not be read.
+   */
   readonly #refused = new Set<string>();
   /** The tasks whose standby copies were reported to the group leader as up to date. */
   #reported: ReadonlySet<string> = new Set();
@@ -162,8 +164,9 @@ export class Standbys {
     this.#noteCaughtUp();
     let hasMore = false;
     for (const changelog of changelogs) {
-      // Uses `!==` because the position can also be beyond the end offset. Then the changelog has lost records, or an
-      // open transaction holds the end offset back. Only a fetch can tell these cases apart.
+      // Uses `!==` instead of `<`, because the copy's position can be beyond the end offset. That happens if the
+      // changelog has lost records, or if an open transaction keeps the end offset low. Only a fetch shows which of the
+      // two has happened.
       if (this.#isFollowed(changelog) && positionOf(changelog) !== changelog.end) {
         hasMore = await this.#readPiece(changelog) || hasMore;
       }
@@ -207,8 +210,9 @@ export class Standbys {
   }
 
   /**
-   * Copies the stream time limit of each active task to its standby copy. The active task stores this limit with its
-   * committed offsets. Without the limit, rows could expire earlier in the copy than in the active task.
+   * Gives each standby copy the same upper limit on stream time as its active task. Without the limit, rows could
+   * expire earlier in the copy than in the active task. The limit is read from the metadata of the active task's
+   * committed offsets.
    */
   async #followTime(copies: readonly Following[]): Promise<void> {
     for (const { subtopology, partition, local, changelogs } of copies) {
@@ -292,8 +296,8 @@ export class Standbys {
   }
 
   /**
-   * Requests a rebalance when the tasks that will move to this instance all have an up-to-date standby copy here. Does
-   * nothing if these copies were already reported to the group leader.
+   * Requests a rebalance so that tasks can move to this instance. Every such task must first have an up-to-date standby
+   * copy here. Does nothing if the group leader already knows that the copies are up to date.
    */
   #tellReady(): void {
     const moving = this.#plan.moving.filter((name) => !this.#refused.has(name));

@@ -64,9 +64,9 @@ function* unmatchedRecords(join: StreamJoin, task: TaskParts): Generator<Unmatch
 /**
  * Returns a function that emits the records that found no match before their join window closed.
  *
- * The function scans each of the two streams in time order, up to the first window that is still open. The next scan
- * happens only after that window has closed, as in Kafka Streams. This saves work, but emits some records slightly
- * late.
+ * The function goes through the unmatched records in time order. For each stream, it stops at the first record whose
+ * window is still open. As in Kafka Streams, it does not scan again until the window at which it stopped has closed.
+ * This saves work, but some records are emitted slightly late.
  */
 function releasing(join: StreamJoin, task: TaskParts, next: Step) {
   const due = task.mark(`${join.left.store.name}.due`);

@@ -67,13 +67,15 @@ export class KeyCodec<K> {
   }
 
   /**
-   * Returns the row id for the key of a changelog record. Throws if the key has a window, because this store has no
-   * windows, and so a different program must have written the changelog.
+   * Returns the row id for the key of a changelog record.
+   *
+   * Throws if the key has a window. This store has no windows, so such a key means that a different program wrote the
+   * changelog.
    */
   restoredId(bytes: Uint8Array): string {
     const { length } = bytes;
-    // Keys with a window are invalid in this store. Such a key has a timestamp near its end, whose first byte is zero.
-    // For speed, only keys with a zero at that position are validated.
+    // Detects keys that have a window, which are invalid in this store. A windowed key has a timestamp near its end,
+    // and the first byte of a timestamp is zero. For speed, the full check runs only if that byte is zero.
     if (length >= 12 && (bytes[length - 12] === 0 || bytes[length - 8] === 0)) this.#check(bytes);
     // Sorts the properties of object keys. Keys from a table's source topic may have their properties in any order.
     const isObject = this.isJson && (bytes[0] === OPENING_BRACE || bytes[0] === OPENING_BRACKET);

@@ -26,7 +26,7 @@ interface Entry {
   isUnsaved: boolean;
   /**
    * Whether an earlier value of the row may exist in the changelog (`wasLogged`) or in the table on disk (`wasSaved`).
-   * If the changelog has none, removing the row needs no tombstone.
+   * If `wasLogged` is false, removing the row needs no tombstone in the changelog.
    */
   wasLogged: boolean;
   wasSaved: boolean;
@@ -86,9 +86,10 @@ export class Rows {
    */
   #missingId: string | null = null;
   /**
-   * This table's number in the Bloom filter that all tables share. The filter records the ids of rows that were evicted
-   * from the cache. Null if this table cannot use the filter, because it has rows on disk that the filter does not
-   * know.
+   * This table's id in the Bloom filter that all tables share. The filter remembers which rows were evicted from the
+   * cache.
+   *
+   * Null if the table has rows on disk that were never added to the filter. The table then cannot use the filter.
    */
   #owner: number | null = null;
   usedBytes = 0;

@@ -35,8 +35,8 @@ export interface StoredCluster {
   /** The time of the most recent backup, in Unix milliseconds. Segment uploads are not considered. */
   readonly copiedMs: number;
   /**
-   * Identifies the cluster that last wrote to the store, by the random ids of its controller terms. Each stored object
-   * names a term. An object with an unlisted term is ignored, because another cluster with the same id wrote it.
+   * Identifies the objects of the cluster that last wrote to the store. It lists that cluster's controller terms (see
+   * history.ts). An object from any other term is ignored, because another cluster with the same id wrote it.
    */
   readonly history: History;
   readonly partitions: readonly RecoveredPartition[];
@@ -62,7 +62,7 @@ export function partitionKey(topicId: Uuid, index: number): string {
   return `${topicId} ${index}`;
 }
 
-/** The concurrency limit for reading the store. It applies once to topics and once to partitions. */
+/** How many topics are read from the store at the same time. The same limit applies separately to partitions. */
 const TOPICS = 8;
 
 /**
@@ -129,8 +129,8 @@ async function readSnapshot(store: ObjectStore, key: string) {
 }
 
 /**
- * Builds a `History` (a list of controller term ids) that accepts all the given objects, by collecting the term id from
- * each object's name. Used if the store does not record such a list.
+ * Builds a cluster's `History`, the list of its controller terms, from the term ids in the names of its objects. All
+ * the given objects then count as the cluster's own. Used if the store has no saved history.
  */
 function historyOfObjects(
   backups: readonly StoredObject[],

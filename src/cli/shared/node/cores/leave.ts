@@ -51,8 +51,8 @@ export async function stayAfterAll(
 /** The retry delay when the other brokers cannot take this broker's replicas. */
 const RETRY_MS = 10_000;
 /**
- * After its replicas have moved, the broker waits until its local logs are deleted. It checks at this interval, at most
- * `MAX_CHECKS` times.
+ * How often a leaving broker checks whether its local logs have been deleted, after its replicas have moved away. It
+ * stops waiting after `MAX_CHECKS` checks.
  */
 const CHECK_INTERVAL_MS = 100;
 const MAX_CHECKS = 300;
@@ -69,8 +69,8 @@ export async function leaveForGood(
   const { platform: { disk, timers } } = context;
   let isStopping = false;
   void run.stopped.then(() => isStopping = true);
-  // Disables the signal handlers of `takeOut`. On Ctrl-C, they would print a hint that makes sense only when a user
-  // runs it as a CLI command. The replica moves continue even if this process exits.
+  // Keeps `takeOut` from installing signal handlers. On Ctrl-C, its handlers print a hint that is meant only for users
+  // of the CLI command. The replica moves continue even if this process exits.
   const process = { ...context.process, onSignal: () => () => {} };
   const options = { node: node.id, fewerReplicas: true, throttle: undefined, yes: false };
   const cluster = node.openClient("sluice-broker");
@@ -88,8 +88,8 @@ export async function leaveForGood(
   try {
     await disk.writeFileAtomic(`${run.directories[0]}/${LEAVING}`, new Uint8Array(0));
   } catch (error) {
-    // This failure does not stop the broker from leaving. The file is needed only if the user cancels the removal: it
-    // then shows that the broker must be uncordoned.
+    // The broker can leave without the marker file. The file matters only if the user cancels the removal, because it
+    // tells the broker to uncordon itself.
     run.logger.warn("failed to record that this broker is leaving", { reason: messageOf(error) });
   }
   run.logger.info("moving all replicas to other brokers before leaving the cluster");

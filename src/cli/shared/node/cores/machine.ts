@@ -86,8 +86,8 @@ export class Machine {
   /**
    * Chooses the ports of all brokers before any broker starts. Throws `UsageError` if that fails.
    *
-   * The ports are needed this early for deployed stream programs. A program gets the brokers' addresses only when it
-   * starts, and the first broker starts programs before the other brokers are running.
+   * Deployed stream programs need the ports this early. A program receives the brokers' addresses only at its start,
+   * and the first broker may start it before the other brokers are running.
    */
   #planRoutes(): void {
     const hostName = this.#context.process.hostName();
@@ -98,8 +98,8 @@ export class Machine {
   }
 
   /**
-   * Starts the brokers that are not running yet. If `broker.cores` was lowered, also starts the surplus brokers that
-   * still have data on disk.
+   * Starts the brokers that are not running yet. This includes brokers beyond `broker.cores` that still have data on
+   * disk, because that data must be moved away before they are removed.
    */
   async #grow(): Promise<void> {
     if (this.#isStopping) return;
@@ -231,8 +231,10 @@ export class Machine {
   }
 
   /**
-   * Updates the routes to one broker, and then sends the full list of routes to every broker. A route maps an
-   * advertised address to a local address. A new route replaces only the old route for the same advertised address.
+   * Stores new routes to the broker `core`, and sends the routes of all brokers to every broker.
+   *
+   * A route maps an advertised address to a local address. The broker's old routes are kept, unless a new route has the
+   * same advertised address.
    */
   #route(core: number, routes: readonly LocalRoute[]): void {
     const isReplaced = (old: LocalRoute) =>

@@ -70,9 +70,10 @@ export function listenerSettings(config: BrokerConfig, core: number, ports: Port
     port: ports.of(core, one),
   }));
   const advertised = listeners.flatMap(({ name, address, advertised, port }) =>
-    // Raises the advertised port by the same amount as the listening port, so that users can forward one range of
-    // consecutive ports. A listener with port 0 gets no advertised address, because its random port cannot be
-    // forwarded.
+    // The advertised port is raised by the same amount as the listening port. Users can then forward one range of
+    // consecutive ports to this machine.
+    //
+    // A listener with port 0 gets no advertised address, because its random port cannot be forwarded.
     advertised === null || address.port === 0
       ? []
       : [`${name}://${formatAddress({ ...advertised, port: advertised.port + port - address.port })}`]

@@ -1,6 +1,7 @@
 /**
- * The ports of a machine's brokers. The first broker has the configured ports, which every client can use to bootstrap.
- * The other brokers have the next free ports above those. All brokers keep their ports when they restart.
+ * Chooses the ports of the brokers that run on one machine. The first broker uses the configured ports, so clients can
+ * always bootstrap there. The other brokers use the next free higher ports. All brokers keep their ports when they
+ * restart.
  */
 
 import { UsageError } from "../../../../core/errors.ts";

@@ -84,10 +84,11 @@ export function upgraded(shard: GroupShardState, classic: ClassicGroup): FoundGr
 }
 
 /**
- * Marks a member's partitions as pending revocation if the member still owns them but they are assigned to nobody.
+ * Handles partitions that a member still owns but that the group has assigned to nobody. Marks them as pending
+ * revocation.
  *
  * A cooperative member (KIP-429) may still be reading these partitions. Other members can get them only after this
- * member rejoins without them.
+ * member has rejoined and no longer reports them as owned.
  */
 function awaitRevocation(group: ConsumerGroup, member: ConsumerMember, held: NamedPartitions): void {
   const unassigned = held.map(({ topicId, partitions }) => ({
@@ -143,11 +144,11 @@ export function downgrade(
   // A classic group stores all its members in one record, so the downgrade is skipped if that record would be too
   // large. (A consumer group has separate records for each member.)
   if (sum(Array.from(classic.members.values(), mostBytesOf)) > shard.config.maxRecordBytes) return false;
-  // The converted group must rebalance, because its assignments may omit partitions. The record therefore names no
-  // group leader. After a failover, the missing leader tells the new coordinator to start that rebalance.
+  // The converted group must rebalance, because its assignments may omit partitions. The record names no group leader
+  // on purpose: a coordinator that loads such a record after a failover starts a rebalance.
   const records = [...group.tombstones(), groupMetadataRecord(classic, assignments, null)];
   shard.write(groupId, records, onSettled, () => {
-    // If the consumer group still exists, the append has failed and the downgrade is abandoned.
+    // If the consumer group still exists at this point, the append has failed. The group is then not downgraded.
     if (shard.groups.get(groupId) === group) return;
     shard.putGroup(classic);
     for (const member of classic.members.values()) shard.armSession(member);

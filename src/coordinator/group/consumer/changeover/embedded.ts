@@ -1,6 +1,6 @@
 /**
- * Reads and writes the subscriptions and assignments of the classic protocol. The coordinator does this in place of a
- * group leader.
+ * Reads and writes the subscriptions and assignments of the classic protocol. In a classic group, the group leader does
+ * this. For classic members of a consumer group (KIP-848), the coordinator does it.
  */
 
 import { ByteReader, ByteWriter } from "../../../../core/bytes/bytes.ts";

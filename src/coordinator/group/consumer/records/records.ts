@@ -46,8 +46,8 @@ export function patternRecord(
   return {
     type: "pattern",
     key: { groupId, regularExpression: pattern },
-    // In Kafka, `version` says which metadata version was used to resolve the pattern to topics. Sluice writes 0, so
-    // that a Kafka broker resolves the pattern again when it loads this record.
+    // Kafka stores in `version` the version of the metadata against which it matched the pattern. Sluice writes 0, so
+    // that a Kafka broker that loads this record matches the pattern again.
     value: { topics: [...topics], version: 0, timestamp: timestampMs },
   };
 }

@@ -38,8 +38,8 @@ function inWords({ name, value }: Pick<Config, "name" | "value">): string | null
 interface Owner {
   readonly address: string;
   /**
-   * Describes configs that are set directly on this resource. `source` is the config source that the API reports for
-   * them, and `words` is their label in the table.
+   * `source` is the config source that the API reports for a config that is set directly on this resource. `words` is
+   * the label that the table shows for that source.
    */
   readonly source: string;
   readonly words: string;

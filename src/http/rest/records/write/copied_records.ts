@@ -20,10 +20,11 @@ export function decodedOf(record: NewRecord, part: RecordPart): NewRecord["decod
 }
 
 /**
- * Returns the original bytes, without the schema id, of a key or value that a client has read and now sends back.
+ * Returns the original bytes of a key or value that a client has read and now sends back. The result does not include
+ * the schema id prefix.
  *
- * Returns null if the request has no original bytes, or if `keySchema` or `valueSchema` names a different schema than
- * the bytes do.
+ * Returns null if the request has no original bytes. Also returns null if the schema id in the bytes differs from the
+ * id in the request's `keySchema` or `valueSchema`.
  */
 export function originalOf(record: NewRecord, part: RecordPart): Uint8Array | null {
   const id = record[`${part}Schema`]?.id;
@@ -31,20 +32,20 @@ export function originalOf(record: NewRecord, part: RecordPart): Uint8Array | nu
   try {
     const bytes = bytesOf(part, record[part], record[`${part}Base64`]);
     const named = schemaDataOf(part, bytes, headersOf(record.headers));
-    // The bytes may refer to their schema by a GUID (a string) instead of an id. Any GUID is accepted. It cannot be
-    // compared with the request, because REST clients know only the numeric id.
+    // The bytes may name their schema by a GUID (a string) instead of a numeric id. REST clients send only numeric ids,
+    // so a GUID cannot be checked against the request and is always accepted.
     return named !== null && (named.schema === id || typeof named.schema === "string") ? named.data : null;
   } catch (error) {
-    // If the original bytes are invalid, ignores them, so that the JSON is encoded instead. Invalid headers also end up
-    // here. Later code rejects them, and can report their position in the request.
+    // The original bytes or the headers are invalid. Returning null makes the caller encode the JSON instead. Invalid
+    // headers are rejected later, by code that can report their position in the request.
     if (error instanceof InvalidValue) return null;
     throw error;
   }
 }
 
 /**
- * Returns the keys and values that must be encoded. Leaves out those that the client has read and sent back unedited:
- * their original bytes decode to the JSON that the client sent.
+ * Returns the keys and values that must be encoded from JSON. A key or value is left out if its original bytes decode
+ * to the JSON that the client sent, because the client has then not edited it.
  */
 export async function withoutUnchanged<
   Part extends { readonly writer: Writer; readonly json: string; readonly original: Uint8Array | null },
@@ -89,8 +90,8 @@ function digitsOf(number: string): string {
 }
 
 /**
- * Whether the text `number` is what a JSON library could print for a double. If not, its last digits cannot come from
- * rounding, so the user must have typed them.
+ * Whether a JSON library could have produced the text `number` by printing a double. Any other text has digits that
+ * rounding cannot explain, so the user must have edited the number.
  */
 function isDouble(number: string): boolean {
   const digits = digitsOf(number);
