@@ -58,11 +58,10 @@ export interface OperationDefinition<Fields extends Shape, Output> {
   readonly summary: string;
   readonly description?: string;
   /**
-   * The rights that the caller needs. A right is checked on the resource that the input names in its field `topic`,
-   * `group` or `transactionalId`.
-   *
-   * If the input names no topic, the caller needs each topic right on all topics. Cluster rights are checked on the
-   * cluster.
+   * The rights that the caller needs.
+   * - Topic, group and transaction rights are checked on the input field `topic`, `group` or `transactionalId`.
+   * - If the input has no topic, the caller needs the topic rights on all topics.
+   * - Cluster rights are checked on the cluster.
    */
   readonly needs: readonly Right[];
   readonly input: Fields;
@@ -93,8 +92,8 @@ export interface OperationDefinition<Fields extends Shape, Output> {
    * The slowest kind of server that the operation waits for. The default is "broker" for GET, and "controller" for
    * other methods.
    *
-   * The REST API chooses a Kafka connection by this value. Slow and fast requests should not share a connection,
-   * because a slow request delays all requests behind it.
+   * The REST API uses a separate Kafka connection for each value. On a shared connection, a slow request would delay
+   * all the fast requests behind it.
    */
   readonly waitsFor?: "broker" | "coordinator" | "controller";
   run(cluster: Cluster, input: ShapeOf<Fields>, caller: Caller): Promise<NoInfer<Output>>;

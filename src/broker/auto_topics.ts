@@ -98,11 +98,12 @@ export class AutoTopics {
   }
 
   /**
-   * Like {@link create}, for topics that a client requested. Resolves with an error code for each topic. `ask` sends
-   * the CreateTopics requests on behalf of the client, so that its permissions and quotas apply.
+   * Like {@link create}, for topics that a client requested. Resolves with an error code for each topic.
    *
-   * A topic that was just deleted first gets UNKNOWN_TOPIC_OR_PARTITION, because the client may only be checking that
-   * the topic is gone. (Kafka first returns this error for every auto-created topic.)
+   * `ask` sends the CreateTopics requests on behalf of the client, so that the client's permissions and quotas apply.
+   *
+   * The first request for a recently deleted topic gets UNKNOWN_TOPIC_OR_PARTITION, because the client may only be
+   * checking that the topic is gone. Kafka returns this error to the first request for any missing topic.
    */
   async createForClient(names: readonly string[], ask: AskController): Promise<ReadonlyMap<string, number>> {
     const partitions = this.#parts.config.get("num.partitions");

@@ -57,7 +57,9 @@ export class BrokerConfig {
   #overrides = none;
   #values: BrokerValues;
   #listeners = new Set<ConfigListener>();
-  /** The cached configs for topics without overrides, and the broker values from which they were computed. */
+  /**
+   * The cached config that all topics without overrides share. `of` holds the broker values that it was computed from.
+   */
   #plainTopic: { readonly of: BrokerValues; readonly config: TopicConfig } | null = null;
 
   constructor(statics: StaticSettings = new Map()) {
@@ -128,8 +130,8 @@ export class BrokerConfig {
   }
 
   /**
-   * Sets whether the cluster has only one node. Some configs have a different default in that case. The caller takes
-   * the value from the cluster metadata, so that all nodes use the same defaults.
+   * Sets whether the cluster has only one node, which changes the defaults of some configs. `isAlone` must come from
+   * the cluster metadata, so that all nodes use the same defaults.
    */
   setAlone(isAlone: boolean): void {
     if (this.#isAlone === isAlone) return;
@@ -163,8 +165,10 @@ export class BrokerConfig {
   }
 
   /**
-   * Recomputes all config values, and calls the `onChange` callbacks with the names of the changed configs. The names
-   * in `ofListeners` also count as changed: these configs have a new value for a single network listener.
+   * Recomputes all config values, and calls the `onChange` callbacks with the names of the changed configs.
+   *
+   * `ofListeners` names the configs whose value has changed for a single network listener. These names are reported
+   * too.
    */
   #refresh(ofListeners: ReadonlySet<string> = new Set()): void {
     const before = this.#values;

@@ -22,8 +22,8 @@ export function editDistance(a: string, b: string, limit = Infinity): number {
       row[j] = best;
       least = Math.min(least, best);
     }
-    // Stops early if the whole row of the matrix is above the limit. The test is `>` and not `>=`, because a swap of
-    // two letters builds on an earlier row and can still give a lower distance.
+    // Stops early if every entry of this row is above the limit. An entry equal to the limit is not enough to stop: a
+    // swap of two letters is computed from an earlier row, and can still give a lower distance.
     if (least > limit) return limit;
     beforeLast = last;
     last = row;

@@ -24,12 +24,11 @@ export function changesStoreUse(
 }
 
 /**
- * Returns the records that update the remote storage metadata after a heartbeat.
+ * Returns the records that update the remote storage metadata after a broker's heartbeat.
  *
- * When a new active controller receives its first heartbeat, it adds a term to that metadata. A term is a random id
- * that distinguishes this cluster from its restored copies.
- *
- * The controller writes the term before it unfences any broker, so an unfenced broker always knows the term.
+ * At the first heartbeat that a new active controller receives, the records add a new term. A term is a random id that
+ * distinguishes this cluster from its restored copies. It is written before any broker is unfenced, so every unfenced
+ * broker knows it.
  */
 export function storeUseChanges(
   controller: ControllerContext,
@@ -50,8 +49,9 @@ export function storeUseChanges(
 function compare({ quorum }: ControllerContext, image: MetadataImage, { brokerId, storeTerms }: Report) {
   const use = storeUseOf(image);
   const { terms } = use;
-  // Finds the terms (see core/store_terms.ts) that the broker knows but the metadata has lost. This can happen when
-  // most controllers are lost. The terms must be restored, because the brokers' logs still refer to them.
+  // Finds the controller terms (see core/store_terms.ts) that the broker reports but that are missing from the
+  // metadata. The metadata can lose terms when most controllers are lost. The terms must be added again, because the
+  // brokers' logs still refer to them.
   const lost = [...new Set(storeTerms?.slice(0, MAX_TERMS))]
     .filter((term) => isTerm(term) && !terms.includes(term) && !isForgotten(term, terms));
   const hasStore = storeTerms !== null || terms.length > 0;

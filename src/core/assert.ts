@@ -20,8 +20,10 @@ export const invariants = {
 };
 
 /**
- * Throws {@link InvariantError} unless `condition` holds. `what` states the invariant in one sentence. If the check
- * runs often and the text contains values, pass a function, so that the text is built only on failure.
+ * Throws {@link InvariantError} unless `condition` holds.
+ *
+ * The parameter `what` states the invariant in one sentence. In a frequent check, pass a function that builds this
+ * sentence, so that it is built only on failure.
  */
 export function assert(condition: unknown, what: string | (() => string)): asserts condition {
   if (!condition) throw new InvariantError(typeof what === "string" ? what : what());

@@ -1,8 +1,8 @@
 /**
- * The state that a node needs at its next start, and that Kafka's files do not hold. It is stored in
- * `sluice.properties` next to the metadata log. The file prevents problems such as these:
+ * The file `sluice.properties`, next to the metadata log. It holds state that a node needs at its next start and that
+ * has no place in Kafka's files. Without it, problems such as these could occur:
  * - A node restarts on a new port that its peers do not know.
- * - A node joins a cluster, crashes before it learns the voters, and then creates a new cluster when it restarts.
+ * - A node joins a cluster and crashes before it learns the voters. When it restarts, it creates a new cluster.
  */
 
 import { encodeUtf8 } from "../core/bytes/bytes.ts";

@@ -114,11 +114,11 @@ export class Gossip {
     let deadlineMs = circle.nextPingMs;
     for (const probe of circle.probes.values()) deadlineMs = Math.min(deadlineMs, probe.deadlineMs);
     for (const member of circle.members) deadlineMs = Math.min(deadlineMs, deathMs(circle, member));
-    // Never returns a time in the past. The next step would appear to be late, and would wrongly assume that the
-    // process was paused.
+    // Never returns a time in the past. Otherwise the next step would seem to run late, and this node would wrongly
+    // conclude that its process was paused.
     //
-    // A deadline can move into the past when a node dies: a smaller cluster needs fewer confirmations to declare
-    // another suspect dead.
+    // A deadline can be in the past after a node has died. With fewer live nodes, fewer confirmations are needed to
+    // declare the next suspect dead, so its deadline becomes earlier.
     return Math.max(circle.nowMs, deadlineMs);
   }
 }

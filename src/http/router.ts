@@ -22,8 +22,8 @@ export interface Endpoint<Context = void> extends Routed {
   /** The permissions that a sender needs when login is enabled. */
   readonly needs: readonly Right[];
   /**
-   * If set, a user who lacks the permissions in `needs` is still allowed if the user has DESCRIBE on at least one
-   * topic. The handler must then filter its response.
+   * If set, DESCRIBE on any one topic is accepted in place of the permissions in `needs`. The handler must then filter
+   * its response by the user's permissions.
    */
   readonly orAnyTopic?: true;
   answer(call: Call, context: Context): Response | Promise<Response>;

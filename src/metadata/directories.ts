@@ -20,8 +20,9 @@ export function isDirectoryOnline(broker: BrokerImage, directory: Uuid): boolean
 }
 
 /**
- * Whether `directory` may be one of `logDirs`. The result is true when in doubt: if the directory is unassigned or
- * migrating, or if `logDirs` is empty because an old broker does not report its directories.
+ * Whether `directory` may be one of `logDirs`. Also true in two cases where the answer is unknown:
+ * - The directory is unassigned or migrating.
+ * - `logDirs` is empty, because a broker of an old version does not report its directories.
  */
 export function isDirectoryIn(logDirs: readonly Uuid[], directory: Uuid): boolean {
   if (directory === LOST_DIRECTORY) return false;

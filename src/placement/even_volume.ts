@@ -107,7 +107,7 @@ function isAsSpread(state: BalanceState, partition: PlannedPartition, from: numb
 
 interface LoadRules {
   readonly measure: Measure;
-  /** Returns the partitions that currently count towards each broker's load, by broker id. */
+  /** Returns, for each broker id, the partitions that currently contribute to that broker's load. */
   readonly held: () => ReadonlyMap<number, readonly PlannedPartition[]>;
   readonly mayTrade: MayTrade;
   readonly swap: (given: PlannedPartition, taken: PlannedPartition, from: number, to: number) => void;
@@ -166,8 +166,8 @@ class Loads {
     const ideal = (from.load - to.load) / (1 / from.weight + 1 / to.weight);
     let best: { readonly given: Weighed; readonly taken: Weighed } | null = null;
     /**
-     * The load of the busier broker after the best swap found so far. Lower is better. The initial value makes the
-     * first swap gain at least `MIN_GAIN`.
+     * A swap is accepted only if it leaves both brokers with less load than this. At first, this demands an improvement
+     * of `MIN_GAIN`. Later, it demands a better result than the best swap so far.
      */
     let most = from.load - this.#share * MIN_GAIN;
     for (const given of from.weighed.slice(0, MAX_COMPARED)) {

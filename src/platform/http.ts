@@ -22,8 +22,8 @@ export interface HttpServer {
   /**
    * Stops accepting requests. Resolves when all running requests are answered, or after at most `graceMs` milliseconds.
    *
-   * Requests that are still running then are aborted, or end when the process exits. Each handler is responsible for
-   * ending its streaming responses.
+   * Requests that outlast `graceMs` are aborted, or end when the process exits. Handlers must end their streaming
+   * responses themselves.
    */
   stop(graceMs: number): Promise<void>;
   /** Closes idle connections, where the runtime can. Returns whether it closed any. */
@@ -68,8 +68,8 @@ export interface Http {
   /**
    * Starts a server. Rejects with `NetworkError` when the address is unavailable.
    *
-   * A connection is closed after two minutes without traffic. This timeout does not apply while a handler is running,
-   * or to a response of the type {@link EVENT_STREAM}.
+   * The server closes a connection after two minutes without traffic. It keeps the connection open while a handler is
+   * running, and while it sends a response of the type {@link EVENT_STREAM}.
    */
   serve(address: Address, handler: HttpHandler, tls?: HttpTls): Promise<HttpServer>;
   /**

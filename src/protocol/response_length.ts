@@ -1,6 +1,6 @@
 /**
- * Detects long responses by the number of items in their lists. Every response is checked, so the check is compiled
- * like codecs.
+ * Detects long responses by counting the items in their lists. The check runs for every response, so it uses generated
+ * code for speed, as the codecs do.
  */
 
 import type { Field, Fields, Message } from "./schema.ts";

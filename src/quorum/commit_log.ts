@@ -48,7 +48,7 @@ export class CommitLog {
   /** Counts restarts, so that a read in progress can detect a restart. */
   #generation = 0;
   #isClosed = false;
-  /** Resolved when the current run of deliveries ends; null if nobody waits for that. */
+  /** Resolved when the committed batches have been delivered; null if no caller is waiting for that. */
   #idle: PromiseWithResolvers<void> | null = null;
 
   constructor(options: CommitLogOptions) {

@@ -35,8 +35,8 @@ export interface QuorumOptions {
   /** Whether the node has the controller role. A node that is only a broker observes and never votes. */
   readonly canBeVoter: boolean;
   /**
-   * Whether the node is new or was started with `--join`. Such a node may join even if its id was removed from the
-   * cluster.
+   * True if the node is new or was started with `--join`. Such a node may join the cluster even if an earlier node with
+   * the same id was removed.
    */
   readonly joins?: boolean;
   /** The endpoints of this node's controller, with their real ports; empty for an observer. */

@@ -94,8 +94,8 @@ export interface LogSummary {
   readonly voterSets: readonly VotersAt[];
   readonly kraftVersions: readonly KRaftVersionAt[];
   /**
-   * The offset and epoch at which the committed records ended, as saved before this node restarted. The offset may be
-   * beyond the log's end if the log has lost records.
+   * The end offset and epoch of the committed records, as saved before this node restarted. If the log has lost
+   * records, this offset may be beyond the log's end.
    */
   readonly committed?: OffsetAndEpoch | null;
 }
@@ -121,10 +121,11 @@ export interface RaftConfig {
   /** The initial kraft.version: 1 if the voter set can change (KIP-853), or 0 if it is static. */
   readonly bootstrapKRaftVersion: number;
   /**
-   * If true, the first leader of a static quorum writes the voters' directory ids to the log, before any metadata. This
-   * requires all voters to support kraft.version 1.
+   * If true, the first leader of a static quorum writes the voters' directory ids to the log, before any metadata. All
+   * voters must support kraft.version 1.
    *
-   * The ids prevent a voter that has lost its disk from voting with an empty log, because its directory id has changed.
+   * A voter that loses its disk gets a new directory id. The quorum then detects the change, and does not let that
+   * voter vote with an empty log.
    */
   readonly namesVoters?: boolean;
   /**

@@ -24,8 +24,8 @@ export interface RegistryPlace {
 export function openRegistry(
   { newClient, platform, logger, config, replicaPlaces }: RegistryPlace,
 ): Registry {
-  // Uses separate clients for reads and writes. A write waits for replicas, and would block reads on a shared
-  // connection.
+  // Uses separate clients for reads and writes. A write waits for replicas, and on a shared connection it would delay
+  // the reads.
   const [reading, writing] = [lazily(newClient), lazily(newClient)];
   const topic = new SchemasTopic({
     loop: platform,

@@ -32,8 +32,9 @@ export class ParsedSchemas {
   }
 
   /**
-   * Returns the `FencedSchema` (a handle for parsing in a helper process) of a stored schema, from a cache if possible.
-   * Parsing can still fail, because a schema imported from another registry may be invalid here.
+   * Prepares a stored schema for parsing in a helper process. The result is cached.
+   *
+   * Even a stored schema can fail to parse: it may have been imported from a registry that accepts more than this one.
    */
   stored(schema: StoredSchema, state: RegistryState): FencedSchema {
     const parsed = this.#parsed.get(schema) ?? this.of(schema, state, "with");

@@ -43,11 +43,10 @@ export interface ConnectionInfo {
   /** Logs that a handler failed. Returns false if the connection must close; the caller then rethrows the error. */
   survives(error: unknown, api: Api): boolean;
   /**
-   * Keeps the current request's bytes in the receive buffer until the returned function is called. The connection
-   * starts no other request meanwhile.
-   *
-   * The bytes are freed if the connection closes, so check {@link closed} before reading them. Only socket connections
-   * have this method.
+   * Keeps the current request's bytes in the receive buffer until the returned function is called. Only socket
+   * connections have this method.
+   * - The connection starts no other request in the meantime.
+   * - Closing the connection frees the bytes early, so check {@link closed} before reading them.
    */
   keepRequest?(): () => void;
   /** Stops reading requests for `durationMs`, to throttle the client. Responses are still sent. */
@@ -77,14 +76,13 @@ export const NO_RESPONSE = Symbol("no response");
 type Answer<A extends Api> = Encodable<A["response"]> | typeof NO_RESPONSE;
 
 /**
- * Handles one request. Returns the response, a promise of the response, or a generator that ends with either of these.
- * Other requests run whenever the generator yields.
+ * Handles one request. Returns the response or a promise of it. A handler may also be a generator with such a result;
+ * other requests run whenever it yields.
  *
- * The record batches of a Produce request point into a reused receive buffer, so they are valid for a limited time:
- * - Normally, until the handler returns or first awaits.
- * - In a generator with {@link Overlap} "same", until the generator ends or the connection closes.
- *
- * All other fields of the request stay valid.
+ * The fields of the request stay valid, except for the record batches of a Produce request. These point into a reused
+ * receive buffer, and become invalid:
+ * - normally, when the handler returns or first awaits;
+ * - in a generator whose {@link Overlap} is "same", when the generator ends or the connection closes.
  */
 export type Handle<A extends Api> = (
   request: Decoded<A["request"]>,
@@ -92,11 +90,11 @@ export type Handle<A extends Api> = (
 ) => Answer<A> | Promise<Answer<A>> | Steps<Answer<A> | Promise<Answer<A>>>;
 
 /**
- * Which later requests of a connection may start while a request of this API is in progress.
- * - "none": no request. This is Kafka's behavior: each request sees the effects of all earlier requests.
- * - "same": requests of the same API. The handler must make all its changes before it returns or its generator ends.
- *   After that it may only wait, for example for replicas.
- * - "all": any request. The handler must change nothing.
+ * Says which requests may start while an earlier request of this API is still running on the same connection.
+ * - "none": No request may start. As in Kafka, each request sees the effects of all earlier requests.
+ * - "same": Requests of the same API may start. The handler must make all its changes before it returns or its
+ *   generator ends. After that it may only wait, for example for replicas.
+ * - "all": Any request may start. The handler must change nothing.
  *
  * "same" and "all" speed up clients that pipeline their requests.
  */

@@ -52,8 +52,8 @@ export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Pr
     ...{ log, segment, brokerId, partition, isEncoded: parts.isEncoding },
     newId: (lastCrc) => stored.newId(lastCrc),
     isWanted: () => parts.isLeader() && clock.monotonicMs() < untilMs,
-    // Removes the objects of an abandoned upload. If this node currently has no right to remove objects, a later
-    // cleanup removes them.
+    // Removes the objects of an abandoned upload. If this node may not remove objects right now, they stay until a
+    // later cleanup.
     remove: async (key, reason) => {
       if (rights.mayRemove(key)) await removeSegment(parts, key, reason);
     },

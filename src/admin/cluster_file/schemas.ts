@@ -89,8 +89,10 @@ function readSubject(subject: string, field: Field, sources: Sources): WantedSub
 }
 
 /**
- * Reads all schema versions from a registry. Also reads the settings of the whole registry, of each registered subject,
- * and of each subject in `more`.
+ * Reads all schema versions from a registry, and these configs:
+ * - the global config;
+ * - the config of each subject that has a version;
+ * - the config of each subject in `more`.
  */
 async function contentOf(store: SchemaStore, more: Iterable<string> = []) {
   const versions = (await store.versions()).toSorted((a, b) =>
@@ -145,8 +147,8 @@ class SchemaPlan {
       }
       const count = state.versions(subject).length;
       const level = state.config(subject)?.compatibilityLevel ?? null;
-      // If the file lists several versions for a new subject, they are registered without the compatibility check. They
-      // may have been created under another compatibility level.
+      // A new subject may have several versions in the file. Skips the compatibility check between these versions,
+      // because they may have been created under another compatibility level.
       const isHistory = count > 0 && !this.#existing.has(subject);
       const run = async (store: SchemaStore) => {
         if (!isHistory) return await store.register(version);

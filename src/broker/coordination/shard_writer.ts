@@ -50,7 +50,10 @@ export class ShardWriter<Record> {
   readonly #parts: RunnerParts;
   readonly #shard: WrittenShard<Record>;
   readonly #builder = new BatchBuilder();
-  /** Queued appends. They are written after the current event loop iteration, or when the write in progress is done. */
+  /**
+   * The appends that wait to be written. Writing starts after the current event loop iteration, or when the previous
+   * write is done.
+   */
   #queued: ShardAppend<Record>[] = [];
   #isWriting = false;
 
@@ -127,8 +130,8 @@ export class ShardWriter<Record> {
           const refusal = this.#flush(whole, transaction);
           whole = [];
           before = this.#builder.mark();
-          // If `index` > 0, the batch that was just flushed held earlier records of this append. A failure of that
-          // batch then fails the whole append.
+          // An append can span several batches. If `index` > 0, its first records were in the batch just written, so an
+          // error of that batch fails the whole append.
           if (index > 0) errorCode = refusal;
           if (errorCode !== ErrorCode.NONE) break;
         }

@@ -225,8 +225,8 @@ class FollowerReader implements FetchReader {
   }
 
   /**
-   * A follower is throttled only if it is neither in the ISR nor about to join it. So throttling never delays an
-   * acknowledgement.
+   * Throttles only a follower that is outside the ISR and not about to join it. Producers do not wait for such a
+   * follower, so throttling never delays their acknowledgements.
    */
   detour(partition: Partition): Detour | null {
     const { leader } = this.#broker.replicas.quotas;

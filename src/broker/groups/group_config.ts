@@ -11,8 +11,8 @@ type GroupConfigName = keyof typeof groupTable;
 type Limits = readonly [min: BrokerConfigName, max: BrokerConfigName];
 
 /**
- * Maps each group config to the broker config that provides its default. An entry may also name two more broker
- * configs: the minimum and the maximum that a group may set.
+ * For each group config, the broker config that provides its default. Some entries have two more broker configs, which
+ * provide the minimum and the maximum value.
  */
 const ofBroker: Partial<Record<GroupConfigName, readonly [BrokerConfigName, Limits?]>> = {
   "consumer.session.timeout.ms": ["group.consumer.session.timeout.ms"],
@@ -101,7 +101,7 @@ export function groupConfigOf(config: BrokerConfig, settings: ShardSettings = {}
     },
     minSessionTimeoutMs: config.get("group.min.session.timeout.ms"),
     maxSessionTimeoutMs: config.get("group.max.session.timeout.ms"),
-    // A getter, because the initial rebalance delay changes when a second node joins the cluster.
+    // This is a getter because the value changes when a second node joins the cluster.
     get initialRebalanceDelayMs() {
       return config.get("group.initial.rebalance.delay.ms");
     },

@@ -44,9 +44,7 @@ function encode<M extends Message>(
   return writer.written;
 }
 
-/**
- * The range of Kafka's record type numbers for streams groups. The key of each such record starts with the group id.
- */
+/** Kafka's record type numbers for streams groups. The keys of these records all start with the group id. */
 const KEPT_TYPES = { first: 17, last: 23, ofMembers: [19, 21, 22] };
 
 /**

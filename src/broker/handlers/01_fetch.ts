@@ -58,8 +58,10 @@ export function fetchHandler(broker: BrokerContext): Handler {
 }
 
 /**
- * Handles a Fetch request. Requests of the same session run one at a time. If they ran in parallel, a partition could
- * be returned twice, or a follower's older request could be answered with newer state.
+ * Handles a Fetch request.
+ *
+ * Requests of the same session run one at a time. Parallel requests could return a partition twice, or could answer a
+ * follower's older request with state from its newer request.
  */
 function answer(
   broker: BrokerContext,
@@ -186,8 +188,8 @@ function respond(broker: BrokerContext, fetch: Fetch, round: Round): FetchRespon
     if (read.isThrottled) session?.links.change(wanted);
     if (plan.incremental && !hasNews(wanted, read)) continue;
     countRead(broker, fetch.reader, wanted, read);
-    // Remembers which high watermark and log start offset the follower knows. If the response has a diverging epoch,
-    // the follower only truncates its log and ignores both offsets. They are then stored as -1, meaning "not sent".
+    // Remembers the high watermark and log start offset that were sent to the follower. A follower ignores both offsets
+    // if the response has a diverging epoch. In that case, stores -1, which means "not sent".
     const isTaken = read.divergingEpoch === undefined;
     wanted.toldHighWatermark = isTaken ? read.highWatermark : -1;
     wanted.toldLogStartOffset = isTaken ? read.logStartOffset : -1;

@@ -1,7 +1,8 @@
 /**
- * FetchSnapshot (59), used by followers: returns a snapshot of the producer state as of the first offset of a replica's
- * log. The response always contains the whole snapshot. Kafka's brokers do not serve this API, so it is advertised only
- * to Sluice's own clients.
+ * FetchSnapshot (59): returns the producer state at the start of a replica's log, always in one response. Followers
+ * send this request.
+ *
+ * Kafka's brokers do not serve this API, so it is advertised only to Sluice's own clients.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";

@@ -1,9 +1,11 @@
 /**
- * Checks the parts of a config change that only this broker can check, not a controller: that files are readable, that
- * addresses are free, and that logger levels are valid.
+ * Checks the parts of a config change that a controller cannot check for this broker:
+ * - Files must be readable.
+ * - Addresses must be free.
+ * - Logger levels must be valid.
  *
- * As in Kafka, each resource of a request is accepted or rejected separately. The reason for a rejection is shown only
- * to a client that may change the resource.
+ * As in Kafka, each resource of a request is accepted or rejected separately. A client sees the reason for a rejection
+ * only if it has permission to change the resource.
  */
 
 import { applyChanges } from "../../config/changes/alter.ts";
@@ -33,8 +35,9 @@ export function configsRequest(api: Api, request: unknown): AlterRequest | null 
 }
 
 /**
- * Checks a config change on this broker, and then calls `ask` to forward it to the controller. This broker answers two
- * kinds of resources itself and does not forward them: loggers, and resources that fail the check.
+ * Checks a config change on this broker, and then calls `ask` to forward it to the controller.
+ *
+ * Logger changes and resources that fail the check are not forwarded. This broker responds to them itself.
  */
 export async function checkedConfigs(
   broker: BrokerContext,

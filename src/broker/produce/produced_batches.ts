@@ -110,7 +110,7 @@ function admit(offer: Offer, prepared: Prepared | undefined): Verdict {
   const { steps, rechecks } = offer.partition.settings.admission;
   if (prepared !== undefined) {
     if ("error" in prepared) return prepared;
-    // Uses the prepared copy, because the request's bytes may have been released when the connection closed.
+    // Uses the copy that was made during preparation. The original bytes are freed if the connection has closed.
     offer.records = prepared.records;
     offer.checked = prepared.checked;
   }
@@ -123,8 +123,9 @@ function admit(offer: Offer, prepared: Prepared | undefined): Verdict {
 
 function refusalOfLog({ broker, partition, data }: Offer, refused: AppendRefused): PartitionResult {
   // If this broker may no longer be the leader, returns NOT_LEADER_OR_FOLLOWER instead of OUT_OF_ORDER_SEQUENCE_NUMBER.
-  // The sequence gap may not be real, because the missing batches may be on the new leader. A false sequence error is
-  // harmful: producers treat it as data loss, and librdkafka treats it as fatal.
+  // The batches that seem to be missing may have gone to the new leader.
+  //
+  // A false sequence error would be harmful: producers treat it as data loss, and librdkafka treats it as fatal.
   const isDoubtful = refused.error === "out-of-order-sequence" && !broker.isInTouch();
   const errorCode = isDoubtful ? ErrorCode.NOT_LEADER_OR_FOLLOWER : appendErrorCode[refused.error];
   const refusal = { ...refuse(data.index, errorCode, refused.message), recordErrors: errorsOf(refused) };

@@ -52,8 +52,8 @@ export async function answerRepair(
       partitions: [{ ...answer, abortedTransactions: null, records: read.records }],
     }],
     logEndOffset,
-    // The end of the offset range for which this replica has no batches. The batches may be damaged, or compaction may
-    // have removed them.
+    // If this replica has no batches at the fetch offset, the offset at which that gap ends; otherwise -1. The cause of
+    // a gap is damage or compaction.
     missingTo: missing?.to ??
       (read === NO_RECORDS && isThere && partitionMaxBytes > 0
         ? log.integrity.unreadableFrom(fetchOffset)?.from ?? logEndOffset

@@ -34,8 +34,8 @@ export interface PartitionContext extends LeaderContext {
   /** Called when the leader wants to change the ISR. {@link Partition.proposeIsr} returns the new ISR. */
   readonly onIsrWish: (partition: Partition) => void;
   /**
-   * Called when this replica starts or stops acting as leader or follower although the metadata has not changed. This
-   * happens, for example, before and after a log repair.
+   * Called when this replica starts or stops acting as leader or follower without any change in the metadata. For
+   * example, a log repair suspends the replica's role and later resumes it.
    */
   readonly onLateRole: (partition: Partition) => void;
   /** Called when the partition's log is damaged or has gone offline. */

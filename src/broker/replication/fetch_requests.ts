@@ -116,8 +116,8 @@ export class FetchRequests {
       one.sentOffset = log.logEndOffset;
       one.sentLogStartOffset = log.logStartOffset;
       one.sentIn = this.#count;
-      // Takes the partition off the forgotten list. After a leader epoch change, a request could otherwise both list
-      // and forget the same partition, which is not allowed.
+      // Removes the partition from the request's list of forgotten partitions. It can be on that list after a leader
+      // epoch change, and a request must not both fetch and forget the same partition.
       if (this.#forgotten.size > 0) this.#forgotten.delete(keyOf(one));
       addTo(byTopic, partition.topicId, {
         partition: partition.index,

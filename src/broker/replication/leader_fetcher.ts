@@ -1,11 +1,11 @@
 /**
- * Replicates all partitions that one leader broker leads, using one connection and one incremental fetch session.
+ * Replicates all partitions of one leader broker, using one connection and one incremental fetch session.
  *
- * After appending the fetched records, the follower sends the next request at once. The leader needs that request,
- * because its fetch offsets acknowledge the records.
+ * The follower sends the next request as soon as it has appended the fetched records, because the offsets in that
+ * request acknowledge the records to the leader.
  *
- * A partition may be added while a request is waiting at the leader. The follower then sends a second request at once,
- * so that the new partition is not delayed.
+ * If a partition is added while a request is waiting at the leader, the follower sends a second request at once, so
+ * that the new partition is not delayed.
  */
 
 import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";
@@ -183,8 +183,8 @@ export class LeaderFetcher {
 
   /** Sends the next request if one is due. */
   #pump(): void {
-    // Sends nothing if no partition is ready. A request without partitions would get an immediate response, and
-    // requests would then repeat in an endless loop.
+    // Sends nothing if no partition is ready. The leader would answer an empty request at once, and this follower would
+    // then send empty requests in an endless loop.
     if (this.#closed || this.#readyCount === 0 || this.#backoff !== null) return;
     const connection = this.#connection;
     if (connection === null) return this.#connect();
@@ -194,8 +194,8 @@ export class LeaderFetcher {
     this.#inFlight++;
     const { settings, self } = this.#parts;
     const { id, epoch } = self();
-    // Starts a new fetch session if this broker has registered again and so has a new broker epoch. The leader checks
-    // that epoch (KIP-903), so it needs a new request that lists all partitions.
+    // Starts a new fetch session if this broker's epoch has changed. The leader checks the broker epoch (KIP-903), so
+    // it must receive all partitions again with the new epoch.
     if (epoch !== this.#sessionOf && this.#inFlight === 1) {
       this.#requests.restart(this.#ready());
       this.#sessionOf = epoch;
@@ -287,8 +287,8 @@ export class LeaderFetcher {
       case ErrorCode.FETCH_SESSION_ID_NOT_FOUND:
       case ErrorCode.INVALID_FETCH_SESSION_EPOCH:
       case ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR:
-        // Starts a new session only when no other request is in flight. The leader will reject the other request too,
-        // so this code will run again.
+        // If another request is in flight, waits for its response before starting a new session. That request will get
+        // the same error, and this code will then run again.
         if (this.#inFlight > 0) return;
         this.#requests.restart(this.#ready());
         return this.#pump();

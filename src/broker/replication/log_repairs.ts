@@ -54,8 +54,10 @@ export class LogRepairs {
   }
 
   /**
-   * Returns true if the follower's log is ready to be compared with the leader's log. The comparison needs leader
-   * epochs. A log that has none is first truncated to its high watermark. The result is false while a truncation runs.
+   * Returns true if the follower may fetch, and false while its log is being truncated.
+   *
+   * A fetch compares the two logs by their leader epochs. If the follower's log has no leader epochs, this method first
+   * truncates the log to its high watermark.
    */
   prepare(followed: FollowedPartition): boolean {
     const { partition } = followed;
@@ -130,8 +132,8 @@ export class LogRepairs {
       if (followed.failures++ === 0) {
         logger.error("cannot append the records fetched from the leader", fields);
       }
-      // The leader reports no divergence, but its batches repeatedly fail to start at the local log end offset.
-      // Truncating the local log repairs that.
+      // The fetched batches repeatedly do not start at the local log end offset, although the leader reports no
+      // divergence. Truncating the local log repairs this mismatch.
       if (followed.isMisplaced && followed.failures >= MAX_MISPLACED_FETCHES) {
         return this.#realign(followed, data);
       }
@@ -145,8 +147,10 @@ export class LogRepairs {
   }
 
   /**
-   * Truncates the local log to the base offset of the first fetched batch. The local log ends in the middle of that
-   * batch, which means that the last local batches have corrupt offsets.
+   * Truncates the local log to the base offset of the first fetched batch.
+   *
+   * Called when the local log end offset lies inside that batch. This means that the last local batches have corrupt
+   * offsets.
    */
   #realign(followed: FollowedPartition, { records }: FetchedData): void {
     const { logger, backoffMs, hold, resume } = this.#parts;
@@ -167,8 +171,8 @@ export class LogRepairs {
   }
 
   /**
-   * Pauses fetching of a partition until its log is flushed. The next fetch confirms the records to the leader, and
-   * with `flush.messages=1` only flushed records may be confirmed.
+   * Pauses fetching of a partition until its log is flushed. The next fetch would acknowledge the records to the
+   * leader, and with `flush.messages=1` a follower must flush records before it acknowledges them.
    */
   flush(followed: FollowedPartition): void {
     this.#parts.hold(followed);
@@ -205,9 +209,10 @@ export class LogRepairs {
   /**
    * Truncates the log at `offset`. Returns false if a request to the leader failed; the caller must then retry.
    *
-   * If the leader has already deleted all records below `offset`, the whole local log is emptied, for two reasons:
-   * - The remaining local records can no longer be verified against the leader.
-   * - They could become visible again after a crash, because the log start offset is saved with a delay.
+   * If `offset` is at or below the leader's log start offset, empties the whole local log instead. The records below
+   * `offset` are not kept, for two reasons:
+   * - The leader has deleted them, so they cannot be compared with the leader's log.
+   * - A crash could make them visible again, because the log start offset is saved with a delay.
    */
   async #cutAt(followed: FollowedPartition, offset: number, leaderLogStartOffset: number): Promise<boolean> {
     const { partition } = followed;

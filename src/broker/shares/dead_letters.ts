@@ -1,8 +1,10 @@
 /**
- * Writes the dead letters of one share partition (KIP-1191). A dead letter is an entry in the group's dead-letter topic
- * for a record that was rejected or has reached the delivery limit.
+ * Writes the dead letters of one share partition (KIP-1191).
  *
- * After a leader change, a record may get two dead letters, because the new leader repeats unfinished writes.
+ * When a record is rejected or reaches the delivery limit, an entry about it goes to the group's dead-letter topic.
+ * That entry is called a dead letter.
+ *
+ * A record may get two dead letters, because a new leader repeats the unfinished writes of the previous leader.
  */
 
 import { DeadLetterConfig, deadLetterTopicProblem } from "../../core/dead_letters.ts";
@@ -22,8 +24,10 @@ import type { LedShare } from "./led_share.ts";
 import { readBatches } from "./share_reads.ts";
 
 /**
- * The maximum number of attempts to write a dead letter. After the last attempt, the record is archived without a dead
- * letter, as in Kafka. With `errors.deadletterqueue.whole.record.enable`, there is no limit.
+ * The maximum number of attempts to write a dead letter. If all attempts fail, the record is archived without a dead
+ * letter, as in Kafka.
+ *
+ * The limit does not apply if `errors.deadletterqueue.whole.record.enable` is set.
  */
 const MAX_ATTEMPTS = 5;
 const RETRY = { firstMs: 1_000, maxMs: 30_000 };

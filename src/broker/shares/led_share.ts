@@ -41,8 +41,8 @@ const NOT_LEADER: RequestError = { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, 
 /** The minimum delay of the timer, so that deadlines that are close together are handled in one tick. */
 const MIN_TICK_MS = 5;
 /**
- * How long a share partition stays in memory after its last session ends. The group's longest retry back-off is added
- * to this time.
+ * How long a share partition stays in memory after its last session ends, in addition to the group's longest retry
+ * back-off.
  */
 const IDLE_MS = 300_000;
 
@@ -58,8 +58,8 @@ export class LedShare implements FetchWaiter {
   readonly #leaderEpoch: number;
   readonly #deadLetters: DeadLetterWriter;
   /**
-   * "idle" means that the group has no share session on this broker. An admin may alter the offsets of an empty group,
-   * so the first fetch after an idle phase reloads the state.
+   * "idle" means that the group has no share session on this broker. The first fetch after an idle phase reloads the
+   * state, because an admin may have changed the group's offsets while the group was empty.
    */
   #phase: "idle" | "loading" | "serving" = "idle";
   #state: SharePartition | null = null;
@@ -67,8 +67,8 @@ export class LedShare implements FetchWaiter {
   #stateEpoch = 0;
   #storedStartOffset = -1;
   /**
-   * The group's configs for delayed delivery and key ordering that `#state` was built with. If they have changed, the
-   * next load rebuilds `#state`.
+   * The group's configs for delayed delivery and key ordering, at the time when `#state` was built. If the configs have
+   * changed since then, the next load rebuilds `#state`.
    */
   #loadedWith: Pick<ShareConfig, "delays" | "ordersKeys"> | null = null;
   /** Resolves when the running write has ended; null if no write is running. */
@@ -110,8 +110,8 @@ export class LedShare implements FetchWaiter {
   }
 
   /**
-   * The delivery state for a fetch, or null if it is not ready. Reading it also drops the records that retention has
-   * deleted.
+   * The delivery state for a fetch, or null if the state is not loaded yet. As a side effect, this getter removes from
+   * the state all records that retention has deleted.
    */
   get stateToFetch(): SharePartition | null {
     const state = this.#phase === "serving" ? this.state : null;
@@ -207,8 +207,8 @@ export class LedShare implements FetchWaiter {
   onMoved(): void {}
 
   /**
-   * Wakes the waiting fetches, because the partition's leader or start offset has changed, or records have arrived from
-   * remote storage.
+   * Wakes the waiting fetches. Called when the partition's leader or start offset has changed, and when records have
+   * arrived from remote storage.
    */
   finish(): void {
     if (this.error === null) this.#wakeWaiters();
@@ -232,11 +232,11 @@ export class LedShare implements FetchWaiter {
       : await this.#reset(stored);
     this.#isReading = false;
     if (typeof startOffset !== "number") return this.close(startOffset);
-    // Keeps the in-memory state if the stored state is unchanged, because a rebuild has three costs:
-    // - It must search the log for the delayed records again.
-    // - It loses the retry back-offs, which are not stored.
-    // - It forgets which records are delivered together. Non-adjacent records that have failed often would then be
-    //   delivered only one per fetch.
+    // Keeps the in-memory state if the stored state is unchanged. Rebuilding it would have three disadvantages:
+    // - The log would have to be searched for the delayed records again.
+    // - The retry back-offs would be lost, because they are not stored.
+    // - The grouping of records for delivery would be lost. Records that have failed often would then be delivered one
+    //   per fetch, unless their offsets are adjacent.
     const { config } = this;
     const isSame = stored.stateEpoch === this.#stateEpoch && stored.startOffset === this.#storedStartOffset &&
       stored.stateBatches.length > 0 && this.#loadedWith?.delays === config.delays &&
@@ -253,8 +253,8 @@ export class LedShare implements FetchWaiter {
   /**
    * Determines the start offset of a new group from `share.auto.offset.reset`, and stores it at once.
    *
-   * Kafka stores the offset only with the first acknowledgement. There, a leader change before that acknowledgement can
-   * move the start offset forward and skip records.
+   * Kafka stores this offset later, with the first acknowledgement. If the leader changes before then, Kafka determines
+   * the offset again and can skip records.
    */
   async #reset({ stateEpoch }: StateResponse): Promise<number | RequestError> {
     const { metadata, shares: { leaders, states } } = this.#parts.broker;

@@ -1,9 +1,9 @@
 /**
- * Controls a broker's access to remote storage. The broker uses the storage only while the broker's cluster is allowed
- * to write there. A marker object in the storage names the cluster.
+ * Controls a broker's access to remote storage. The broker uses the storage only while its cluster may write there.
  *
- * A cluster that was restored from a copy has the same cluster id as the original. The two are told apart by their
- * lists of terms. A term is a random id that each new active controller adds to the metadata (see core/store_terms.ts).
+ * A marker object in the storage holds the id of the cluster that owns the storage. But a restored copy of a cluster
+ * has the same id as the original. To tell the two apart, each new active controller adds a random id, called a term,
+ * to the metadata (see core/store_terms.ts).
  */
 
 import { isAlive } from "../../metadata/image.ts";
@@ -66,10 +66,10 @@ export class ClusterStore {
   }
 
   /**
-   * True if this broker has a valid controller session, and its local metadata shows it as unfenced.
+   * True if this broker has a valid controller session and is unfenced in its own copy of the metadata.
    *
-   * The broker then also knows the current term (see core/store_terms.ts), because the controller writes the term to
-   * the metadata before it unfences the broker.
+   * Such a broker also knows the current controller term (see core/store_terms.ts), because the controller writes the
+   * term to the metadata before it unfences any broker.
    */
   get isInTouch(): boolean {
     const { isInTouch, metadata, nodeId } = this.#parts;
@@ -77,8 +77,10 @@ export class ClusterStore {
   }
 
   /**
-   * The terms (see core/store_terms.ts) that this node has on its disk but that the metadata lacks. Heartbeats report
-   * them to the controller. Null until the node has found the cluster's marker object in remote storage.
+   * The controller terms (see core/store_terms.ts) that are saved on this node's disk but are missing from the
+   * metadata. The node reports them in its heartbeats.
+   *
+   * Null until the node has confirmed that the remote storage belongs to its cluster.
    */
   get reportedTerms(): string[] | null {
     const { note } = this.#parts;
@@ -123,11 +125,11 @@ export class ClusterStore {
   }
 
   /**
-   * Returns null if this node may write the marker object, which marks remote storage as belonging to this cluster.
-   * Otherwise returns the reason why it must wait.
+   * Returns null if this node may write the marker object, or else the reason why it may not. The marker object says
+   * which cluster the remote storage belongs to.
    *
-   * The node with the lowest id writes first. Without this rule, nodes that are configured with different storage
-   * locations could each mark their own location.
+   * The live broker with the lowest id writes the marker, and the others wait for it. Otherwise nodes with different
+   * `remote.storage.url` values could each write a marker in their own location.
    */
   #whyNotMark(): string | null {
     const { metadata: { image }, nodeId, platform, times = TIER_TIMES } = this.#parts;

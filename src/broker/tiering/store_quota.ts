@@ -6,7 +6,7 @@
 import type { Clock, Timers } from "../../platform/platform.ts";
 import { type QuotaWindows, SampledRate } from "../../security/quota/sampled_rate.ts";
 
-/** Waits are split into pieces of this length, so that a changed limit takes effect soon. */
+/** The longest single sleep. The rate limit is checked again after each sleep, so a new limit takes effect soon. */
 const LONGEST_WAIT_MS = 1_000;
 
 export class StoreQuota {

@@ -10,13 +10,13 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 const MAX_ATTEMPTS = 5;
 
 /**
- * Calls `ask` to verify a write with the transaction coordinator. Resolves with the coordinator's error code, or with
- * the verification guard: a token that the append must present to the log.
+ * Verifies a write with the transaction coordinator, by calling `ask`. Resolves with the coordinator's error code, or
+ * on success with the verification guard. The guard is a token that the log requires for the append.
+ *
+ * The partition gets a new guard with each transaction marker. If that happens while `ask` runs, the response may refer
+ * to the previous transaction, so `ask` is called again.
  *
  * `start` returns the partition's current guard, or null if the transaction is already open in the partition.
- *
- * The guard changes with each transaction marker. If it changes during a request, the response may refer to the
- * previous transaction, so the request is repeated.
  */
 export async function admission(
   first: VerificationGuard,

@@ -58,8 +58,8 @@ function waitForDisks(
       const dirs = await describeLogDirs(cluster);
       const open = dirs.flatMap((one) => one.futures)
         .filter((one) => isWanted.has(`${one.brokerId} ${keyOf(one)}`));
-      // If a broker does not respond, its moves count as unfinished, because the broker will continue them after a
-      // restart.
+      // If a broker does not respond, its moves count as unfinished. The broker may be down, and will resume the moves
+      // when it restarts.
       const silent = wanted.filter(({ brokerId }) => !dirs.some((one) => one.brokerId === brokerId));
       const bytes = sum(open.map((one) => one.sizeBytes));
       return { count: open.length + silent.length, progress: `${humanBytes(bytes)} copied` };

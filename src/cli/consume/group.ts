@@ -118,8 +118,8 @@ class GroupReader {
         if (fetched === undefined) return ExitCode.INTERRUPTED;
         if (fetched === null) break;
         const upTo = await interrupts.orAsked(this.#take(fetched));
-        // `upTo` is undefined if the user interrupted the command. Closing the output skips the records that are not
-        // printed yet, because decoding them may be slow. The skipped records do not count as processed.
+        // `upTo` is undefined if the user interrupted the command. In that case, closes the output, which drops the
+        // unprinted records instead of spending time on decoding them. Dropped records do not count as processed.
         if (upTo === undefined) this.#output.close();
         await this.#output.flush();
         this.#consumer.processed(fetched, upTo ?? this.#output.printedUpTo);

@@ -126,8 +126,8 @@ class Reader {
       onReset: (place, from, to) => {
         tellReset(context, place, { from, to });
         this.#endAt(place, to);
-        // The offset reset may have jumped to the end of the last unfinished partition. Nothing is then left to read,
-        // and the fetcher must be closed, or it could wait forever.
+        // The offset reset may have skipped all the records that were left to read. In that case, closes the fetcher,
+        // which could otherwise wait forever for another record.
         if (this.#isDone) this.#fetcher.close();
       },
     });

@@ -82,10 +82,12 @@ class Import {
   }
 
   /**
-   * Sets a subject to IMPORT mode. Returns the versions that an earlier, interrupted import has left in the subject.
+   * Sets a subject to IMPORT mode. Returns the versions that an interrupted import has already stored in the subject.
    *
-   * An interrupted import is assumed if the subject has some of the `wanted` versions and no other live version. The
-   * mode change is then forced, because the subject is not empty.
+   * If the subject is not empty, the mode change must be forced. This is done only to resume an interrupted import,
+   * which is recognized by two conditions:
+   * - The subject has at least one of the `wanted` versions.
+   * - All its other versions are deleted.
    */
   async #allowImport(
     subject: string,
@@ -111,8 +113,10 @@ class Import {
   }
 
   /**
-   * Restores a subject's config. A subject without its own compatibility level used the default of the source registry.
-   * If the target registry has a different default, the source's default is set on the subject.
+   * Restores a subject's config.
+   *
+   * A subject without its own compatibility level must keep the level that it inherited in the source registry. So if
+   * the target registry has a different default, the inherited level is set explicitly on the subject.
    */
   async #configure({ subject, config, defaultLevel }: ExportedSchema): Promise<void> {
     const { compatibilityLevel: compatibility = defaultLevel, ...others } = config ?? {};
@@ -122,8 +126,8 @@ class Import {
   }
 
   /**
-   * Makes the registry assign only ids above `maxId` from now on. Lower ids may belong to permanently deleted schemas,
-   * and may still occur in records.
+   * Makes the registry assign only ids above `entry.maxId` from now on. Lower ids must not be reused, even if their
+   * schemas were permanently deleted, because records may still refer to them.
    *
    * Registries have no API for this, so the method imports a dummy schema with the id `maxId` and deletes it again.
    */

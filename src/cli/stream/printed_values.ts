@@ -1,8 +1,8 @@
 /**
  * Converts the output of `sluice consume --format json` to the values that a running stream program would get.
  *
- * The conversion needs the record's schema. Protobuf's JSON prints a 64-bit integer as a string, so only the schema
- * tells whether "123" is a number or a string.
+ * The conversion needs the record's schema. For example, Protobuf prints a 64-bit integer as a JSON string, so "123"
+ * could be either a number or a string.
  */
 
 import { decodeText } from "../../schemas/json_output.ts";

@@ -6,7 +6,9 @@ export class ResponseBuffers {
   readonly #buffers: Uint8Array<ArrayBuffer>[];
   #next = 0;
 
-  /** The bytes of a response stay valid until `count` further responses have begun to arrive. */
+  /**
+   * `count` is the number of buffers. A response's bytes stay valid until that many later responses begin to arrive.
+   */
   constructor(count: number) {
     this.#buffers = Array.from({ length: count }, () => new Uint8Array(0));
   }

@@ -44,10 +44,7 @@ export class ProducerBatch {
   mayBeStored = false;
   /** The error of the last attempt. */
   lastError: Error | null = null;
-  /**
-   * The callback of each record, by the record's index in the batch. The whole list is null until a record with a
-   * callback is added.
-   */
+  /** The records' callbacks, in the same order as the records. Null until a record with a callback is added. */
   callbacks: (RecordCallback | undefined)[] | null = null;
   #builder: BatchBuilder | null;
   #bytes: Uint8Array<ArrayBuffer> | null = null;

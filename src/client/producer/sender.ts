@@ -51,7 +51,10 @@ const staleLeaderCodes: ReadonlySet<number> = new Set([
   ErrorCode.REPLICA_NOT_AVAILABLE,
 ]);
 
-/** Errors that make a partition restart its sequence numbers, provided that no earlier batch is in flight (KIP-360). */
+/**
+ * If the oldest pending batch of a partition gets one of these errors, the producer restarts the partition's sequence
+ * numbers (KIP-360).
+ */
 const lostSequenceCodes: ReadonlySet<number> = new Set([
   ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
   ErrorCode.UNKNOWN_PRODUCER_ID,
@@ -337,8 +340,8 @@ export class Sender {
     // the epoch cannot change during a transaction.
     const isFinal = !why.retriable || (isLost && this.#options.transaction !== undefined);
     if (isFinal || this.#closed) return this.#fail(queue, batch, error, why.answer);
-    // `isLost` means that the broker rejected the sequence number of the oldest pending batch, so the numbering must
-    // restart. For a later batch, a plain retry is enough: it is only out of order because an earlier batch failed.
+    // Restarts the sequence numbers if the broker rejected the sequence number of the oldest pending batch (`isLost`).
+    // Any later batch is simply retried, because it is out of order only as a result of an earlier batch's failure.
     if (isLost) queue.restartSequences();
     const { retryBackoffMs } = this.#options;
     queue.notBeforeMs = this.#nowMs() +
@@ -356,7 +359,8 @@ export class Sender {
     const queue = this.#queueOf(batch);
     queue.answered(batch);
     const halves = batch.split(this.#options.compression);
-    // Marks the halves as retries. Retried batches are sent one by one, so no other batch comes between the halves.
+    // Marks the two halves of the batch as retries. Retries are sent one at a time, so no other batch can be stored
+    // between the halves.
     for (const half of halves) half.attempts = Math.max(half.attempts, 1);
     this.#events.onSplit(batch, halves);
     this.#putBack(queue, halves);

@@ -57,8 +57,8 @@ function excess(topic: TopicConfig, unit: Unit): string | null {
 }
 
 /**
- * The delay before a segment is copied to remote storage (the copy lag) must not exceed local retention. Otherwise the
- * segment would have to stay on the local disk longer than local retention allows.
+ * Checks that the copy lag (the delay before a segment is copied to remote storage) does not exceed local retention. A
+ * segment stays on the local disk until it is copied, so a longer lag would violate local retention.
  */
 function lag(topic: TopicConfig, unit: Unit): string | null {
   const [name, local] = [`remote.copy.lag.${unit}`, `local.retention.${unit}`] as const;

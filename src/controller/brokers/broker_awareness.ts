@@ -18,7 +18,7 @@ export async function untilBrokersKnow({ quorum, platform }: ControllerContext):
     const known = new Map([...voters, ...observers].map(({ id, highWatermark }) => [id, highWatermark]));
     return [...image.brokers.values()].some(({ id, fenced }) => {
       const highWatermark = known.get(id) ?? -1;
-      // Does not wait for a broker that has not fetched from this leader yet, or that does not report its offset.
+      // Skips a broker whose high watermark is unknown: it has not fetched from this leader yet, or does not report it.
       return !fenced && highWatermark >= 0 && highWatermark <= image.offset;
     });
   };

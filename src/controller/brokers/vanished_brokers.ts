@@ -5,8 +5,8 @@
  * Kafka waits for the session timeout, nine seconds by default. Sluice fences a broker as soon as both of these are
  * true:
  * - Most other nodes report the broker as unreachable.
- * - The active controller receives no requests from the broker. The controller notices this quickly, because a live
- *   broker fetches metadata at least twice a second.
+ * - The broker has stopped sending requests to the active controller. A live broker fetches metadata at least twice a
+ *   second, so this is detected quickly.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -62,8 +62,8 @@ export class VanishedBrokers {
       if (broker === undefined) continue;
       const dueMs = this.#dueMs(broker);
       if (nowMs >= dueMs && !broker.fenced) void this.#fence(broker);
-      // Keeps checking a broker even after it is fenced. The broker could be unfenced and then fail again. If the other
-      // nodes report it as unreachable the whole time, no new report would trigger a check.
+      // Keeps checking a broker even after it is fenced, because it may be unfenced and then fail again. Nothing else
+      // would trigger a check if the other nodes' reports stay "unreachable" the whole time.
       nextMs = Math.min(nextMs, nowMs >= dueMs ? nowMs + this.#silenceMs : dueMs);
     }
     if (nextMs < Infinity) this.#timer = timers.after(nextMs - nowMs, () => this.#check());
@@ -78,8 +78,8 @@ export class VanishedBrokers {
       if (id === broker.id) heardMs = Math.max(heardMs, lastFetchMs);
     }
     if (heardMs >= 0) return heardMs + this.#silenceMs;
-    // The broker has sent no request to this controller yet. There are two cases:
-    // - The broker is the previous quorum leader, and was replaced for being unreachable. It is fenced at once.
+    // The broker has sent no request to this controller yet.
+    // - If the broker is the previous quorum leader and was replaced because it was unreachable, it is fenced at once.
     // - Any other broker gets twice the usual timeout, because it may still be trying to reach the previous leader.
     return broker.id === this.#formerLeader ? -Infinity : this.#activeMs + 2 * this.#silenceMs;
   }

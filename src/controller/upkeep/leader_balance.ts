@@ -1,9 +1,9 @@
 /**
  * Moves leadership back to preferred replicas (`auto.leader.rebalance.enable`).
  *
- * Kafka checks only every five minutes, so a restarted broker can stay idle that long. Sluice also checks when
- * preferred replicas rejoin the ISR. The check runs `leader.rebalance.delay.ms` after the last rejoin, so that all
- * partitions of a starting broker move at once.
+ * Kafka does this only every five minutes, so a restarted broker may lead no partitions for that long. Sluice also does
+ * it after preferred replicas rejoin the ISR. It waits until no replica has rejoined for `leader.rebalance.delay.ms`,
+ * so that a starting broker gets all its partitions at once.
  */
 
 import { directoryOf } from "../../metadata/directories.ts";

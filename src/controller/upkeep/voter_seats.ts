@@ -1,9 +1,9 @@
 /**
- * Replaces a quorum voter with another controller if the voter has not fetched for `controller.seat.timeout.ms`.
- * Otherwise one more failure could stop the cluster, although spare controllers exist.
+ * Replaces a quorum voter that has not fetched for `controller.seat.timeout.ms`. A spare controller becomes a voter in
+ * its place, so that the quorum can tolerate another failure. If the replaced voter comes back, it is an observer.
  *
- * This applies only if controllers become voters automatically. A configured voter list never changes. If a replaced
- * voter comes back, it is an observer.
+ * Voters are replaced only in clusters where controllers become voters automatically. A voter list from the
+ * configuration never changes.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -22,7 +22,7 @@ const REQUEST_TIMEOUT_MS = 10_000;
 export class VoterSeats implements UpkeepTask {
   readonly firstMs = 0;
   readonly #controller: ControllerContext;
-  /** The epoch in which this controller leads, and the time at which it started to lead. */
+  /** The epoch in which this controller is the quorum leader, and the time at which it became the leader. */
   #term = { epoch: -1, sinceMs: 0 };
 
   constructor(controller: ControllerContext) {

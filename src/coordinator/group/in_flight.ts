@@ -28,12 +28,12 @@ export interface PendingAppend {
 }
 
 export interface InFlightAppend extends PendingAppend {
-  /** The classic group that these records belong to; null for any other append. */
+  /** The classic group that these records belong to; null if they do not belong to a classic group. */
   readonly group: ClassicGroup | null;
   readonly records: readonly GroupRecord[];
   /**
-   * Reverts the in-memory changes that were made before the append was committed. Called if the log rejects the append,
-   * even if the request has already timed out.
+   * Called if the log rejects the append, even if the request has already timed out. Reverts the in-memory changes that
+   * were made in advance for this append.
    */
   readonly undo?: (() => void) | undefined;
   /**

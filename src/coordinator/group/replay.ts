@@ -19,8 +19,9 @@ import type { GroupRecord } from "./types.ts";
 /**
  * Applies a committed record to the in-memory state. `producerId` is -1 outside transactions.
  *
- * Offset commits and group deletions are always applied here. The metadata record of a classic group is applied only
- * while the shard loads. At other times the in-memory group was already changed before the record was written.
+ * The metadata record of a classic group is a special case: it is applied only while the shard loads. After loading, a
+ * classic group is changed in memory before its record is written. Offset commits and group deletions are always
+ * applied here.
  */
 export function applyRecord(shard: GroupShardState, record: GroupRecord, producerId: Long): void {
   if (record.type === "offsetCommit") return applyOffset(shard, record, producerId);

@@ -48,8 +48,10 @@ export interface AcquiredRange {
 }
 
 /**
- * The maximum number of unacknowledged offset ranges per share partition. The state of a share partition is saved as
- * one log record. This limit and `MAX_BLOCKED` keep that record below 800 KB.
+ * The maximum number of unacknowledged offset ranges per share partition.
+ *
+ * The whole state of a share partition must fit into one log record. Together with `MAX_BLOCKED`, this limit keeps that
+ * record below 800 KB.
  */
 export const MAX_RUNS = 10_000;
 const MAX_BLOCKED = 40_000;
@@ -57,9 +59,11 @@ const MAX_BLOCKED = 40_000;
 const MAX_DELAYED = 20_000_000;
 
 /**
- * Returns how many more records may be locked under the group's lock limit. The limit counts:
- * - By default, as in Kafka: all offsets from the start offset to the last read offset, even acknowledged ones.
- * - With delays, back-off or ordering by key: only records that are locked or ready for delivery.
+ * Returns how many more records may be locked under the group's lock limit.
+ *
+ * By default, as in Kafka, every offset from the start offset to the last read offset counts toward the limit, even if
+ * it is acknowledged. If the group uses delays, back-off or ordering by key, a record counts only while it is locked or
+ * ready for delivery.
  */
 export function roomOf(window: Window, settings: ShareSettings): number {
   if (!hasWaiting(settings)) return settings.maxLocks - (window.endOffset - window.startOffset);
@@ -104,15 +108,15 @@ export class Acquisition {
   readonly #demand: Demand;
   readonly #budget: number;
   /**
-   * Whether this fetch may still acquire new records under the group's limit on locked records. The value never returns
-   * to true: a fetch that skipped some records and then acquired later ones would break the ordering by key.
+   * False if this fetch has reached the group's limit on locked records. It stays false even if locks are released
+   * later. Otherwise the fetch could skip some records and acquire later ones, which would break the ordering by key.
    */
   #hasRoom = true;
   /** The offset from which this fetch continues to look for records to acquire. */
   #position = 0;
   /**
-   * The `Unit` to which the last acquired records belong. A `Unit` is a set of records that are delivered together.
-   * `#ofUnit` is the number of records that this fetch has acquired from it.
+   * The `Unit` (a set of records that are delivered together) from which this fetch last acquired records. `#ofUnit`
+   * counts the records that this fetch has acquired from that `Unit`.
    */
   #unit: Unit | null = null;
   #ofUnit = 0;
@@ -253,8 +257,8 @@ export class Acquisition {
       if (offset < run.first || offset > run.last) continue;
       if (checkpoint !== null && isDueBefore(dueMs, offset, checkpoint.dueMs, checkpoint.dueOffset)) continue;
       kept++;
-      // A record that is already due still waits behind any delayed record with an earlier due time. This order is
-      // required because the saved state holds only the earliest pending due time.
+      // Delayed records must be delivered in order of due time, because the saved state holds only the earliest pending
+      // due time. So even a record that is due must wait if a record with an earlier due time is still waiting.
       const waits = dueMs > wallMs || checkpoint !== null ||
         isDueBefore(delayed.nextDueMs, delayed.nextOffset, dueMs, offset);
       if (delays && count === 0 && waits) {
@@ -306,8 +310,8 @@ export class Acquisition {
   /**
    * Returns how many records of a range may be acquired.
    *
-   * Records that fail repeatedly are delivered in smaller and smaller groups, and alone on their last attempt. This
-   * isolates a record that crashes its consumer, which would otherwise make all records of the same fetch fail.
+   * One record that crashes its consumer makes all records of the same fetch fail. To isolate such a record, each
+   * further attempt delivers fewer records together. The last attempt delivers each record alone.
    */
   #allowance({ unit, count }: Run): number {
     const { deliveryLimit } = this.#settings;

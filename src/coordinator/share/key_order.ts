@@ -12,8 +12,8 @@ export interface Blocked {
 export class KeyOrder {
   readonly offsets = new OffsetSet();
   /**
-   * Has an entry for each key with an unfinished record. The value lists the later records of that key, which must
-   * wait. It is null until a record has to wait.
+   * For each key with an unfinished record, the queue of later records that wait for it. The queue is null until a
+   * record has to wait.
    */
   readonly #queues = new Map<number, Deque<Blocked> | null>();
 

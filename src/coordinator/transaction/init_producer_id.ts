@@ -53,12 +53,12 @@ function create(
 }
 
 /**
- * Checks the producer id that the client sent (`expected`). It must be one of these:
+ * Returns whether the producer id that the client sent (`expected`) is valid. Two ids are valid:
  * - the current producer id of the transactional id;
- * - the previous producer id, if that id has used up its epochs.
+ * - the previous producer id, if it was replaced because it reached its maximum epoch.
  *
- * While a transaction is open, the epoch must match too, because only the current producer may abort the transaction.
- * Otherwise `successor` checks the epoch later.
+ * The epoch is normally checked later, by the function `successor`. If a transaction is open, the epoch is checked
+ * here, because only the current producer may abort that transaction.
  */
 function isKnown(expected: Producer, current: TransactionState): boolean {
   if (current.status === "Ongoing" && expected.producerEpoch !== current.producerEpoch) return false;
@@ -74,8 +74,8 @@ function successor(
 ): TransactionState | number {
   const { producerId, producerEpoch, lastProducerEpoch } = current;
   if (expected !== null && expected.producerEpoch !== producerEpoch) {
-    // The client's epoch is not the current one. If it is the previous epoch, the client is retrying after a lost
-    // response and gets the same response again. Any other epoch is rejected.
+    // The client did not send the current epoch. If it sent the previous epoch, it is retrying after a lost response,
+    // and gets that response again. Any other epoch is rejected.
     if (expected.producerEpoch !== lastProducerEpoch) return ErrorCode.PRODUCER_FENCED;
     return renewed(current, { producerId, producerEpoch, lastProducerEpoch, timeoutMs }, now.wallMs);
   }

@@ -130,8 +130,8 @@ export function fenced(
   nowMs: number,
 ): TransactionState {
   const aborted = decided(state, { isCommit: false, transactionVersion, nextProducerId }, nowMs);
-  // With transaction version 2, `decided` has already bumped the epoch. With older versions, it is bumped here.
-  // Clearing `lastProducerEpoch` prevents the fenced producer from resuming with its old epoch.
+  // With transaction version 2, the call to `decided` has already bumped the epoch. Older versions bump it here, and
+  // also clear `lastProducerEpoch` so that the fenced producer cannot resume with its old epoch.
   return hasOwnEpoch(transactionVersion)
     ? aborted
     : { ...aborted, ...nextEpoch(state), lastProducerEpoch: -1 };

@@ -19,8 +19,10 @@ export interface TransactionConfig {
    */
   readonly appendTimeoutMs: number;
   /**
-   * How long a request waits for a pending change of its transaction before it gets CONCURRENT_TRANSACTIONS. Kafka
-   * returns that error at once, and the client's retry costs 20 to 100 ms per transaction.
+   * How long a request waits while an earlier change to its transaction is being written. After this time the request
+   * gets CONCURRENT_TRANSACTIONS.
+   *
+   * Kafka does not wait, so its clients must retry, which costs 20 to 100 ms per transaction.
    */
   readonly conflictWaitMs: number;
 }
@@ -49,8 +51,7 @@ export interface TransactionState {
   /** The producer id before the last state change; -1 when there was none. */
   readonly previousProducerId: number;
   /**
-   * The producer id to use after this transaction completes. It is set only if the epochs of the current id are
-   * exhausted, and is -1 otherwise.
+   * The new producer id to use after this transaction, if the current id has reached its maximum epoch; otherwise -1.
    */
   readonly nextProducerId: number;
   readonly producerEpoch: number;

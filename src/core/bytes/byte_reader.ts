@@ -201,8 +201,8 @@ export class ByteReader {
   }
 
   /**
-   * Reads a string, and throws if its re-encoded form would exceed {@link MAX_STRING_BYTES}. The broker may later have
-   * to write the string into a record key or a response.
+   * Reads a string. Throws if the string would exceed {@link MAX_STRING_BYTES} when it is encoded as UTF-8 again, which
+   * happens when the broker writes it into a record key or a response.
    */
   #readLongUtf8(at: number, length: number): string {
     if (length <= MAX_STRING_BYTES) {

@@ -3,10 +3,10 @@
 import { assert } from "../assert.ts";
 
 /**
- * A map that keeps each entry for at least one period after its last use.
+ * A cache that keeps each entry for at least `periodMs` after its last use.
  *
- * It consists of two maps, young and old. A lookup moves the entry to the young map. Once per period, `set` drops the
- * old map, and the young map becomes the old one.
+ * Entries are held in two maps, `#young` and `#old`. Using an entry moves it to `#young`. Once per period, `set`
+ * discards `#old`, and `#young` takes its place.
  */
 export class RecentMap<Key, Value> {
   readonly #periodMs: number;

@@ -16,8 +16,8 @@ const MAX_SESSIONS = 10_000;
 export interface LoggedIn {
   readonly principal: Principal;
   /**
-   * The digest of the user's password ({@link DigestOf}). The login reads the digest before it checks the password, so
-   * a password change between the two steps invalidates the session.
+   * The digest of the user's password ({@link DigestOf}). It is read before the password is checked. So if the password
+   * changes during the login, this digest is already outdated and the session is invalid.
    */
   readonly digest: string | null;
 }
@@ -25,8 +25,8 @@ export interface LoggedIn {
 /**
  * Returns a digest that changes when the user's password changes, or null for an unknown user.
  *
- * `password` is the entered password, and is given only during a login. `sluice dashboard` needs it to compute the
- * digest, because that command cannot read the stored credentials.
+ * During a login, `password` is the password that the user entered; otherwise it is undefined. `sluice dashboard`
+ * computes the digest from this password, because it cannot read the stored credentials.
  */
 export type DigestOf = (name: string, password?: string) => string | null;
 

@@ -31,8 +31,8 @@ export interface RouteDefinition<P extends Shape, Q extends Shape, B, R> {
   /** The path, with parameter names in braces. */
   readonly path: string;
   /**
-   * The permissions that a client needs when login is enabled. They are checked on the topic and the group that the
-   * path names. If the path names no topic, the client needs the topic permissions on all topics.
+   * The permissions that a client needs when login is enabled. They are checked on the topic and the group in the URL
+   * path. If the path has no topic, the client needs the topic permissions on all topics.
    */
   readonly needs: readonly Right[];
   /** The route's name in clients that are generated from the OpenAPI document. */

@@ -84,8 +84,8 @@ const MAX_GROUP_BYTES = 1_500_000_000;
  */
 export function groupSegments(log: PartitionLog, endOffset: number): Segment[][] {
   const { segmentBytes, segmentIndexBytes, indexIntervalBytes } = log.config;
-  // Estimates the segment size at which an index becomes full. Index entries are at least `index.interval.bytes` apart.
-  // They are also at least one batch apart, and the smallest batch has 61 bytes.
+  // Estimates the segment size at which an index becomes full. The distance between two index entries is at least
+  // `index.interval.bytes`, and at least the size of the smallest batch (61 bytes).
   const bytesOfFullIndex = segmentIndexBytes / TIME_INDEX_ENTRY_BYTES * Math.max(indexIntervalBytes, 61);
   const maxBytes = Math.min(segmentBytes, log.segmentBytesLimit, bytesOfFullIndex, MAX_GROUP_BYTES);
   const groups: Segment[][] = [];

@@ -1,8 +1,9 @@
 /**
- * Recognizes which entries of a data directory belong to the node. Only these entries are opened, renamed or removed.
+ * Recognizes which entries of a data directory belong to the node. The node opens, renames or removes only these
+ * entries.
  *
- * The directory may also contain files of other programs, such as `lost+found` or a backup. Their names may even look
- * like partition names.
+ * The directory may also contain entries of other programs, such as `lost+found` or a backup. Such an entry may even be
+ * named like a partition.
  */
 
 import { toHex } from "../../core/bytes/hex.ts";
@@ -51,9 +52,9 @@ export function isMarked(name: string, mark: DirectoryMark): boolean {
 }
 
 /**
- * Returns the possible original names of a directory that was renamed to `-delete` or `-stray`.
+ * Returns the original name of a directory that was renamed to `-delete` or `-stray`, as a list.
  *
- * Usually there is exactly one. But the rename truncates a very long topic name. In that case, returns every entry of
+ * The list can have several entries, because the rename truncates a very long topic name. It then has every entry of
  * `names` that matches the truncated name.
  */
 export function namesMarkedAs(marked: string, names: ReadonlySet<string>): string[] {

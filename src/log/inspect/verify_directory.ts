@@ -42,7 +42,7 @@ export interface VerifyPlan {
 }
 
 /**
- * The directory of the metadata log. The recovery point check does not apply to this log: the log tracks its durable
+ * The directory of the metadata log. This log is not checked against a recovery point, because it tracks its durable
  * offset itself, and Raft tracks its committed offset.
  */
 const METADATA_DIRECTORY = "__cluster_metadata-0";

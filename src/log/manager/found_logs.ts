@@ -98,8 +98,8 @@ export class LogSearch {
     for (const name of names) {
       if (directory.unopened.has(name)) continue;
       const saved = savedOf(name);
-      // A power cut can lose unflushed records, and even the whole directory of a log that was never flushed. So if a
-      // power cut is possible, a missing log counts as lost only if it had flushed records.
+      // The log's directory is missing. After a possible power cut, this counts as data loss only if the log had
+      // flushed records. A power cut normally loses unflushed data, and that can include the directory of a new log.
       const highWatermark = lastEnd === "unknown"
         ? Math.min(saved.highWatermark, saved.recoveryPoint)
         : saved.highWatermark;
@@ -120,7 +120,7 @@ export class LogSearch {
     const highWatermarks = directory.readCheckpoint("highWatermarks", report);
     const cleanerOffsets = directory.readCheckpoint("cleanerOffsets", report);
     return {
-      // The list of known logs comes from the high watermark checkpoint, because that file is written most often.
+      // Takes the log names from the high watermark checkpoint, because it is the most often updated checkpoint file.
       names: new Set(highWatermarks.keys()),
       isKnown: (name: string) => recoveryPoints.has(name),
       savedOf: (name: string): SavedOffsets => ({

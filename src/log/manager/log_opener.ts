@@ -25,7 +25,7 @@ export interface LogOpenerParts {
   readonly scheduler: LogScheduler;
   /** The configuration of a topic's logs, as far as it is known when the logs are opened. */
   readonly configOf: (topic: string) => LogConfig;
-  /** Called when a log is missing records, and a normal kill or power cut does not explain the loss. */
+  /** Called when a log has lost records that should have survived a killed process or a power cut. */
   readonly onLoss: () => void;
 }
 
@@ -47,8 +47,8 @@ export class LogOpener {
   /**
    * Opens the log of a partition. Throws DiskError.
    *
-   * Returns a function that registers the log, which makes it visible to retention. Registering is a separate step so
-   * that the caller can set the topic's config at the same moment.
+   * Returns a function that registers the log. Retention can run on the log from then on, so the caller sets the
+   * topic's config at the same time as it calls that function.
    */
   *open(found: FoundPartition): Steps<() => void> {
     const opened: Opened[] = [];
@@ -73,26 +73,26 @@ export class LogOpener {
     const { directory, name } = one;
     const disk = new LogDisk(this.#context.disk);
     const path = join(directory.path, name);
-    // `isLeft` is true if this log is the old source of a finished move to another data directory. Its saved offsets
-    // are then ignored, because they may belong to a newer copy that was being moved back here.
+    // A finished move between data directories can leave the old log behind. `isLeft` is true for such a log. Its
+    // checkpointed offsets are ignored, because they may belong to a newer copy that was being moved back here.
     //
-    // Either of two signs identifies an old source: the `.moved` marker file, or a copy in the same data directory. The
-    // second sign is needed because a power cut can lose the marker.
+    // An old log is recognized by its `.moved` marker file. A power cut can lose that file, so an unfinished copy in
+    // the same data directory also counts as proof.
     const hasCopy = found.copies.some((copy) => copy.directory === directory);
     const isLeft = found.logs.length > 1 && (hasCopy || disk.exists(join(path, MOVED_MARKER)));
     const saved = isLeft ? { ...one.saved, highWatermark: 0, recoveryPoint: 0 } : one.saved;
     const log = yield* this.#openFiles({ ...one, saved }, disk, {
       directory: path,
       config: this.#parts.configOf(found.topic),
-      // Removes the "running" marker file, which would tell the next start that all data is intact. Otherwise a replica
-      // that has lost records could count as in sync after a restart.
+      // After a data loss, removes the "running" marker file. At the next start, that file would mean that no data was
+      // lost, and this replica could wrongly count as in sync.
       onLoss: () => {
         this.#parts.onLoss();
         directory.removeRunningMarker();
       },
     });
-    // The saved high watermark is too high if the log now ends before it. The checkpoint file must then be rewritten,
-    // or the next start would conclude that records are missing.
+    // If the saved high watermark is beyond the log's end, the checkpoint file must be rewritten. Otherwise the next
+    // start would conclude that the log has lost records.
     if (one.saved.highWatermark > log.logEndOffset) directory.isHighWatermarkAhead = true;
     if (log.isShort) {
       directory.unopened.set(name, log);
@@ -138,8 +138,8 @@ export class LogOpener {
   }
 
   /**
-   * Resumes a move between data directories that the previous process began. `copy` is the unfinished target of the
-   * move. It is ignored if no other data directory has the source log.
+   * Resumes a move between data directories that was interrupted by a restart. `copy` is the unfinished copy in the
+   * target directory. The copy is ignored if its source log is not found in another data directory.
    */
   *#resumeMove(found: FoundPartition, copy: FoundLog, current: Opened | undefined): Steps<void> {
     const { logs, futures } = this.#parts;

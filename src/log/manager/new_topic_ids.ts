@@ -1,8 +1,8 @@
 /**
  * Writes the topic ids of new logs to disk.
  *
- * Thousands of logs may be created together. The writes wait until all these logs exist, because each write needs a
- * sync, and syncs block the creation of files. The ids are then written a few at a time, so that the event loop can
+ * Thousands of logs may be created together. Each write of an id needs a sync, which blocks the creation of files. So
+ * the ids are written only after all these logs exist. They are written a few at a time, so that the event loop can
  * also serve the network.
  */
 

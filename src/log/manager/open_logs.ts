@@ -164,8 +164,8 @@ export class OpenLogs {
   }
 
   /**
-   * Makes the directory name `name` available for a new log. A failed deletion may have left a directory with this name
-   * that still has segments. Such a directory is renamed to `-stray`. Throws DiskError.
+   * Makes the directory name `name` available for a new log. If a failed deletion has left a directory with this name
+   * and with segments in it, renames that directory with the suffix `-stray`. Throws DiskError.
    */
   freeName({ path }: LogDirectory, name: string): void {
     const { disk, random } = this.#context;

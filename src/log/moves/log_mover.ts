@@ -91,7 +91,7 @@ export class LogMover {
 
   async #run(log: PartitionLog, copy: PartitionLog): Promise<void> {
     const { timers } = log.context;
-    // The value of `log.truncations` at the last comparison of the log with its copy. It starts at -1 to force one
+    // How many truncations the log had when it was last compared with its copy. The initial -1 forces a first
     // comparison, because the log may have been truncated since the copy was opened.
     let truncations = -1;
     try {

@@ -35,7 +35,7 @@ export function readLog(
   if (isNearEnd(log, fetchOffset)) tail.onReader();
   if (fetchOffset >= upTo) return NO_RECORDS;
   const { minOneBatch } = options;
-  // Returns at once if no space is left. This case occurs because a fetch still visits its remaining partitions after
+  // Returns at once if the response has no space left. A fetch calls this function for all its partitions, even after
   // its response is full.
   if (maxBytes <= 0 && !minOneBatch) return NO_RECORDS;
   if (fetchOffset >= tail.firstOffset) {

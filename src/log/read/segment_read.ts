@@ -179,8 +179,8 @@ class OffsetSearch {
         if (lastOffset >= this.#offset) {
           if (baseOffset <= this.#offset) return true;
           if (isMissing) return MISSING;
-          // The requested offset seems to lie in an offset gap. Verifies the checksum of the previous batch, because a
-          // corrupt last offset in that batch would look like a gap too.
+          // No batch contains the requested offset. Either there is a real offset gap, or the previous batch has a
+          // corrupt last offset. The checksum of the previous batch tells which is the case.
           const isHidden = previousAt >= 0 && verifyBatch(bytes, previousAt) === "crc mismatch";
           return isHidden ? MISSING : true;
         }

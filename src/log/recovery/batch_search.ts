@@ -19,8 +19,10 @@ export interface BatchSearch {
   /** Where the damaged batch begins. */
   readonly damagedAt: number;
   /**
-   * The file position where the search starts. It may be before `damagedAt`, because the real damage may be a wrong
-   * length field in the previous batch. That is possible if the previous batch's checksum was not verified.
+   * The file position where the search starts.
+   *
+   * It may be before `damagedAt` if the previous batch's checksum was not verified. That batch may have a wrong length
+   * field, and `damagedAt` is then not the real start of a batch.
    */
   readonly from: number;
   /** The size of the file. */
@@ -28,10 +30,10 @@ export interface BatchSearch {
   /** Returns true if the offsets of `batch` are plausible at this point of the segment. */
   readonly fits: (batch: BatchView) => boolean;
   /**
-   * If true, the found batch must continue the offsets of the damaged batch without a gap.
+   * If true, the search accepts only a batch whose base offset directly follows the last offset of the damaged batch.
    *
-   * Set this if the damaged batch may be only partly written. Its records may contain bytes that look like a valid
-   * batch, and the search must not accept those bytes.
+   * Set this if the damaged batch may be only partly written. A record inside it may contain bytes that look like a
+   * valid batch, and the search must not accept those bytes.
    */
   readonly mustContinue: boolean;
   /** Whether the batch at a position has a valid checksum. */

@@ -1,10 +1,10 @@
 /**
- * Saves the bytes that recovery or repair cuts from a log, so that an operator can inspect them. They are nearly always
- * a batch whose write was interrupted by a crash.
+ * Saves the bytes that recovery or repair removes from a log, so that an operator can inspect them. These bytes are
+ * nearly always a batch whose write was interrupted by a crash.
  *
  * The bytes go to a `.cut` file that is named after the segment and the time, such as
- * `00000000000000000042.log.1700000000000.cut`. Kafka ignores these files. The oldest files are removed when their
- * number or total size exceeds a limit.
+ * `00000000000000000042.log.1700000000000.cut`. Kafka ignores these files. If there are too many files or they are too
+ * large in total, the oldest are removed.
  */
 
 import { DiskError } from "../../platform/disk.ts";

@@ -7,12 +7,11 @@
  * - truncates the log where a power cut lost the end of a segment;
  * - rebuilds the indexes, leader epochs and producer state, because their files may be wrong too.
  *
- * If only the process was killed, the operating system still has all written data. Recovery then reads only the batch
- * headers, to build the indexes and to find an incomplete last batch. It skips most checksums and does not wait for a
- * sync.
+ * Recovery is faster if the process was killed but the machine kept running, because no written data is lost. It then
+ * reads only the batch headers, skips most checksums, and does not wait for a sync.
  *
- * A crash cannot explain every fault, for example an invalid batch that was already synced. In that case, recovery
- * marks the segment for repair and does not truncate the log.
+ * Some damage cannot come from a crash, for example an invalid batch that was already synced. Recovery marks such a
+ * segment for repair and does not truncate the log.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -53,8 +52,8 @@ export interface RecoveryOptions {
    */
   readonly isAllWritten: boolean;
   /**
-   * An invalid batch below this offset cannot be the result of a crash. Recovery marks its segment for repair instead
-   * of truncating the log. The value is 0 for a log that does not support repair.
+   * Below this offset, a crash cannot have caused an invalid batch. If recovery finds such a batch, it marks the
+   * segment for repair and does not truncate the log. The value is 0 for a log that does not support repair.
    */
   readonly damageBelow: number;
 }
@@ -197,12 +196,12 @@ function* removeFollowing(
 }
 
 /**
- * Detects whether a power cut lost the end of a segment. The only sign of such a loss is an offset gap before the next
- * segment. Returns a description of the missing offsets, or null.
+ * Detects whether a power cut lost the end of a segment, by looking for an offset gap before the next segment. Returns
+ * a description of the missing offsets, or null.
  *
- * A gap does not count as a loss in these cases:
- * - The segment also has gaps between its batches, which shows that it was compacted.
- * - A later segment has an index file. An index file is written only when all earlier data is durable.
+ * A gap is not a loss in these cases:
+ * - The segment was compacted. This shows as further gaps between its batches.
+ * - A later segment has an index file. That file is written only after all earlier data is durable.
  */
 function lostBetween(
   found: RecoveredSegment,
@@ -210,7 +209,7 @@ function lostBetween(
   { context, isAllWritten }: RecoveryOptions,
 ): string | null {
   const lostCount = (following[0]?.baseOffset ?? 0) - found.nextOffset;
-  // The lost offsets would all have been in one segment. A gap that is larger than any segment is therefore no loss.
+  // A power cut loses the end of only one segment. So a gap with more offsets than a segment can hold is not a loss.
   if (isAllWritten || !found.isDense || lostCount <= 0 || lostCount > MAX_RELATIVE_OFFSET) return null;
   if (following.some((segment) => context.disk.exists(segment.path(OFFSET_INDEX_SUFFIX)))) return null;
   return `offsets ${found.nextOffset} to ${found.nextOffset + lostCount - 1} are missing`;
@@ -240,8 +239,8 @@ function* recoverSegment(segment: Segment, options: SegmentRecovery): Steps<Reco
 /**
  * Verifies the batches of a segment, and rebuilds its indexes and leader epochs. The segment ends before `endOffset`.
  *
- * The checksum of a batch does not cover its offset and epoch. A batch is kept if its checksum is valid, even if these
- * two fields are wrong.
+ * A batch with a valid checksum is kept even if its base offset or leader epoch is wrong. That is possible because the
+ * checksum does not cover these two fields.
  */
 function* scanAndIndex(
   segment: Segment,
@@ -307,8 +306,8 @@ function* scanAndIndex(
   });
   epochs.finish();
   noteGap(fault === null ? endOffset : Infinity);
-  // If the segment has transaction markers, its index of aborted transactions is built later. The index needs the first
-  // offset of each transaction, which only the producer state knows.
+  // If the segment has transaction markers, its index of aborted transactions is built later, from the producer state.
+  // Only the producer state has the first offset of each transaction, which the index needs.
   segment.abortedTxns = hasMarkers ? null : new TxnIndex();
   return { nextOffset, end, unflushedFrom, isDense, fault, oddity, lastAt };
 }
@@ -316,10 +315,11 @@ function* scanAndIndex(
 /**
  * Returns true if a power cut explains the batch's wrong base offset. `expected` is the correct offset.
  *
- * Suppose that a batch starts in the last few bytes of a disk sector, and a power cut loses only that sector. The first
- * bytes of the batch then read as 0.
+ * A batch may start in the last few bytes of a disk sector. If a power cut loses only that sector, the first bytes of
+ * the batch become 0.
  *
- * The checksum does not detect this loss if these bytes held only the base offset and the leading zeros of the length.
+ * The batch can still pass verification. The checksum does not cover the base offset, and the first bytes of the length
+ * field are usually 0 anyway.
  */
 function hasTornOffset({ baseOffset }: BatchView, position: number, expected: number): boolean {
   const lostBytes = SECTOR_BYTES - position % SECTOR_BYTES;
@@ -357,8 +357,8 @@ function* finishSegment(
 /**
  * Reads a range of a file and writes it back unchanged, so that the next sync writes it to disk.
  *
- * A sync may have failed in an earlier process. The operating system may then wrongly treat the cached bytes as
- * written, and skip them in later syncs. A power cut would lose them.
+ * This guards against a sync that failed in an earlier process. After such a failure, the operating system may mark the
+ * cached bytes as written although they are not on disk. Later syncs would skip them, and a power cut would lose them.
  */
 function* rewrite(
   file: DiskFile,
@@ -376,10 +376,10 @@ function* rewrite(
 }
 
 /**
- * Grows the file by one byte and shrinks it again, so that the next sync writes the file size to disk.
+ * Forces the next sync to write the file's size to disk, by growing the file by one byte and shrinking it again.
  *
- * An earlier process may have truncated the file without syncing the new size. A power cut could then bring the
- * truncated bytes back.
+ * This is needed because an earlier process may have truncated the file without a sync. A power cut could then bring
+ * the truncated bytes back.
  */
 function renewSize(file: DiskFile, size: number): void {
   file.truncate(size + 1);

@@ -1,19 +1,21 @@
 /**
- * Deletes large files piece by piece, in other threads. Deleting a large file at once would block all other users of
- * the disk, while the operating system frees the file's cached pages and blocks.
+ * Deletes large files piece by piece, in other threads.
  *
- * The measured delay is 72 ms for 128 MiB and 114 ms for 512 MiB, but only 1 to 4 ms for 4 MiB. If the file system
- * reports freed blocks to the device, even a small piece can take 25 ms.
+ * When a file is deleted, all other disk access waits until the operating system has freed the file's cached pages and
+ * blocks. The measured waits are:
+ * - 114 ms for 512 MiB, and 72 ms for 128 MiB;
+ * - 1 to 4 ms for 4 MiB;
+ * - up to 25 ms even for a small piece, if the file system reports freed blocks to the device (discard).
  */
 
 import type { LogContext } from "../log_context.ts";
 import { join } from "../files/paths.ts";
 
 /**
- * A file is shrunk only to multiples of this size, which is the largest page size in Linux's page cache.
+ * The largest page size in Linux's page cache. Files are truncated only at multiples of this size.
  *
- * Truncating in the middle of a page fills the rest of the page with zeros. That page may still be queued on a socket
- * by sendfile, so a client would receive zeros instead of records.
+ * Truncating in the middle of a page would fill the rest of the page with zeros. If sendfile has queued that page on a
+ * socket, the client would receive zeros instead of records.
  */
 export const PIECE_BYTES = 2 * 1024 * 1024;
 /** The pause after each piece, so that other work can use the disk and the event loop. */

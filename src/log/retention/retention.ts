@@ -76,8 +76,8 @@ async function removeOld(
 }
 
 /**
- * Rolls the active segment of a tiered log when its records exceed the local retention. Only closed segments are copied
- * to remote storage, and only copied segments can be deleted locally.
+ * Rolls the active segment of a tiered log when its records exceed the local retention. The segment can then be copied
+ * to remote storage, which must happen before it can be deleted locally.
  */
 async function closeOld(log: PartitionLog, clock: Pick<RetentionClock, "limitMs">): Promise<void> {
   const { active, config: { retentionMs, retentionBytes } } = log;
@@ -99,8 +99,8 @@ function* endOfOld(log: PartitionLog, limitMs: number): Steps<number> {
   let end = 0;
   for (const segment of [...log.segments.list]) {
     if (!mayGo(log, segment)) break;
-    // A damaged segment does not expire by its own age, because the age of its missing records is unknown and a backup
-    // may still restore them. It is deleted when a later segment expires.
+    // Skips a damaged segment: the age of its missing records is unknown, and a backup may still restore them. The
+    // segment is deleted only when a later segment expires.
     const span = { from: segment.baseOffset, to: log.endOf(segment) };
     if (log.integrity.ranges.some((range) => isReported(range) && overlaps(range, span))) continue;
     if ((yield* waitFor((isTiered(log) ? writtenMs : newestMs)(log, segment))) >= limitMs) break;
@@ -138,9 +138,9 @@ function endOfExcess(log: PartitionLog, excessBytes: number): number {
 }
 
 /**
- * Returns the timestamp of a segment's newest record. There are two fallbacks:
- * - If compaction has removed all records: the timestamp in the first batch header.
- * - If there are no timestamps: the file's modification time.
+ * Returns the timestamp of a segment's newest record.
+ * - If compaction has removed all records, returns the timestamp in the first batch header.
+ * - If the segment has no timestamps, returns the file's modification time.
  */
 export async function newestMs(log: PartitionLog, segment: Segment): Promise<number> {
   let largestMs = await largestTimestamp(log, segment);
@@ -150,8 +150,8 @@ export async function newestMs(log: PartitionLog, segment: Segment): Promise<num
 }
 
 /**
- * Returns a segment's largest timestamp, after checking the time index against the last batches. A corrupt index could
- * make the segment expire too early.
+ * Returns a segment's largest timestamp. First compares the time index with the segment's last batches, because a
+ * corrupt index could make the segment expire too early.
  */
 async function checkedTimestamp(log: PartitionLog, segment: Segment): Promise<Long> {
   const { segments, config, context } = log;
@@ -169,10 +169,11 @@ async function checkedTimestamp(log: PartitionLog, segment: Segment): Promise<Lo
 }
 
 /**
- * Returns the segment's newest timestamp ({@link newestMs}) or its file's modification time, whichever is earlier.
+ * Returns the time from which local retention measures the age of a segment in a tiered log. This is the segment's
+ * newest timestamp ({@link newestMs}) or the file's modification time, whichever is earlier.
  *
- * Local retention of a tiered log uses this time. With the timestamp alone, records dated in the future would stay on
- * the local disk, although remote storage has them.
+ * The modification time matters for records with future timestamps. They would otherwise stay on the local disk
+ * although remote storage has them.
  */
 export async function writtenMs(log: PartitionLog, segment: Segment): Promise<number> {
   const timestampMs = await newestMs(log, segment);

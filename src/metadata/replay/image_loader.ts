@@ -110,8 +110,8 @@ export class ImageLoader {
           pending++;
       }
     }
-    // Publishes an image even if nothing has changed, as after a control batch or an aborted transaction. The image's
-    // offset must still advance, because that offset is used in the names of snapshots.
+    // Publishes an image even if its content is unchanged, for example after a control batch or an aborted transaction.
+    // The image's offset must advance, because snapshots are named after that offset.
     if (this.#transaction === null) publish(batch.lastOffset);
     this.#image = image;
     return updates;

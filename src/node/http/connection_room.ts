@@ -8,8 +8,8 @@ import type { HttpHandler, HttpRequestInfo } from "../../platform/http.ts";
 import { isCrowded } from "../open_files.ts";
 
 /**
- * How often the open files are counted: once every N HTTP requests, where N is this fraction of the open-file limit.
- * Requests are the measure because each one may have opened a connection.
+ * The number of HTTP requests between two counts of the open files, as a fraction of the open-file limit. The interval
+ * is measured in requests because each request may have opened a connection.
  */
 const SHARE_PER_LOOK = 1 / 16;
 

@@ -1,8 +1,9 @@
 /**
  * The HTTP server of a node. Its routes are loaded on the first request.
  *
- * The server starts listening before the rest of the node starts. So an "address in use" error appears at once, and
- * health probes get responses during log recovery.
+ * The server starts before the rest of the node, for two reasons:
+ * - An "address in use" error appears at once.
+ * - Health probes get responses during log recovery.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -36,10 +37,10 @@ import { RemoteEnds } from "./remote_ends.ts";
 
 const LOOK_INTERVAL_MS = 1_000;
 /**
- * The maximum number of HTTP requests that start in one iteration of the event loop. Together they take 1 to 2 ms.
+ * The maximum number of HTTP requests that start in one iteration of the event loop. This many take 1 to 2 ms.
  *
- * Without a limit, HTTP could starve all other work. Fast clients reconnect immediately, and the runtime would keep
- * accepting their connections without ending the iteration.
+ * Without a limit, fast HTTP clients could starve all other work. They reconnect immediately, so the runtime would
+ * always have another connection to accept and would never end the iteration.
  */
 const REQUESTS_PER_TURN = 8;
 /** How long a stopping node waits for unfinished HTTP responses, in milliseconds. */
@@ -244,7 +245,7 @@ export class NodeHttp {
   }
 }
 
-/** The HTTP context without `live` and `past`, which are added later and provide periodic samples of the node. */
+/** The HTTP context before `live` and `past` are added. Those two fields provide the node's activity samples. */
 type NodePart = Omit<HttpContext, "live" | "past">;
 
 async function withLive(context: NodePart, loopDelay: LoopDelay): Promise<HttpContext> {

@@ -1,4 +1,4 @@
-/** Verifies the tokens of OAUTHBEARER, from Kafka's `sasl.oauthbearer.*` configs. */
+/** Verifies OAUTHBEARER tokens, as configured by Kafka's `sasl.oauthbearer.*` configs. */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import { type ListenerScope, listenerSetting } from "../../config/listeners/listener_settings.ts";

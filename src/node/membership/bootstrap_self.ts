@@ -1,7 +1,8 @@
 /**
- * Removes this node from `controller.quorum.bootstrap.servers`. Kafka's sample configs include the node itself in that
- * list. If the list is then empty, the node creates a new cluster, as Kafka does after `kafka-storage format
- * --standalone`.
+ * Removes this node's own address from `controller.quorum.bootstrap.servers`, because Kafka's sample configs list it
+ * there.
+ *
+ * If no other address remains, the node creates a new cluster, as Kafka does after `kafka-storage format --standalone`.
  */
 
 import { BrokerConfig } from "../../config/broker_config.ts";

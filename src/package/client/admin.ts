@@ -22,10 +22,7 @@ const CODES = {
   conflict: ErrorCode.INVALID_REQUEST,
 } as const;
 
-/**
- * Creates the `admin` object. Each operation runs inside `call`. That function converts errors, and rejects the
- * operation if the client is closed.
- */
+/** Creates the `admin` object. `call` wraps each operation: it converts errors, and rejects if the client is closed. */
 export function adminOf(cluster: Cluster, call: (run: () => Promise<unknown>) => Promise<unknown>): Admin {
   const method = (name: string) => (input: unknown = {}, options: CallOptions = {}) =>
     call(() => {

@@ -83,10 +83,9 @@ export class Transactions {
   }
 
   /**
-   * Begins a transaction. Returns the transaction and a function `end`.
-   *
-   * `end` makes all further calls on the transaction fail. It then waits for all earlier calls, even those that the
-   * user did not await, and resolves with their results.
+   * Begins a transaction. Returns the transaction and a function `end`, which does two things:
+   * - It makes all later calls on the transaction fail.
+   * - It waits for all earlier calls, even those that the user did not await, and resolves with their results.
    */
   #begin(id: string, producer: TransactionalProducer) {
     producer.begin();

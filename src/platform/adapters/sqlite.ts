@@ -1,10 +1,11 @@
 /**
- * Databases in SQLite, with detection of corrupt files.
+ * SQLite databases that detect a corrupt file.
  *
- * SQLite has checksums only for its write-ahead log. So a separate `.seal` file holds the checksum of the main file,
- * which changes only in a WAL checkpoint. The checksum is verified on opening and before each checkpoint.
- *
- * After a crash during a checkpoint, the checksum is wrong, and the caller rebuilds the database.
+ * SQLite has checksums for its write-ahead log (WAL), but not for the main file. So this module saves the main file's
+ * checksum in a separate `.seal` file.
+ * - The main file changes only during a WAL checkpoint.
+ * - The checksum is verified when the database is opened, and before each checkpoint.
+ * - A crash during a checkpoint leaves a wrong checksum. The caller then rebuilds the database.
  */
 
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -81,8 +82,8 @@ class SqliteDatabase implements Database {
           `pragma wal_autocheckpoint = 0; pragma cache_size = -${PAGE_CACHE_KIB}`,
       );
       if (isNew) await this.#seal(0);
-      // Checks that the write-ahead log was written for this database file. Each commit stores the checksum of the
-      // database file in SQLite's `user_version` field, so the two values can be compared.
+      // Checks that the write-ahead log belongs to this database file. For this check, each commit copies the file's
+      // checksum into SQLite's `user_version` field.
       if (![sealedVersion, this.#checksum].includes(this.#version())) {
         throw this.#damage("its write-ahead log belongs to another file");
       }
@@ -134,8 +135,8 @@ class SqliteDatabase implements Database {
     await this.#folding;
     this.#run(() => this.#sqlite!.exec(`pragma user_version = ${this.#checksum}; commit`));
     if (sizeOf(`${this.#path}-wal`) > Math.max(FOLD_BYTES, sizeOf(this.#path) / 4)) {
-      // Opens a transaction first, because callers may write while the asynchronous WAL checkpoint runs. SQLite may
-      // spill those writes to disk, and the transaction keeps them uncommitted.
+      // Opens the next transaction before the WAL checkpoint starts, because callers may write during the checkpoint.
+      // Inside a transaction their writes stay uncommitted, even if SQLite spills them to disk.
       this.#run(() => this.#sqlite!.exec("begin"));
       this.#folding = this.#fold().catch((error) => void this.#fail(error));
       await this.#folding;
@@ -171,8 +172,9 @@ class SqliteDatabase implements Database {
   }
 
   /**
-   * Copies the write-ahead log into the database file (a WAL checkpoint), and saves the file's new checksum. The file
-   * is verified first. If a caller writes during that verification, the checkpoint is skipped.
+   * Runs a WAL checkpoint, which copies the write-ahead log into the database file. Verifies the file's checksum before
+   * the checkpoint, and saves the new checksum afterwards. Skips the checkpoint if a caller writes to the database
+   * during the verification.
    */
   async #fold(): Promise<void> {
     const sqlite = this.#sqlite!;

@@ -1,6 +1,7 @@
 /**
  * FindSchema (1000) is a Sluice API that Kafka does not have. Sluice's commands use it to fetch a schema over the Kafka
- * protocol, so that they need no separate login for the schema registry. It is not advertised to other clients.
+ * protocol, so that they need no separate login for the schema registry. ApiVersions advertises this API only to
+ * Sluice's own clients.
  */
 
 import { api, array, arrayOf, bytes, int16, int32, message, string } from "../schema.ts";
@@ -10,15 +11,15 @@ const findSchemaRequest = message("FindSchemaRequest", {
   flexible: "0+",
   fields: {
     /**
-     * The subject whose latest schema is requested. In a lookup by `id` or `guid`, the subject does not select the
-     * schema; it only says which subject the records normally use.
+     * Requests the latest schema of this subject. If `id` or `guid` is set, that field selects the schema instead.
+     * `subject` then only names the subject that the records normally use.
      */
     subject: string("0+"),
     id: int32("0+", { default: -1 }),
     guid: string("0+", { default: "" }),
     /**
-     * If not empty, the request registers `schema` with this type under the subject. Nothing changes if the subject
-     * already has that schema.
+     * Set this field to register `schema` under `subject`, with this schema type. Nothing changes if the subject
+     * already has that schema. Leave the field empty for a lookup.
      */
     schemaType: string("0+", { default: "" }),
     schema: bytes("0+"),

@@ -1,6 +1,6 @@
 /**
  * ListConnections (1001) is a Sluice API that Kafka does not have. It lists the open client connections of one broker.
- * It is not advertised to other clients.
+ * ApiVersions advertises this API only to Sluice's own clients.
  */
 
 import { api, array, int16, int32, int64, message, string } from "../schema.ts";

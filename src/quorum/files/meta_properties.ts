@@ -76,8 +76,8 @@ export async function openMetaProperties(
 }
 
 /**
- * Whether a directory has `meta.properties`. An empty file counts as missing. An operator creates an empty file to
- * allow the node to initialize the directory again.
+ * Whether a directory has `meta.properties`. An empty file counts as missing, because an empty file is how an operator
+ * allows the node to initialize the directory again.
  */
 export function hasMetaProperties(disk: Disk, directory: string): boolean {
   return isWritten(disk, `${directory}/${META_PROPERTIES}`);

@@ -76,8 +76,8 @@ export class PeerRequests {
    * Returns the endpoints of a peer. Prefers the configured addresses, because the addresses in the metadata log may be
    * outdated.
    *
-   * For example, all controllers may get new addresses at once. Only a leader can write the new addresses to the log,
-   * and no leader could be elected with the old addresses.
+   * For example, suppose that all controllers get new addresses at once. With the old addresses from the log they could
+   * not elect a leader, and without a leader they could not update the log.
    */
   #targets(to: NodeId, endpoints: readonly Endpoint[]): readonly Endpoint[] {
     const bootstrap = this.#found.get(to) ??

@@ -66,8 +66,8 @@ function voterOf(replica: Replica, request: ChangeRequest): Voter | null {
   if (request.type === "addVoter") return request.voter;
   const key = request.type === "removeVoter" ? request.voterKey : request.voter;
   const entry = present(replica.voters.voter(key.id), "the voter to change");
-  // An update keeps the voter's existing directory id, because the request may have none. This happens if the request
-  // was sent before the upgrade to kraft.version 1.
+  // An update keeps the voter's existing directory id, because a request that was sent before the upgrade to
+  // kraft.version 1 has no directory id.
   return request.type === "removeVoter" ? entry : { ...request.voter, directoryId: entry.directoryId };
 }
 
@@ -104,8 +104,9 @@ function addRefusal(replica: Replica, voter: Voter): Refusal | null {
 /**
  * Returns the reason to reject a voter's removal, or null.
  *
- * The removal is rejected if two live nodes have the voter's node id but different directory ids. Each node would take
- * the other for its own lost disk and request its removal (KIP-1186), in an endless loop.
+ * One reason is that two live nodes use the voter's node id, with different directory ids. A node that finds its node
+ * id with another directory id assumes that its disk was replaced, and asks to remove that voter (KIP-1186). So the two
+ * nodes would remove each other in an endless loop.
  */
 function removeRefusal(replica: Replica, leader: LeaderState, key: ReplicaKey): Refusal | null {
   if (replica.voters.voters.length === 1) return [INVALID_REQUEST, "The last voter cannot be removed."];
@@ -145,13 +146,13 @@ function upgradeRefusal(replica: Replica, leader: LeaderState, to: number): Refu
 }
 
 /**
- * Writes the voters' directory ids into the log of a new cluster with a static voter list, before any metadata record.
- * Returns true once the ids are committed, or if they are not needed.
+ * Writes the voters' directory ids to the log, before any metadata record. Applies only to a new cluster with a static
+ * voter list. Returns true when the ids are committed, or if they are not needed.
  *
- * The ids let the quorum detect a voter that has lost its disk and must not vote.
+ * A voter that has lost its disk must not vote. The quorum recognizes such a voter by its changed directory id.
  *
- * The leader learns each id from the voter's first fetch. The id of a voter that has not fetched yet is written later.
- * Until then, that voter does not count toward commits.
+ * The leader learns each id from the voter's first fetch. If a voter has not fetched yet, its id is written later, and
+ * the voter does not count toward a majority for commits until then.
  */
 export function pollNames(replica: Replica, leader: LeaderState): boolean {
   const { log, voters, config } = replica;

@@ -45,8 +45,8 @@ function moveToEpoch(replica: Replica, epoch: LeaderEpoch): void {
 }
 
 /**
- * Returns the deadline of the running election timer, or a new deadline if no timer is running. A running timer is
- * kept, because seeing a higher epoch must not postpone an election (Raft section 5.2).
+ * Returns the deadline of the election timer. If the timer is already running, its deadline stays the same, because
+ * seeing a higher epoch must not postpone an election (Raft section 5.2).
  */
 function runningElectionDeadlineMs(replica: Replica): number {
   if (!replica.canStand) return Infinity;
@@ -77,9 +77,9 @@ export function becomeVoted(replica: Replica, candidate: ReplicaKey): void {
 }
 
 /**
- * After this many failed attempts in a row to reach the leader, an observer resets the time at which it last heard from
- * the leader. This gives the leader a new full timeout to respond. Before that, being redirected to the same leader
- * again does not reset the time.
+ * An observer that cannot reach the leader asks other nodes, and they may name the same leader again. Normally this
+ * does not restart the observer's timeout for that leader. After this many failures in a row, the timeout does restart,
+ * so that the leader gets enough time to respond.
  */
 const MAX_LOST_LEADERS = 4;
 
@@ -172,8 +172,8 @@ function appendEpochStart(replica: Replica, grantingVoters: readonly ReplicaKey[
     grantingVoters,
   }];
   const { version } = replica.voters.kraftVersion;
-  // Whether followers can already get the voter set from the log or a snapshot. The bootstrap snapshot at offset 0,
-  // written by `kafka-storage format`, does not count, because followers never fetch it.
+  // Whether followers can already get the voter set from the log or from a snapshot. Followers never fetch the snapshot
+  // at offset 0 that `kafka-storage format` writes, so that snapshot does not count.
   const isKnownToAll = replica.voters.latest.offset >= 0 || (replica.log.latestSnapshot?.offset ?? 0) > 0;
   if (version > 0 && !isKnownToAll) {
     records.push({ type: "kraftVersion", kraftVersion: version }, { type: "voters", voters });

@@ -36,8 +36,8 @@ export class LogState {
   }
 
   /**
-   * Set if this log has lost committed records, for example through disk damage. It is the offset and epoch at which
-   * those records ended. Null if no records are missing, or once they have been fetched again.
+   * If this log has lost committed records, for example through disk damage: the end offset and epoch of those records.
+   * Null if no records are missing. It becomes null again when the records have been fetched from the leader.
    */
   get lostEnd(): OffsetAndEpoch | null {
     return this.#committed !== null && this.#committed.offset > this.logEndOffset ? this.#committed : null;

@@ -44,8 +44,8 @@ export class Peers {
   }
 
   /**
-   * Whether the last request to `id` has failed, or has been pending for so long that this replica should ask another
-   * node for the leader.
+   * Whether this replica should give up on node `id` and ask another node who the leader is. True if the last request
+   * to `id` has failed or has been pending for too long.
    */
   hasFailed(id: NodeId, nowMs: number): boolean {
     const peer = this.#peers.get(id);
@@ -54,8 +54,8 @@ export class Peers {
   }
 
   /**
-   * Used in the search for the leader. Returns the time at which this replica stops waiting for node `id` and asks
-   * another node. The wait is short, because node `id` may hang.
+   * While this replica searches for the leader, returns the time at which it stops waiting for node `id` and asks
+   * another node. The wait is short, so that a hanging node does not delay the search for long.
    */
   heldUntilMs(id: NodeId): number {
     const outstanding = this.#peers.get(id)?.outstanding ?? null;

@@ -34,7 +34,7 @@ export class VoteTally {
     return this.#voters.length - this.#count(false) < majorityOf(this.#voters.length);
   }
 
-  /** Whether a majority is out of reach, assuming that the voters whose processes have exited stay down. */
+  /** Whether the election cannot be won, unless voters whose processes have exited come back. */
   get isHopeless(): boolean {
     const possible = this.#voters.filter(({ id }) => this.#votes.get(id) ?? !this.#gone.has(id));
     return possible.length < majorityOf(this.#voters.length);

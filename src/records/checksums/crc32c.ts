@@ -44,7 +44,7 @@ export function extendCrc32c(crc: number, bytes: Uint8Array, from = 0, to: numbe
   return ~update(~crc, bytes, from, to) >>> 0;
 }
 
-/** Adds a range of bytes to a running checksum. In `start` and in the result, all bits of the CRC are inverted. */
+/** Adds a range of bytes to a running checksum. `start` and the result are the bitwise complement of the CRC. */
 type Update = (start: number, bytes: Uint8Array, from: number, to: number) => number;
 
 /** Updates a checksum with look-up tables, eight bytes at a time ("slicing-by-8"). Exported for tests. */

@@ -18,12 +18,12 @@ export interface ComingVersion {
 }
 
 /**
- * Returns the effective metadata and rules of a schema. They are merged from three sources, and later ones win:
+ * Returns the effective metadata and rules of a schema. Three sources are merged, from lowest to highest precedence:
  * 1. The subject's defaults.
- * 2. The schema's own metadata and rules. If the schema has none, those of the previous version.
+ * 2. The schema's own metadata and rules. A schema without them inherits them from the previous version.
  * 3. The subject's overrides.
  *
- * `version` is null when the schema is only looked up, not registered.
+ * `version` is null for a lookup, which registers nothing.
  */
 export function contractOf(
   own: Contract,
@@ -65,8 +65,8 @@ export function isSameContract(sent: Contract, one: Contract): boolean {
 }
 
 /**
- * Like {@link isSameContract}, but leaves the metadata property `confluent:version` out of the comparison. If the
- * client sent that property, it must equal `one.version` instead.
+ * Like {@link isSameContract}, except for the metadata property `confluent:version`. If the client sent that property,
+ * it is compared with the stored version number, `one.version`, and not with the stored property.
  */
 export function isSameButForNumber(sent: Contract, one: Contract & Pick<StoredSchema, "version">): boolean {
   const number = sent.metadata?.properties?.[VERSION];

@@ -16,9 +16,9 @@ function magnitudeOf(token: string): bigint | undefined {
 }
 
 /**
- * Works around large numbers that would round to the same double. Returns null if there are none. Otherwise returns:
- * - `put`, which replaces the large numbers in a JSON text with distinct doubles in the same sort order;
- * - `takeBack`, which restores the original numbers in an error message.
+ * Creates substitutes for large numbers that would round to the same double. Returns null if no two numbers collide.
+ * - `put` replaces the large numbers in a JSON text with distinct doubles that sort in the same order.
+ * - `takeBack` restores the original numbers in an error message.
  */
 export function standInsFor(json: string, ofSchema: readonly bigint[]) {
   if (!/\d{16}/.test(json)) return null;

@@ -41,7 +41,7 @@ class Files {
   readonly #files = new Map<string, DescFile>();
   /** The stack of files that are being linked, used to detect import cycles. */
   readonly #open: string[] = [];
-  /** Imports for which no reference was given. Registries accept such an import if only options use it. */
+  /** The imports that have no matching schema reference. Registries allow this if only options use the import. */
   readonly #missing: string[] = [];
 
   constructor(references: ReadonlyMap<string, string>) {

@@ -13,7 +13,7 @@ const GOOGLE = "google.protobuf.";
 /** The well-known types that hold arbitrary JSON. They store all numbers as doubles. */
 const ANY_JSON = new Set(["Value", "Struct", "ListValue"].map((name) => GOOGLE + name));
 const BASE64 = /^[\w+/-]*={0,2}$/;
-/** Rejects white space and the prefixes 0x, 0o and 0b. The Protobuf library rejects most other invalid numbers. */
+/** Matches text with no white space and no 0x, 0o or 0b prefix. The library detects most other invalid numbers. */
 const NUMBER = /^(?!0[xob])\S+$/i;
 const DURATION = /^-?\d+(?:\.\d{1,9})?s$/;
 
@@ -36,7 +36,7 @@ function preparedField(value: unknown, field: Field | undefined, types: Registry
   const scalar = isWrapper ? field.message!.fields[0]!.scalar : field?.scalar;
   const prepare = (one: unknown) => {
     if (typeof one === "string" && scalar !== undefined) checkScalar(one, scalar, field!);
-    // Large numbers normally become strings. Not in a bytes field, where the digits would be accepted as base64.
+    // In a bytes field, a large number is not converted to a string, because its digits would pass as base64.
     if (scalar === ScalarType.BYTES) return plainNumber(one) as JsonValue;
     return preparedJson(one, field?.message, types);
   };

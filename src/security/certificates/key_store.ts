@@ -19,7 +19,7 @@ export interface StoreContent {
    * - the entries that are marked as trusted;
    * - the first certificate in the chain of each private key.
    *
-   * Omitted if no entry is marked as trusted. In that case, all certificates of the store are trusted.
+   * If no entry is marked as trusted, this field is omitted and all certificates of the store are trusted.
    */
   readonly trusted?: readonly string[];
 }

@@ -59,8 +59,10 @@ function ruleOf(pattern: string, replacement: string, letters: string | undefine
 }
 
 /**
- * Expands a regular expression replacement in Java's syntax. `$1` inserts group 1. `$12` inserts group 12 if that group
- * exists, and otherwise group 1 followed by "2". `\\` escapes the next character.
+ * Expands the replacement text of a regular expression, in Java's syntax:
+ * - `$1` inserts group 1.
+ * - `$12` inserts group 12. If there is no such group, it inserts group 1 followed by "2".
+ * - `\\` escapes the next character.
  */
 function filled(replacement: string, found: readonly unknown[]): string {
   const groups = found.slice(0, found.findIndex((one) => typeof one === "number")) as (string | undefined)[];

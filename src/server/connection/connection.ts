@@ -94,7 +94,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   readonly #reader: RequestReader;
   readonly #responses: ResponseQueue;
   /**
-   * The number of requests in progress that later requests may have to wait for. All of them have the same API key,
+   * The number of running requests that can make later requests wait. These running requests all have the API key
    * {@link #awaitedKey}.
    */
   #awaited = 0;
@@ -113,8 +113,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   /** Whether to close as soon as the client has logged in. */
   #closesAfterLogin = false;
   /**
-   * The number of handlers that still read the current request from the receive buffer. `#isDropLate` is true if the
-   * request was left in the buffer for these handlers, and must be removed when they finish.
+   * The number of handlers that are still reading the current request from the receive buffer. The request stays in the
+   * buffer until they finish. `#isDropLate` is true while the request still has to be removed from the buffer.
    */
   #requestReaders = 0;
   #isDropLate = false;
@@ -171,7 +171,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
    * Returns false if the next request must wait, for example for a quota. The caller must then await {@link room} and
    * call this method again.
    *
-   * Pass `isLast` = false if more data follows immediately. This delays the flush of finished responses.
+   * If more data follows immediately, set `isLast` to false. Finished responses are then sent later instead of now.
    */
   handleFrames(isLast = true): boolean {
     if (this.#isDropLate && !this.closed) {
@@ -179,8 +179,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
       this.#isDropLate = false;
       this.#reader.dropFrame();
     }
-    // Connections share a time budget in each event loop iteration. The budget is checked only for the first request of
-    // this call; the following requests start without another check.
+    // All connections share a time budget in each event loop iteration. Only the first request of this call is checked
+    // against that budget. If it may start, the following requests may start too.
     let hasTurn = this.#shared.fairTurns === undefined || this.#shared.fairTurns === null;
     while (!this.closed && !this.isDraining) {
       if (this.#responses.size >= this.#maxInFlight) return this.#waitFor("answers");
@@ -324,8 +324,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   /**
-   * Reports that one reason for waiting, `obstacle`, has ended. If the request reader was paused for this reason, it
-   * wakes up and tries again to start the next request.
+   * Called when `obstacle` no longer blocks requests. If the request reader is waiting because of this obstacle, wakes
+   * the reader, which then tries again to start the next request.
    */
   #end(obstacle: Obstacle): void {
     if (this.#obstacle !== obstacle) return;

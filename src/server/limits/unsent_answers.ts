@@ -16,7 +16,7 @@ const STALL_TIMEOUT_MS = 5_000;
 const CHECK_INTERVAL_MS = 1_000;
 /** Each response may use this fraction of the remaining memory. */
 const SHARE_OF_ROOM = 1 / 16;
-/** A response may always have this size, in bytes, even if little memory is left. */
+/** The size limit of a response never drops below this many bytes, even if little memory is left. */
 const MIN_ANSWER_BYTES = 64 * 1024;
 
 /** A response that a client has not read completely. */

@@ -9,8 +9,9 @@ export class PrintedLines {
   #leftOut = 0;
 
   /**
-   * Applies the rate limit to a `line` that the program has printed, and returns the lines to store. The result omits
-   * `line` if the limit is exceeded. It may begin with a note that says how many earlier lines were dropped.
+   * Applies the rate limit to a `line` that the program has printed. Returns the lines to store:
+   * - possibly a note that says how many earlier lines were dropped;
+   * - `line` itself, unless the limit is exceeded.
    */
   take(line: string, nowMs: number): string[] {
     const second = Math.floor(nowMs / 1_000);

@@ -213,9 +213,11 @@ export class KStream<K, V> {
   }
 
   /**
-   * Converts the stream to a table with the last value of each key. The offset decides which value is last, not the
-   * timestamp. A record without a value removes the row, and a record without a key is dropped. The rows are kept in a
-   * store with a changelog.
+   * Converts the stream to a table that holds the last value of each key. The rows are kept in a store with a
+   * changelog.
+   * - "Last" means the highest offset, not the latest timestamp.
+   * - A record without a value removes the row.
+   * - A record without a key is dropped.
    */
   toTable(options: HistoryOptions<K, V> = {}): KTable<K, V> {
     checked("toTable", options, HISTORY_OPTIONS);
@@ -224,13 +226,12 @@ export class KStream<K, V> {
   }
 
   /**
-   * Joins each record with the data that has the same key in another stream or in a table. Drops records that have no
-   * key, no value or no match.
+   * Joins each record by key with another stream or with a table. Drops records that have no key, no value or no match.
+   * - With a table, a record matches the table's current row. A later change of the row does not update the result.
+   * - With a stream, a record matches the other stream's records within the join window.
    *
-   * With a stream: a record matches the other stream's records within the join window. Both streams keep their records
-   * in stores with a changelog, for the join window plus its grace period. A record that arrives later finds no match.
-   *
-   * With a table: a record matches the table's current row. A later change of the row does not update the result.
+   * A join of two streams keeps their records in stores with a changelog. A record can be matched until its join window
+   * and the grace period have passed.
    */
   join<V2, R>(
     other: KStream<K, V2>,
@@ -249,10 +250,11 @@ export class KStream<K, V> {
   }
 
   /**
-   * Like {@link join}, but also emits records that have no match or no key. The other value is then null.
+   * Like {@link join}, but also emits records that have no match or no key. For them, `joiner` gets null as the other
+   * value.
    *
-   * In a join of two streams, an unmatched record is emitted when stream time passes the end of its join window. If the
-   * window has already closed when the record arrives, the record is emitted immediately.
+   * In a join of two streams, an unmatched record is emitted when stream time passes the end of its join window. A
+   * record that arrives after its window has closed is emitted immediately.
    */
   leftJoin<V2, R>(
     other: KStream<K, V2>,

@@ -1,4 +1,4 @@
-/** The internal state of streams and tables, behind a symbol so that programs see only methods. */
+/** The internal state of streams and tables. It is stored under a symbol key, which hides it from user programs. */
 
 import type { Change, Node, Step, TopicName } from "../graph/node.ts";
 import type { Program } from "../graph/program.ts";
@@ -54,8 +54,10 @@ export interface TableParts extends Parts {
   /** Whether the table is versioned (KIP-889). A versioned table also emits changes that arrive out of order. */
   readonly hasVersions?: boolean;
   /**
-   * Makes the table include the previous value in each change. This may need a new store, which is added only if
-   * `mayKeep` is true. Returns whether it succeeded. Call it while the topology is being built.
+   * Makes the table include a row's previous value in each change. Call it while the topology is being built.
+   *
+   * The table may need a new store for the previous values. If it does and `mayKeep` is false, no store is added and
+   * the result is false. Otherwise the result is true.
    */
   sendPrevious(mayKeep: boolean): boolean;
   view(): View;
@@ -69,10 +71,11 @@ export interface SerdeOptions<K, V> {
 
 export interface StoreOptions<K, V> extends SerdeOptions<K, V> {
   /**
-   * The store's name. Its changelog topic is `APPLICATION-NAME-changelog`.
+   * The store's name. The store's changelog topic is named `APPLICATION-NAME-changelog`.
    *
-   * The default name consists of the stream's first topic and the operator's name. A number is added if the operator is
-   * used more than once. So inserting an operator can rename later stores, and a renamed store loses its state.
+   * The default name consists of the stream's first topic and the operator's name, plus a number if the operator is
+   * used more than once. Adding an operator to the program can change the numbers of later stores. A store whose name
+   * changes loses its state.
    */
   readonly store?: string;
 }

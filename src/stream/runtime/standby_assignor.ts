@@ -113,8 +113,8 @@ function tasksOf({ subtopologies }: Topology, counts: PartitionCounts): TaskToPl
 }
 
 /**
- * Rewrites the tasks that a member owns as topics with one partition each. The balancer supports a list of candidate
- * members only per topic, and this conversion gives each task its own list.
+ * Returns a copy of `member` in which each owned task is represented as a topic with one partition. This lets the
+ * balancer restrict each task to certain members, because it supports such restrictions only per topic.
  */
 function withNames(member: AssignorMember): AssignorMember {
   const owned = new Map<string, readonly number[]>();
@@ -149,8 +149,8 @@ function placeTasks(tasks: readonly TaskToPlace[], world: World): Placed[] {
   for (const { name, hasStores } of tasks) {
     const { former, next } = now.get(name)!;
     const isFree = former === NOBODY || former === next;
-    // A task that another member still owns is not assigned now. That member must release it first, and a later
-    // rebalance assigns it.
+    // If another member still owns the task, the task is not assigned yet. The owner must release it first, and a later
+    // rebalance then assigns it.
     //
     // Until then, the old owner keeps a standby copy of the task, and the other standby copies do not move.
     if (isFree) placed[next]!.tasks.push(name);
@@ -174,8 +174,8 @@ function placeTasks(tasks: readonly TaskToPlace[], world: World): Placed[] {
 }
 
 /**
- * Returns the indexes of the members that may run a stateful task: its owner, and the members with an up-to-date
- * standby copy. If there are none, returns the members with the lowest lag.
+ * Returns the indexes of the members that may run a stateful task. These are the task's owner and the members with an
+ * up-to-date standby copy. If no member qualifies, returns the members whose copies have the lowest lag.
  */
 function ranksWithState(name: string, { members, lags }: World): readonly number[] {
   const ranks = members.map((_, rank) => rank);

@@ -1,16 +1,16 @@
 /**
- * Advances the stream time of a task when the task's own records do not advance it. There are two cases.
+ * Advances the stream time of a task in the two cases where the task's own records do not determine it.
  *
- * A task receives no records, and an idle timeout is set. The task's time then follows the wall clock.
+ * Case 1: The task receives no records, and an idle timeout is set. Its stream time then follows the wall clock.
  *
- * A task reads a repartition topic. Its time is then limited by the slowest upstream task that is not idle. The limit
- * is updated in three steps:
+ * Case 2: The task reads a repartition topic. Its stream time must not pass that of the slowest upstream task, ignoring
+ * idle tasks. This limit is raised in three steps:
  * 1. Read the stream times that the upstream tasks have committed with their offsets.
  * 2. Read the end offsets of the repartition topics.
- * 3. Once the task has read up to these end offsets, raise its limit to the committed times.
+ * 3. When the task has read up to these end offsets, raise its limit to the times from step 1.
  *
- * After step 3, the task has seen all upstream output from before the committed times, because an upstream task commits
- * only after its output is stored.
+ * An upstream task commits only after its output is stored. So at step 3, the task has read all output that the
+ * upstream tasks produced up to those times.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -24,15 +24,16 @@ import type { RunningTask } from "./running_task.ts";
 import { heldSubtopologies, upstreamOf, usesTime } from "./topics/upstream.ts";
 
 /**
- * How far the assumed time of an idle upstream task lags behind, in milliseconds.
+ * The delay, in milliseconds, with which idle upstream tasks follow the time of the other upstream tasks.
  *
- * An upstream task is idle when it has read all its records. It must not hold back the stream time of later tasks. So
- * its time is taken to be the largest timestamp of all upstream tasks, as it was `IDLE_MS` ago.
+ * An upstream task is idle when it has read all its records. Its own stream time then stops, which would block the
+ * downstream tasks. So a substitute time is used for it: the largest timestamp that any upstream task had `IDLE_MS`
+ * ago.
  */
 const IDLE_MS = 1_000;
 /**
- * The maximum number of queued limits for a task's stream time. A new limit waits in the queue until the task has read
- * all records that were written before the limit was computed.
+ * The maximum length of a task's queue of future stream time limits. Each limit takes effect when the task has read all
+ * records that were written before the limit was computed.
  */
 const MAX_WAITING = 1_000;
 
@@ -55,8 +56,8 @@ interface Progress {
 }
 
 /**
- * Returns the stream time up to which all `tasks` have written their output. A task without unread records is assumed
- * to have reached the timestamp `idleMs`.
+ * Returns the stream time up to which all `tasks` have written their output. A task that has read all its records is
+ * assumed to have reached the timestamp `idleMs`.
  */
 function limitOf(tasks: readonly Progress[], idleMs: number): number {
   const times = tasks.map(({ isBehind, timeMs, limitMs }) =>
@@ -67,8 +68,8 @@ function limitOf(tasks: readonly Progress[], idleMs: number): number {
 
 interface Followed {
   /**
-   * The queued limits for the task's stream time. Each takes effect once the task has read up to the offsets in `ends`,
-   * which are keyed by topic.
+   * Future upper limits for the task's stream time. A limit takes effect when the task has read each topic up to its
+   * offset in `ends`.
    */
   readonly waiting: { readonly limitMs: number; readonly ends: ReadonlyMap<string, number> }[];
   /**
@@ -161,8 +162,8 @@ export class StreamTime {
     const timeMs = running.task.streamTimeMs;
     const isBehind = before.some((one) => one.isBehind) || timeMs < 0 ||
       running.inputs.some(({ topic, offset }) => offset < ends.get(topic)!);
-    // The idle timeout also restarts when an upstream task makes progress. That task may be working through a backlog
-    // that currently has no records for this task's partition.
+    // The idle timeout also restarts when an upstream task makes progress. The upstream task may have a backlog, and
+    // may produce records for this task's partition only later.
     const stamp = before.map(({ latestMs }) => latestMs).join();
     if (isBehind || followed.quiet?.offsets !== offsets || this.#stamps.get(running) !== stamp) {
       followed.quiet = isBehind ? null : { sinceMs: nowMs, offsets, timeMs };
@@ -171,7 +172,7 @@ export class StreamTime {
       return;
     }
     const quietMs = nowMs - followed.quiet.sinceMs;
-    // The time advances only in whole seconds, because each advance causes a commit.
+    // Advances the time only in whole seconds, to limit the number of commits. Every advance causes a commit.
     if (quietMs >= idleTimeoutMs) {
       followed.clockMs = followed.quiet.timeMs + Math.floor(quietMs / 1_000) * 1_000;
     }

@@ -21,8 +21,8 @@ import { checkJoined, type PartitionCounts, taskCount } from "./topics/partition
  * application id.
  */
 export function shapeOf({ subtopologies }: Topology): string {
-  // If a table is read directly from a topic, the hash includes that topic's name instead of the changelog's name. This
-  // keeps the hash the same as in earlier releases of Sluice, which a rolling upgrade requires.
+  // For a table that is read directly from a topic, hashes the name of that topic and not the name of the changelog.
+  // Earlier releases of Sluice did the same, and a rolling upgrade works only if the hash stays unchanged.
   const shape = subtopologies.map(({ sources, patterns, stores }) => [
     patterns.length === 0 ? sources : patterns.map(String),
     stores.map(({ spec: { source }, changelog: { topic, ...rest } }) => ({

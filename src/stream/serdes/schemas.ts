@@ -74,8 +74,8 @@ function schemaSerde({ schemas, part, topic }: Place, choice: SchemaChoice): Any
   async function loadWriter(registry: SchemaRegistry, subject: string): Promise<void> {
     const newest = await registry.newest(subject).catch(blameRegistry);
     if (newest === null) {
-      // A missing schema for a fixed subject is a `TaskError`, which ends the task. If the program chooses the topic
-      // for each record, only this record fails: its topic may simply be wrong.
+      // If all records use this subject, none can be written, so a `TaskError` ends the task. If the subject depends on
+      // a topic that the program chooses per record, a `UsageError` fails only this record.
       throw new ((choice.subject ?? topic) === null ? UsageError : TaskError)(
         `"${subject}" has no schema to write with; register one with "sluice schema register ${subject} ` +
           'FILE"',

@@ -149,7 +149,8 @@ export const textSerde: Serde<string> = {
  * The default serde for the results of an operator whose input is not JSON. It writes strings and bytes unchanged, and
  * other types as JSON.
  *
- * The original type cannot be recovered from this output. So stores and internal topics write all types as JSON.
+ * A reader cannot tell from these bytes which type was written. Stores and internal topics need the type, so they use
+ * JSON for all values instead.
  */
 export const plainSerde: Serde<unknown> = {
   serialize(value, topic) {
@@ -221,8 +222,8 @@ export function innerOf(serde: AnySerde): AnySerde {
 }
 
 /**
- * Returns the variant of `serde` that writes keys to internal topics. The variant assigns each key to the same
- * partition as `serde` does, so that an internal topic can be joined with an external topic.
+ * Returns the serde that writes keys to internal topics in place of `serde`. Both serdes put a given key into the same
+ * partition, so that an internal topic can be joined with an external topic.
  */
 export function innerKeyOf(serde: AnySerde): AnySerde {
   if (serde === jsonSerde) return storedSerde;

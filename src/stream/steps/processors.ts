@@ -157,8 +157,8 @@ export const stepOfProcessor = (
 };
 
 /**
- * Wraps the user's function for `transformValues`. Each task calls the result once, to create its own transformer for
- * the changes of a table.
+ * Wraps the user's function for `transformValues` in a factory. Each task calls the factory once, to create its own
+ * transformer for the changes of a table.
  */
 export const transforming = (
   transformer: ValueTransformer<unknown, unknown, unknown, never>,

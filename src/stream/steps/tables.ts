@@ -89,8 +89,10 @@ export function passMade<T>(make: () => T | null, pass: (made: T | null) => void
 }
 
 /**
- * Recomputes the previous value of a derived row by calling `make`. Returns null if `make` throws: the same call also
- * threw when that value first arrived, so the derived row did not exist.
+ * Recomputes the previous value of a derived row by calling `make`.
+ *
+ * Returns null if `make` throws. In that case `make` also threw when it first computed this value, so no row was
+ * created.
  */
 export function madeBefore<T>(make: () => T | null): T | null {
   try {
@@ -122,8 +124,8 @@ export const deriving = (state: TableState, { open, isFilter }: Derivation): Mak
         : rows.get(key)?.value ?? null;
       if (state.sendsPrevious && isFilter && value === null && previous === null) return;
       rows?.put(key, value, timestamp);
-      // A step with a store clears the `isLate` flag. Its store is not versioned, so an out-of-order change becomes the
-      // current value like any other change.
+      // If this step has a store, it clears the `isLate` flag. The store is not versioned, so even an out-of-order
+      // change becomes the current value.
       const isLate = rows === null && change.isLate === true;
       next(key, changeOf(value, previous, isLate), timestamp, headers);
     });

@@ -92,8 +92,8 @@ export class TaskState {
   }
 
   /**
-   * Restores a row of a table from the table's source topic. Used for a record that the task processed earlier, but
-   * that is missing from the changelog.
+   * Restores a row from a record of the table's source topic. This is needed if the task has already processed the
+   * record but the changelog does not contain the row.
    */
   takeOver(store: string, { key, value, timestamp }: Row): void {
     // Skips a record without a key or a valid timestamp, as the task did when it first processed the record.
@@ -106,8 +106,10 @@ export class TaskState {
   }
 
   /**
-   * Writes the changed rows to the changelogs. The task's named times (`Marks`), such as stream time, are normally
-   * committed in the offset metadata. If they do not fit there, they are written to a changelog too.
+   * Writes the changed rows to the changelogs.
+   *
+   * Also writes the task's saved times (`Marks`), such as stream time, if they are too large for their usual place: the
+   * metadata of the committed offsets.
    */
   log(nowMs: number): void {
     for (const rows of this.#rows.values()) rows.log();

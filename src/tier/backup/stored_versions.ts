@@ -1,12 +1,12 @@
 /**
- * Stores successive versions of a backup file, as objects named `TERM_EPOCH-OFFSET.checkpoint`. TERM is the controller
- * term in which the version was written.
+ * Stores the versions of a backup file as objects named `TERM_EPOCH-OFFSET.checkpoint`. TERM identifies the controller
+ * term in which the version was written (see core/store_terms.ts).
  *
- * The current version is the highest by term, then epoch, then offset. So a late write by a former leader never becomes
- * current.
+ * Versions are sorted by term, then by leader epoch, then by offset, and the last one is current. So a former leader
+ * cannot replace the current version with a delayed write.
  *
- * A version is ignored if its term is not in this cluster's metadata. For example, a restored cluster ignores the
- * versions from later terms of the original cluster.
+ * A cluster ignores a version whose term is not in the cluster's metadata. For example, a restored cluster ignores the
+ * versions that the original cluster wrote in later terms.
  */
 
 import { compareTexts } from "../../core/collections/lists.ts";
@@ -56,8 +56,8 @@ export class StoredVersions {
     }
     const whole = versionsIn([...keys.add(key)], rights.history);
     const oldest = whole[Math.min(whole.length - 2, whole.indexOf(key))] ?? key;
-    // Removes only versions older than `oldest`. So a version from a newer controller term is kept, even if this node
-    // does not know that term yet.
+    // Removes the versions that are older than `oldest`. All newer versions stay, including those from a controller
+    // term that this node does not know yet.
     for (const old of keys) {
       if (compareVersions(old, oldest) >= 0 || !rights.mayRemove(old)) continue;
       await store.remove(old);
@@ -75,8 +75,10 @@ function compareVersions(a: string, b: string): number {
 }
 
 /**
- * Returns the keys of this cluster's complete backup versions, oldest first. A version belongs to this cluster if
- * `history` lists the controller term in its key. Keys from earlier releases of Sluice have no term.
+ * Returns the keys of this cluster's complete backup versions, oldest first.
+ *
+ * Each key contains a controller term, and the version belongs to this cluster if `history` lists that term. Keys that
+ * earlier releases of Sluice wrote contain no term.
  */
 function versionsIn(keys: readonly string[], history: History): string[] {
   return keys.filter((key) => /\/(\w{12}_)?\d{10}-\d{20}\.checkpoint$/.test(key) && history.owns(key))

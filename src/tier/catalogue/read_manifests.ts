@@ -27,8 +27,9 @@ export async function readManifests(
       if (sizeBytes > MAX_MANIFEST_BYTES) {
         throw new DecodeError(`the manifest is too large: ${sizeBytes} bytes`);
       }
-      // The manifest is read below with a range request, which fails if the response is truncated. With a plain read, a
-      // truncated response would look like a corrupt manifest, and the segment would be treated as deleted.
+      // Reads the manifest with a range request, because such a request fails if its response is truncated. A plain
+      // read would return the truncated bytes. The manifest would then look corrupt, and the segment would count as
+      // deleted.
       if (sizeBytes === 0) throw new DecodeError("the manifest is empty");
       const bytes = await store.get(key, { position: 0, byteLength: sizeBytes });
       segments.set(key.slice(0, -MANIFEST.length), decodeManifest(bytes, key));

@@ -95,16 +95,16 @@ export class EncodedStore extends StoreLayer {
   }
 
   /**
-   * Reads a segment's manifest, and remembers how the segment is compressed and encrypted. The returned manifest
-   * describes the segment as if it were neither. `range` refers to the manifest as it is stored.
+   * Reads a segment's manifest, and caches the segment's compression and encryption settings. Returns the manifest that
+   * the segment would have without compression and encryption. `range` is a byte range of the stored manifest.
    */
   async #manifest(key: string, range?: ObjectRange): Promise<Uint8Array> {
     const { plain, encoding } = plainManifest(await this.below.get(key, range));
     if (encoding === null) return plain;
     const { encryption } = encoding;
     try {
-      // Checks now that the key pair for decryption is configured. The broker then reports a missing key pair as an
-      // error, instead of treating the segment as missing.
+      // Fails early if the key pair for decryption is not configured. Without this check, the broker would treat the
+      // segment as missing instead of reporting the real error.
       if (encryption !== null) this.#parts.keys.check(encryption.dataKey);
     } catch (error) {
       throw unreadable(key, error);

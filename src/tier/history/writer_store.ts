@@ -1,9 +1,9 @@
 /**
- * A store wrapper that lets only one cluster write. This matters when a cluster and its restored copy run at the same
- * time, with the same cluster id.
+ * Wraps remote storage so that only one cluster can write to it. This matters when a cluster and its restored copy run
+ * at the same time, with the same cluster id.
  *
- * The writing cluster holds a lease: an object in the store, called the claim. Each node reads the claim regularly, and
- * renews it unless another node has already done so.
+ * A cluster needs a lease to write. The lease is an object in remote storage, and the code calls it a `Claim`. Each
+ * node reads the lease regularly, and renews it unless another node of the cluster has already done so.
  *
  * See ../README.md for how one cluster takes over from another.
  */
@@ -25,7 +25,7 @@ export interface WriterStoreParts {
   readonly platform: Pick<Platform, "clock" | "random">;
   readonly logger: Logger;
   /**
-   * True if the node's data directory differs from the one it used before. The directory may then be a restored copy,
+   * True if the data directory is not at the path where the node last used it. This node may then be a restored copy,
    * and the original node may still come back.
    */
   readonly isCopy: boolean;
@@ -34,20 +34,17 @@ export interface WriterStoreParts {
   readonly isInTouch: () => boolean;
   readonly renewalMs: () => number;
   /**
-   * Returns true while this cluster must not yet remove the objects of the cluster that wrote to the store before it.
-   * `takeoverMs` is the time at which this cluster became the writer.
+   * After a takeover from another cluster, that cluster's objects are protected from removal for some time. Returns
+   * true during that time. `takeoverMs` is the time of the takeover.
    */
   readonly isHeld: (takeoverMs: number) => boolean;
 }
 
-/**
- * The write lease expires after this many renewal intervals without a renewal. A running cluster misses at most one
- * renewal.
- */
+/** The length of the write lease, in renewal intervals. A running cluster misses at most one renewal. */
 const LEASE_RENEWALS = 4;
 /**
- * How many lease periods without a renewal this cluster waits before it takes over from a cluster that it has seen
- * alive. The wait is long, because the other cluster may only be restarting.
+ * If another cluster was seen renewing the lease and then stops, this cluster waits this many lease periods before it
+ * takes over. The wait is long, because the other cluster may only be restarting.
  */
 const RIVAL_LEASES = 15;
 
@@ -70,8 +67,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
    */
   #seen: { readonly renewal: string; readonly sinceMs: number } | null = null;
   /**
-   * The longest renewal interval in any lease seen so far. The cluster that held the lease before may use a longer
-   * interval than this cluster.
+   * The longest renewal interval of all leases seen so far. The previous lease holder may be another cluster that
+   * renews less often than this cluster.
    */
   #slowestRenewalMs = 0;
   #damagedSinceMs = Infinity;
@@ -170,8 +167,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
     const isOwn = claim !== null && lastTermOf(claim) === history.current && claim.state !== "released";
     const decision = isOwn ? this.#continued(claim) : this.#decide(claim, history, isRenewed);
     if (isRenewed) this.#seen = { renewal: claim.renewal, sinceMs: this.#nowMs };
-    // Records who holds the lease before trying to renew it. The renewal fails if the store is full, and this node then
-    // still needs the right to remove objects, to free space.
+    // Records the lease holder before the renewal, because the renewal fails if the store is full. This node must still
+    // know that it holds the lease, so that it may remove objects to free space.
     if (isOwn || decision === null) this.#onChecked(isOwn ? claim : null, { beganMs, history });
     if (decision === null || isOwn && isRenewed && decision.state === claim.state) return;
     this.#onChecked(await this.#write(decision, history), { beganMs, history });
@@ -192,8 +189,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
   /**
    * Reads the lease object. Throws if the object is corrupt.
    *
-   * If the object stays corrupt for a whole lease period, it is treated as the released lease of an unknown cluster.
-   * This lets this cluster take over.
+   * After the object has been corrupt for a whole lease period, returns a released lease instead of throwing. This
+   * cluster can then acquire the lease.
    */
   async #read(): Promise<Claim | null> {
     const { store, clusterId, renewalMs } = this.#parts;
@@ -212,8 +209,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
   }
 
   /**
-   * Returns the lease state to write in a renewal. A "tentative" lease, which does not allow removing objects, becomes
-   * "firm" after this cluster has held it for one lease period.
+   * Returns the lease state to write in a renewal. A "tentative" lease becomes "firm" after this cluster has held it
+   * for one lease period. Only a "firm" lease allows removing objects.
    */
   #continued({ state, takeover }: Decision): Decision {
     const isOver = this.#nowMs - this.#tentativeSinceMs >= LEASE_RENEWALS * this.#slowestRenewalMs;
@@ -237,10 +234,10 @@ export class WriterStore extends StoreLayer implements StoreRights {
     const { takeover } = claim;
     if (isAncestor && claim.state === "released") return { state: "firm", takeover };
     if (isAncestor && numberOfTerm(term) >= numberOfTerm(this.#claimedTerm)) {
-      // The lease is from an earlier controller term of this cluster. There are two cases:
-      // - This node held the lease. Only the controller has changed, so the lease continues.
-      // - This node did not hold it. Either the cluster has crashed, or this node is a restored copy and the original
-      //   is still running. The new lease is "tentative", so that the original can take it back.
+      // This cluster wrote the lease in an earlier controller term.
+      // - If this node held the lease, only the controller has changed, and the lease continues.
+      // - Otherwise, either the cluster has restarted after a crash, or this node is a restored copy of a running
+      //   cluster. The new lease is "tentative", so that the running original can take it back.
       return own === null ? { state: "tentative", takeover } : this.#continued(claim);
     }
     const isLeased = this.#nowMs - this.#checkedMs < LEASE_RENEWALS * this.#parts.renewalMs();
@@ -252,8 +249,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
       ? silentMs >= RIVAL_LEASES * leaseMs
       : claim.state === "released" || silentMs >= leaseMs;
     if (!isOver) return null;
-    // An expired lease from this cluster's own earlier term was written by a delayed request. Replacing it does not
-    // count as a takeover, because no other cluster is involved.
+    // If the expired lease has an earlier term of this cluster, a delayed request of this cluster wrote it. No other
+    // cluster is involved, so replacing the lease is not a takeover.
     return isAncestor && !this.#hasRival ? { state: "tentative", takeover } : this.#takeOver(history);
   }
 

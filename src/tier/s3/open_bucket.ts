@@ -13,8 +13,8 @@ export interface BucketSettings {
   /** The location of the store, in the form `s3://BUCKET/PREFIX`. */
   readonly url: string;
   /**
-   * The bucket's region. Null means the region of the AWS profile, or Amazon's default if the profile has none. The
-   * same rule applies to `endpoint`.
+   * The bucket's region. If it is null, the region comes from the AWS profile, or else from Amazon's default. A null
+   * `endpoint` is resolved in the same way.
    */
   readonly region: string | null;
   readonly endpoint: string | null;

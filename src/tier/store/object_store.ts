@@ -59,8 +59,10 @@ export interface ObjectStore {
   /** Stores an object; resolves when it is durable. */
   put(key: string, content: ObjectContent): Promise<void>;
   /**
-   * Returns exactly the bytes of `range`. If `range` is omitted, returns the whole object. For a range, the store may
-   * write the bytes to the buffer `into` and return that buffer. `into` must have the same length as the range.
+   * Returns exactly the bytes of `range`, or the whole object if `range` is omitted.
+   *
+   * `into` is an optional buffer with the same length as `range`. The store may fill and return that buffer instead of
+   * allocating a new one.
    */
   get(key: string, range?: ObjectRange, into?: Uint8Array): Promise<Uint8Array>;
   /** The objects whose keys begin with `prefix`, which ends with a slash. */
@@ -72,11 +74,11 @@ export interface ObjectStore {
   /** Removes all objects whose keys begin with `prefix`, which ends with a slash. */
   removeFolder(prefix: string): Promise<void>;
   /**
-   * Opens a compressed or encrypted segment without using its manifest, so that its batches can be read. `key` is the
-   * segment's object key without a suffix.
+   * Opens a compressed or encrypted segment without using its manifest, so that its batches can be read. A store that
+   * never compresses or encrypts omits this method.
    *
-   * Resolves with the decoded size of the batches, or with null if the segment seems neither compressed nor encrypted.
-   * Stores that never compress or encrypt omit this method.
+   * `key` is the segment's object key without a suffix. Resolves with the size of the batches after decoding, or with
+   * null if the segment seems to be stored in plain form.
    */
   openWithoutManifest?(key: string): Promise<number | null>;
 }

@@ -38,8 +38,8 @@ export class StoreNote {
   }
 
   /**
-   * The cluster's terms (see core/store_terms.ts), as last saved. This node's logs rely on the objects that were
-   * written to remote storage during these terms.
+   * The last saved list of the cluster's controller terms (see core/store_terms.ts). This node's logs depend on objects
+   * that were written to remote storage during these terms.
    */
   get terms(): readonly string[] {
     return this.#terms;
@@ -54,10 +54,10 @@ export class StoreNote {
   }
 
   /**
-   * Saves the cluster's terms (see core/store_terms.ts). Throws `DiskError`.
+   * Saves the cluster's controller terms (see core/store_terms.ts). Throws `DiskError`.
    *
-   * `hasWritten` means that the node has written to remote storage. The path of the data directory is then saved too,
-   * so that {@link isElsewhere} can detect a copy of the directory.
+   * Set `hasWritten` if the node has written to remote storage. The method then also saves the path of the data
+   * directory, so that {@link isElsewhere} can detect a copy of the directory.
    */
   async writeTerms(
     terms: readonly string[],

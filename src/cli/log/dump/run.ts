@@ -93,9 +93,10 @@ class Dump {
 }
 
 /**
- * Returns the partition whose record format is used to decode a file. A metadata snapshot always uses
- * `__cluster_metadata`. Its path cannot be relied on, because the snapshot `bootstrap.checkpoint` is outside any
- * partition directory.
+ * Returns the partition that determines how a file's records are decoded.
+ *
+ * For a metadata snapshot, this is always `__cluster_metadata`, whatever the file's path is. The reason is that one
+ * snapshot, `bootstrap.checkpoint`, is not inside a partition directory.
  */
 function decodedAs({ kind, partition }: KnownFile): KnownFile["partition"] {
   return kind === "metadata-snapshot" ? { topic: "__cluster_metadata", partition: 0 } : partition;

@@ -9,8 +9,8 @@ const INTERVAL_MS = 2_000;
 const IDLE_SHARE = 0.01;
 
 /**
- * While the process is idle, periodically releases the memory pages of the program's code. Pages that are still needed
- * are mapped again, which costs about half a millisecond each time. Call the returned function to stop.
+ * While the process is idle, periodically frees the memory that holds the program's code. Code that runs again must
+ * then be loaded again, which costs about half a millisecond each time. Returns a function that stops this.
  */
 export function releaseCodeWhileIdle(
   process: Pick<Process, "cpu" | "codeRelease">,
@@ -30,8 +30,7 @@ export function releaseCodeWhileIdle(
     beforeMs = nowMs;
     usedBeforeMs = nowUsedMs;
     if (isIdle) {
-      // Creates the function that frees the memory of unused code. This takes some milliseconds, so it is delayed until
-      // the process is idle for the first time.
+      // Creating the `release` function takes some milliseconds, so it is created only when the process is first idle.
       release ??= process.codeRelease?.() ?? null;
       release?.();
     }

@@ -27,8 +27,8 @@ export async function serveNode(config: BrokerConfig, run: Run, context: CliCont
     const { applyAtStart } = await import("../../../node/apply_file.ts");
     await applyAtStart(run.clusterFile, node, { config, logger });
   };
-  // A single broker applies the cluster file now. If a parent process runs several brokers, it requests this step once
-  // all of them are serving. The file's topics are then spread over all brokers.
+  // A broker that runs alone applies the cluster file now. A broker with a parent process waits for the parent's
+  // request, which comes when all brokers are serving. This spreads the file's topics over all brokers.
   if (kept === null) {
     await Promise.race([apply(), failed.promise, stoppedAtStart(run.stopped, context)]).catch(
       async (error) => {
@@ -95,7 +95,7 @@ async function startNode(
   }
 }
 
-/** Gives up a slow startup after a stop signal. Waits for the signal, then for a grace period, and then rejects. */
+/** Rejects a short time after a stop signal arrives. The caller uses this to abort a startup that takes too long. */
 async function stoppedAtStart(stopped: Promise<string>, { platform }: CliContext): Promise<never> {
   const signal = await stopped;
   await platform.timers.sleep(START_GRACE_MS);

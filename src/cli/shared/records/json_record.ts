@@ -36,8 +36,8 @@ export type WithSchemas = Readonly<Record<RecordPart, boolean>>;
 export const NO_SCHEMAS: WithSchemas = { key: false, value: false };
 
 /**
- * Fields that `sluice consume --format json` prints, and that the input may therefore contain. They are not copied to
- * the record. The exceptions are `decodedKey` and `decodedValue`, which are used when writing with a schema.
+ * Fields that the input may contain because `sluice consume --format json` prints them. They are accepted, but are not
+ * copied to the record. Only `decodedKey` and `decodedValue` are ever read, when the record is written with a schema.
  */
 const ignored: ReadonlySet<string> = new Set(
   [
@@ -117,8 +117,8 @@ function jsonPartOf(fields: Readonly<Record<string, unknown>>, name: RecordPart)
   }
   const value = fields[name] ?? null;
   if (value === null) return null;
-  // `sluice consume` prints JSON that has no schema as a string. So a string that looks like a JSON object or array
-  // gets a second chance: if the string does not match the schema, its content is tried as JSON.
+  // Without a schema, `sluice consume` prints a JSON value as a string. So if this string looks like a JSON object or
+  // array, there are two attempts to encode it: first as a string, then as the JSON that it contains.
   return new JsonPart(printExact(value), typeof value === "string" && /^\s*[[{]/.test(value) ? value : null);
 }
 

@@ -50,10 +50,7 @@ export interface Joined {
   readonly assignor: Pick<Assignor, "name">;
   readonly assigned: TopicPartitions;
   readonly isLeader: boolean;
-  /**
-   * How many times the member had been removed from the group when this generation began. See {@link
-   * Membership.losses}.
-   */
+  /** The value of {@link Membership.losses} (the count of removals from the group) at the start of this generation. */
   readonly losses: number;
 }
 
@@ -110,10 +107,7 @@ export class Membership {
   #generationId = NO_GENERATION;
   #rejoinReason: string | null = "first join";
   #failure: Error | null = null;
-  /**
-   * The timer for the next heartbeat. While the member is leaving, this field instead holds the timer that ends the
-   * wait for a pending SyncGroup.
-   */
+  /** The timer for the next heartbeat. A leaving member reuses this field for the timeout of its pending SyncGroup. */
   #timer: Timer | null = null;
   #losses = 0;
   #left = false;
@@ -211,8 +205,8 @@ export class Membership {
   /**
    * Cancels a running join. Call this only before leaving the group.
    * - A pending JoinGroup is aborted at once.
-   * - A pending SyncGroup gets a short time to finish. While the group is syncing, the coordinator would reject the
-   *   member's final offset commit.
+   * - A pending SyncGroup gets a short time to finish, because the member still has to commit its offsets. The
+   *   coordinator rejects offset commits while the group is syncing.
    */
   stopJoining(): void {
     const { coordinator, cluster } = this.#parts;
@@ -258,11 +252,10 @@ export class Membership {
   }
 
   /**
-   * Sends JoinGroup. The response arrives only when all members have joined, which may take the whole rebalance
-   * timeout.
+   * Sends JoinGroup, and waits until all members have joined. This may take the whole rebalance timeout.
    *
-   * The request is sent again after each request timeout, in case the coordinator has crashed. This is safe: the
-   * coordinator recognizes the member id, and responds to the latest request.
+   * The coordinator may crash during that wait, so the request is repeated after each request timeout. Repeating is
+   * safe: the coordinator recognizes the member id, and responds to the latest request.
    */
   #sendJoin(voice: MemberVoice, reason: string | null): Promise<JoinResponse> {
     const { coordinator, options } = this.#parts;

@@ -66,8 +66,8 @@ export function findJoining(
   const member = instanceId === null ? known : sameInstance;
   if (member === undefined) return { group, member: blankMember(memberId), isNew: true, replaces: null };
   if (instanceId === null) return { group, member, isNew: false, replaces: null };
-  // Rejects the join if another member still holds this instance id. The check applies only if neither member uses the
-  // classic protocol: a classic static member restarts without leaving the group first.
+  // Rejects the join if another member still holds this instance id. Skips this check if either member uses the classic
+  // protocol, because a classic static member restarts without leaving the group first.
   if (member.epoch !== AWAY_EPOCH && member.classic === null && !isClassic) {
     return refuse(
       ErrorCode.UNRELEASED_INSTANCE_ID,

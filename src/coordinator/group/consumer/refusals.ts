@@ -12,7 +12,10 @@ export interface Refusal {
 
 export interface FoundGroup {
   readonly group: ConsumerGroup;
-  /** The records that convert the group from another type. They must be written first. Empty without a conversion. */
+  /**
+   * The records that convert a group of another type into this consumer group; empty if no conversion is needed. They
+   * must be written before any other record of the group.
+   */
   readonly begins: readonly GroupRecord[];
 }
 

@@ -1,7 +1,8 @@
 /**
  * Holds the offset commits of open transactions (KIP-98). A commit marker applies them, and an abort marker drops them.
  *
- * If a partition has two offset commits, the later record in the log wins, whichever transaction ends first.
+ * If there are two offset commits for the same partition, the one that is later in the log wins. The order in which
+ * their transactions end does not matter.
  */
 
 import type { Long } from "../../../core/bytes/long.ts";
@@ -11,8 +12,8 @@ interface PendingOffset {
   readonly producerId: Long;
   readonly key: OffsetCommitKey;
   /**
-   * The offset to apply when the transaction commits. Null if a commit that is later in the log has already taken
-   * effect for this partition.
+   * The offset to apply when the transaction commits. Null if a newer offset commit for the same partition has already
+   * taken effect.
    */
   value: OffsetCommitValue | null;
   /** A sequence number. An offset commit that comes later in the log has a higher number. */
@@ -65,8 +66,8 @@ export class PendingOffsets {
   }
 
   /**
-   * Called when an offset commit takes effect. Invalidates older commits for the same partition in transactions that
-   * are still open. A commit is older if its `order` is below `before`.
+   * Called when an offset commit takes effect. Open transactions may hold older commits for the same partition, and
+   * this method invalidates them. "Older" means that their `order` is below `before`.
    */
   supersede(key: OffsetCommitKey, before = Infinity): void {
     for (const pending of this.#byGroup.get(key.group)?.get(nameOf(key.topic, key.partition)) ?? NONE) {

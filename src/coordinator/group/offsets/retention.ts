@@ -2,9 +2,9 @@
  * Expires committed offsets (`offsets.retention.minutes`, KIP-211).
  *
  * The start of the retention period depends on the group:
- * - Empty group: when the last member left. The group is deleted together with its last offset.
- * - Group that only stores offsets: when the offset was committed.
- * - Stable consumer group: when the offset was committed. Offsets of subscribed topics never expire.
+ * - In an empty group, it starts when the last member leaves. The group is deleted together with its last offset.
+ * - In a group that only stores offsets, it starts when the offset is committed.
+ * - In a stable consumer group, it also starts at the commit, but the offsets of subscribed topics never expire.
  */
 
 import type { OffsetCommitValue } from "../../../protocol/records/groups/offsets.ts";

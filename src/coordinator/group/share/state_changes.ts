@@ -127,8 +127,10 @@ function plan(
 }
 
 /**
- * Returns the partitions of the topics in `names` that have no share state yet. If other partitions of the same topic
- * already have state, the partition was added later, and it starts at offset 0.
+ * Returns the partitions that have no share state yet, for the topics in `names`.
+ *
+ * If a topic already has state for other partitions, the missing partition must be newly added. It then starts at
+ * offset 0.
  */
 export function missingPartitions(
   { partitions }: ShareGroup,
@@ -165,10 +167,10 @@ function startDeleting(group: ShareGroup, partitions: readonly StatePartition[],
 }
 
 /**
- * Applies the share coordinator's response to the group's lists of initializing, initialized and deleting partitions.
+ * Updates the group's lists of initializing, initialized and deleting partitions from the share coordinator's response.
  *
- * A topic moves on only if all its partitions succeeded. If the topic were partly initialized, a retry would treat the
- * failed partition as newly added, and would start it at offset 0.
+ * The lists change for a topic only if all its partitions succeeded. Otherwise a retry would find some partitions
+ * initialized, mistake the failed partition for a newly added one, and start it at offset 0.
  */
 function finished(before: StatePartitions, change: Extract<StateChange, { done: unknown }>): StatePartitions {
   const { initializing, initialized, deleting } = before;

@@ -20,8 +20,9 @@ const GAP_MS = 300_000;
 const BROKERS_AT_PERIOD = 10;
 const MAX_SERIES = 1_000;
 /**
- * The number of samples over which rates are averaged. `ends` is for produce rates, which are smooth already because
- * samples are far apart. `groups` is for consume rates, which jump with each offset commit.
+ * The number of samples over which rates are averaged.
+ * - `ends` applies to produce rates. They need no smoothing, because samples are far apart.
+ * - `groups` applies to consume rates, which jump with each offset commit.
  */
 const SMOOTHING = { ends: 1, groups: 2 };
 

@@ -69,7 +69,8 @@ export async function groupsOf(cluster: Cluster, before: readonly GroupPicture[]
       lags: committed.map(({ lag }) => lag),
     };
   });
-  // A group whose coordinator has left the cluster may have moved to an unreachable broker.
+  // A group that was not listed may still exist if its coordinator is unreachable. It may also exist if its coordinator
+  // has left the cluster, because the new coordinator could be one of the unreachable brokers.
   const mayExist = ({ coordinator }: GroupPicture) =>
     unreachable.has(coordinator) || unreachable.size > 0 && !cluster.brokers.has(coordinator);
   const missing = [...old.values()].filter(mayExist);

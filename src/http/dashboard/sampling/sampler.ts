@@ -42,7 +42,7 @@ const INTERVALS = {
   local: { everyMs: 900, perItemMs: 1 },
   transactions: { everyMs: 2_900, perItemMs: 4 },
 };
-/** The log start offsets are refreshed with every Nth refresh of the end offsets. This is N. */
+/** The log start offsets are refreshed only once per this many refreshes of the end offsets. */
 const STARTS_EVERY = 10;
 /** How long a live update waits for data that is being refreshed, in milliseconds. */
 const WAIT_MS = 250;

@@ -111,8 +111,9 @@ export class BodyReader {
   }
 
   /**
-   * Called when too many request bodies are arriving at once. Rejects the oldest request to make room for the new one.
-   * If the oldest request started less than `SLOW_MS` ago, throws a {@link Problem} to reject the new one instead.
+   * Rejects one request, because too many request bodies are arriving at once.
+   * - If the oldest request has been running for at least `SLOW_MS`, rejects that request.
+   * - Otherwise rejects the new request, by throwing a {@link Problem}.
    */
   #makePlace(places: number): void {
     const [oldest] = this.#waiting;

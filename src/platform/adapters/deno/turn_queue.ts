@@ -1,10 +1,10 @@
 /**
- * Schedules the steps of long work in FIFO order, each in a later iteration of the event loop.
+ * Runs long tasks in small steps. Each step waits for a later iteration of the event loop, in FIFO order.
  *
- * After some milliseconds of work, the queue pauses until the event loop has polled the network. Otherwise network I/O
- * would starve:
- * - A busy Deno polls only every 61 iterations.
- * - Bun and Node poll in every iteration, but would run all queued steps in a single iteration.
+ * After a few milliseconds of work, the queue pauses until the event loop has polled the network. Without this pause,
+ * network I/O would starve:
+ * - Deno, when it is busy, polls the network only once in 61 iterations.
+ * - Bun and Node poll in every iteration, but one iteration would run all the queued steps.
  */
 
 import { Deque } from "../../../core/collections/deque.ts";
@@ -25,7 +25,7 @@ export interface TurnQueueParts {
 export class TurnQueue {
   readonly #parts: TurnQueueParts;
   readonly #waiting = new Deque<() => void>();
-  /** The queue of short steps. They run first, because other requests are waiting for them. */
+  /** The waiting callers that passed `isShort`. They are resumed before the steps of long tasks. */
   readonly #short = new Deque<() => void>();
   /**
    * The start time of the current uninterrupted run of steps; null if the last iteration of the event loop ran no step.
@@ -63,15 +63,15 @@ export class TurnQueue {
     (this.#short.takeFirst() ?? this.#waiting.takeFirst())!();
   };
 
-  /** Called after the network was polled, before the postponed steps run. Allows steps to run again. */
+  /** Ends the pause. Called after the network was polled, and before the postponed steps run. */
   readonly #endRest = (): void => {
     this.#isResting = false;
     this.#startMs = null;
   };
 
   /**
-   * Runs in each iteration of the event loop until the queue is empty. Then clears `#startMs`, so that the next step
-   * starts with a new time budget.
+   * Checks in each iteration of the event loop whether the queue is empty. When it is, clears `#startMs`, so that the
+   * next step gets a new time budget.
    */
   readonly #watch = (): void => {
     if (this.#isResting) return;

@@ -18,7 +18,7 @@ export function opened(path: string, flags: string): Promise<number> {
 }
 
 /**
- * Writes `bytes`, skipping the first `done` bytes. `position` is the file position of the start of `bytes`. Resolves
+ * Writes the part of `bytes` after the first `done` bytes. `position` is the file position for `bytes[0]`. Resolves
  * with the number of bytes written.
  */
 export function writtenTo(

@@ -272,8 +272,8 @@ export class FsDisk implements Disk, FileTools {
       await this.#together.flush();
       return true;
     } catch {
-      // Returning false makes the caller sync each file separately. That works if the `sync` command is missing or
-      // could not start for lack of file descriptors. If the disk has failed, the separate syncs report the error.
+      // The caller now syncs each file separately. This succeeds if the `sync` command was missing, or had no file
+      // descriptors to start with. If the disk has failed, the separate syncs report that error.
       return false;
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Handles the limit of open files. When the limit is reached, closes files that do not have to stay open. Also limits
- * how many files other threads open at the same time.
+ * Keeps the process working when it reaches its open-file limit, by closing files that need not stay open. This module
+ * also limits how many files background threads may open at the same time.
  */
 
 import { LimitedRuns } from "../../../core/work/limited_runs.ts";
@@ -42,7 +42,7 @@ export class ScarceFiles {
     }
   }
 
-  /** Like {@link open}, for tasks in other threads; only a limited number run at a time. */
+  /** Like {@link open}, for tasks that run in other threads. Only a limited number of such tasks run at a time. */
   openAside<T>(task: () => Promise<T>): Promise<T> {
     return this.#aside.run(async () => {
       while (true) {
@@ -56,8 +56,8 @@ export class ScarceFiles {
   }
 
   /**
-   * Raises the limit on concurrent file tasks, to speed up shutdown. During shutdown each task waits for a sync of the
-   * whole file system, and concurrent tasks share one sync.
+   * Allows more file tasks to run concurrently. This speeds up shutdown: each task then waits for a sync of the whole
+   * file system, and one sync serves all tasks that are waiting.
    */
   raiseLimit(atOnce: number): void {
     this.#aside.raise(atOnce);

@@ -18,10 +18,8 @@ export class SpareFiles {
   /**
    * Opens spare file descriptors until there are `count` of them.
    *
-   * Returns a lower bound for the number of open files and connections: the number of the next free descriptor. The
-   * system always assigns the lowest free number, so all lower numbers are in use.
-   *
-   * Returns `mostFiles` if no descriptor can be opened.
+   * Returns the lowest free descriptor number. All lower numbers are in use, so at least that many files and
+   * connections are open. Returns `mostFiles` if no descriptor can be opened.
    */
   fill(count: number, mostFiles: number): number {
     try {

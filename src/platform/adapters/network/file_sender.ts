@@ -38,8 +38,8 @@ export interface FileParts {
 }
 
 /**
- * Limits the bytes sent per iteration of the event loop. Hundreds of connections may start at once, and each would
- * first fill its whole socket buffer.
+ * Limits the total bytes sent in one iteration of the event loop. Without a limit, hundreds of connections could each
+ * fill their whole socket buffer in the same iteration.
  */
 class TurnShare {
   readonly #waiting = new Deque<() => void>();
@@ -57,9 +57,7 @@ class TurnShare {
     return null;
   }
 
-  /**
-   * Schedules the next refill of the budget. It uses a timer, because a timer fires only after the network was polled.
-   */
+  /** Schedules the next refill of the byte budget. It uses a timer, so that the event loop polls the network first. */
   #count(): void {
     this.#isCounting = true;
     setTimeout(() => this.#onTurn(), 0);

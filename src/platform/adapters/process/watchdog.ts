@@ -31,15 +31,14 @@ const GRACE_MS = 3_000;
 const PRIORITY = 5;
 
 /**
- * How long the event loop may be blocked without using CPU time, in milliseconds. The watchdog then ends the process.
+ * The watchdog kills the process if the event loop is blocked for this many milliseconds, even without using CPU time.
  */
 const MAX_SILENCE_MS = 300_000;
 
 /**
- * The source code of the watchdog thread. It avoids the wall clock in two places:
- * - `maxBusyMs` limits CPU time, so that a loaded machine does not trigger the limit.
- * - The time since the last heartbeat is measured by counting checks, so that a suspended machine does not trigger the
- *   limit.
+ * The source code of the watchdog thread. Its two time limits do not use the wall clock:
+ * - `maxBusyMs` counts CPU time, so that the process is not killed merely because the machine is overloaded.
+ * - `maxSilenceMs` counts the watchdog's own checks, so that time in which the machine was suspended is ignored.
  */
 const WATCH = `
 const fs = require("node:fs");
@@ -93,15 +92,15 @@ else require("node:worker_threads").parentPort.postMessage("watching");
 `;
 
 /**
- * Starts the watchdog. If the watchdog ends the process, it first prints a line on standard error: `mark`, followed by
+ * Starts the watchdog. Before the watchdog kills the process, it prints a line on standard error: `mark`, followed by
  * `{"failure": "..."}`.
  *
- * Calls `stop` when standard input closes, which is how the parent requests a clean stop. A signal would not work on
- * Windows, where every signal kills the process.
+ * The parent process requests a clean stop by closing standard input, and `stop` is then called. The parent cannot use
+ * a signal for this, because on Windows every signal kills the process.
  */
 export function watchThisProcess(limits: WatchLimits, mark: string, stop: () => void): void {
   watch({ ...limits, mark, listens: true }, INTERVAL_MS).on("message", () => {
-    // Kills this process's own children on exit. The broker would normally do that, but it may have died.
+    // Kills this process's children when it exits. Normally the broker kills them, but the broker may have died.
     process.on("exit", () => killGroup(process.pid));
     stop();
   }).unref();

@@ -61,8 +61,8 @@ export function linked({ code, map, folder }: UserBundle): { code: string; impor
 const EXPORTS_ENDING = ".sluice-exports.cjs";
 
 /**
- * Returns one virtual module for each user module that is already loaded. Each re-exports the loaded module. They use
- * CommonJS, so that importers see later assignments to exported variables.
+ * For each user module that is already loaded, returns a virtual module that re-exports it. The virtual modules use
+ * CommonJS, so that an importer sees the new value when an exported variable is reassigned.
  */
 export function exportModules({ modules }: Linker): Record<string, string> {
   return Object.fromEntries([...modules.keys()].map((path) => [

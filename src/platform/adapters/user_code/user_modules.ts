@@ -67,10 +67,10 @@ export function hasCommonJsExports(text: string): boolean {
 }
 
 /**
- * Appends `export {}` to a user's file that has `import` statements, so that Rolldown treats the file as an ES module.
+ * Appends `export {}` to a user's file that has `import` statements, so that Rolldown treats it as an ES module.
  *
- * `npm init` writes `"type": "commonjs"` into package.json. With that setting, Rolldown treats a file without exports
- * as CommonJS, and does not wait for the file's top-level `await`.
+ * Without an export, Rolldown treats the file as CommonJS if package.json has `"type": "commonjs"`, which `npm init`
+ * writes. The bundle would then not wait for the file's top-level `await`.
  */
 export function withModuleMark(text: string, path: string): string {
   const hasImports = /^\s*import\s*(["'{*]|\s[\w$]+\s*(,|from\b))/m.test(text);

@@ -54,7 +54,7 @@ export function isAlwaysPlain(union: UnionType, index: number): boolean {
     const looksNamed = fields.length === 1 && union.branches.some((one) => nameOf(one) === fields[0]!.name);
     return !looksNamed && isPlain(union, index, Object.fromEntries(fields.map(({ name }) => [name, null])));
   }
-  // Only a JSON number or string can match several branches. `isShared` finds the types written as one of these.
+  // `isShared` is true for types written as a JSON number or string. Only such values can match several branches.
   const isShared = (type: AvroType) => !["null", "boolean", "array", "map", "record"].includes(type.kind);
   return !isShared(branch) || union.branches.filter(isShared).length === 1;
 }

@@ -25,8 +25,8 @@ export interface Remembered {
   readonly topics: readonly string[];
   readonly sortsKeys: boolean;
   /**
-   * The start offsets of the changelog partitions that have lost their oldest records. Only losses that the user has
-   * already accepted are listed.
+   * The start offsets of changelog partitions whose oldest records were deleted. A partition is listed only after the
+   * user has accepted that loss.
    */
   readonly trimmed: Readonly<Record<string, number>>;
 }
@@ -78,7 +78,7 @@ export class Application {
   /** The updated application record, to be written once the program runs; null if nothing has changed. */
   #next: Remembered | null = null;
 
-  /** With `isAccepted`, the checks only warn about a loss of state instead of throwing. */
+  /** If `isAccepted` is true, the user accepts a loss of state, so the checks warn about it instead of throwing. */
   constructor(cluster: Cluster, topology: Topology, { isAccepted }: { readonly isAccepted: boolean }) {
     this.#isAccepted = isAccepted;
     this.#cluster = cluster;
@@ -95,9 +95,8 @@ export class Application {
     const { logger } = this.#cluster.options;
     const internal = [...internalTopics(this.#topology)];
     const stores = knownStores(this.#topology);
-    // The order matters: first look up the internal topics, then read the application's saved description. Another
-    // instance may be starting, and it saves the description before it creates the topics. So if the topics exist, the
-    // description is found too.
+    // Looks up the internal topics before it reads the application's saved description. Another instance that is
+    // starting writes them in the opposite order. So whenever the topics are found, the description is found too.
     await this.#cluster.refresh(internal);
     const existing = internal.filter((topic) => this.#cluster.known(topic) !== undefined);
     keyForm.onTwoOrders = (key) =>
@@ -246,9 +245,10 @@ export class Application {
   }
 
   /**
-   * Warns that `stores` start empty, if the group has committed offsets and so has already processed records.
+   * Warns that `stores` start empty although the application has already processed records. Warns only if the
+   * application's group has committed offsets.
    *
-   * Such a group may have no saved description of the application. This happens if it ran without stores, or with an
+   * An application can have committed offsets but no saved list of stores: it may have run without stores, or with an
    * earlier release of Sluice.
    */
   async #warnOfNew(stores: readonly KnownStore[]): Promise<void> {

@@ -162,9 +162,9 @@ export class LocalState {
       if (offset < starts[index]! || offset > ends[index]!) {
         return `${topic} no longer has offset ${offset}`;
       }
-      // After `delete.retention.ms`, compaction may have removed tombstones that the store has not seen, so the store
-      // would keep deleted rows. The checkpoint is still usable if the changelog has no records after it. The `+ 1`
-      // allows for the marker of the last transaction.
+      // Rejects a checkpoint that is older than `delete.retention.ms`, if the changelog has newer records. Compaction
+      // may have removed tombstones among those records, and the store would then keep deleted rows. The `+ 1` skips
+      // the marker of the last transaction.
       if (ends[index]! > offset + 1 && ageMs > limits.tombstonesKeptMs(topic)) {
         return `the local files are older than delete.retention.ms of ${topic}, so they may contain deleted rows`;
       }

@@ -2,8 +2,8 @@
  * Warns if the producers of joined topics use different hash functions to choose partitions. Equal keys would then go
  * to different tasks, and would never be joined.
  *
- * This can happen because Kafka clients have different default hashes. The hash of a topic is inferred from the keys
- * and partitions of its records.
+ * This mistake is easy to make, because Kafka clients have different default hash functions. The check infers a topic's
+ * hash function from the keys and partitions of its records.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";

@@ -18,8 +18,10 @@ function ancestorsOf(topology: Topology, subtopology: Subtopology): ReadonlySet<
 }
 
 /**
- * Returns the upstream subtopologies that limit the stream time of `subtopology`. A subtopology that is both upstream
- * and downstream, as in a foreign-key join, is left out. Otherwise the two would wait for each other.
+ * Returns the upstream subtopologies that limit the stream time of `subtopology`.
+ *
+ * Two subtopologies can write to each other, as in a foreign-key join. They do not limit each other, because each would
+ * wait for the other forever.
  */
 export function upstreamOf(topology: Topology, subtopology: Subtopology): Subtopology[] {
   return writersOf(topology, subtopology).filter((one) => !ancestorsOf(topology, one).has(subtopology));
@@ -31,10 +33,10 @@ export function usesTime({ stores, nodes }: Subtopology): boolean {
 }
 
 /**
- * Returns the subtopologies whose stream time must not run ahead of their upstream tasks. A subtopology is included if
- * both conditions hold:
+ * Returns the subtopologies whose stream time is limited by the progress of their upstream tasks. Such a subtopology
+ * meets both conditions:
  * - It reads a repartition topic.
- * - It uses stream time, or a subtopology downstream of it does.
+ * - It uses stream time itself, or feeds a subtopology that uses stream time.
  */
 export function heldSubtopologies(topology: Topology): ReadonlySet<Subtopology> {
   const concerned = topology.subtopologies.filter(usesTime).flatMap((

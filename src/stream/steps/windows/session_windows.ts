@@ -46,8 +46,8 @@ export const aggregatingSessions = (
       end = Math.max(end, session.time);
     }
     if (end >= closedMs) {
-      // Removes the old sessions that the new session replaces. If `start` equals `end`, nothing is removed: any old
-      // session has exactly the same window, and is overwritten below.
+      // Removes the old sessions that were merged into the new session. If `start` equals `end`, an old session can
+      // only have the same window as the new one. It is overwritten below, so it need not be removed.
       for (const session of start === end ? [] : merged) {
         rows.put(key, { time: session.time, second: session.second, value: null, timestamp });
         if (onClose) continue;
