@@ -71,8 +71,8 @@ export async function openTransactions(
     .filter(({ producerId, startMs }) =>
       nowMs - startMs > HANGING_MS && !found.some((one) => one.producerId === producerId)
     );
-  // Asks the coordinators about these producers before reporting them as hanging. An old timestamp is no proof:
-  // producers set their own timestamps, so the transaction may have just begun.
+  // Before a transaction is reported as hanging, asks the coordinators whether they know it. An old timestamp alone
+  // proves nothing, because a producer can put any timestamp on its records.
   const known = silent.length === 0 ? [] : await listTransactions(cluster, { openForMs: -1 });
   for (const { producerId, startMs } of silent) {
     if (known.some((one) => one.producerId === producerId)) continue;
@@ -86,8 +86,9 @@ export async function openTransactions(
  * transaction.
  */
 async function blockedPartitions(cluster: Cluster, places: readonly TopicPartition[]) {
-  // Reads the end offsets first and the last stable offsets second. New records advance both offsets. In the opposite
-  // order, a record that arrives between the two reads could make a partition look blocked.
+  // Reads the end offsets before the last stable offsets. In the opposite order, a record that arrives between the two
+  // reads would put the end offset ahead of the last stable offset. The partition would then look blocked by a
+  // transaction.
   const ends = await reachableOffsets(cluster, places, LATEST);
   const stable = await reachableOffsets(cluster, places, LATEST, "read_committed");
   const held = places.filter((one) => (stable.get(keyOf(one)) ?? Infinity) < (ends.get(keyOf(one)) ?? 0))

@@ -22,8 +22,8 @@ export function brokerAddress(broker: BrokerContext, id: NodeId, context: Reques
   const { listener, local } = context.connection;
   if (id === broker.nodeId) return broker.advertised.get(listener) ?? local;
   const known = broker.metadata.image.brokers.get(id);
-  // The other broker may not have the client's listener, for example if that listener is in-process. The client then
-  // gets the other broker's inter-broker address.
+  // If the other broker has no listener with this name, the client gets that broker's inter-broker address. This
+  // happens, for example, when the client uses an in-process listener.
   const isShared = known?.endpoints.some((one) => one.name === listener) === true;
   if (!isShared) return peerAddress(broker, id) ?? local;
   const address = broker.metadata.endpoint(id, listener) ?? local;
@@ -31,10 +31,10 @@ export function brokerAddress(broker: BrokerContext, id: NodeId, context: Reques
 }
 
 /**
- * Returns true if the broker `other` runs on this machine and the listener has no advertised address.
+ * Returns true if the broker `other` runs on this machine, and the listener has no advertised address.
  *
- * In that case, a client is told to reach `other` at the host that it already uses for this broker. The client may be
- * unable to resolve the machine's own host name.
+ * The client may be unable to resolve this machine's host name. So for such a broker, the client gets the same host
+ * that it already uses for its current connection.
  */
 function isBeside(broker: BrokerContext, other: BrokerImage, listener: string): boolean {
   if (broker.config.get("broker.cores") === "1" || broker.advertised.has(listener)) return false;

@@ -88,11 +88,10 @@ export class ControllerContext {
   readonly random = (bound: number): number => this.platform.random.below(bound);
 
   /**
-   * Changes the metadata. Calls `plan`, which reads the metadata and returns either records to write or an error.
-   * Resolves when these records and all earlier records are committed.
+   * Changes the metadata. The callback `plan` reads the metadata, and returns either records to write or an error. The
+   * promise resolves when these records and all earlier records are committed.
    *
-   * Calls of `plan` never overlap, even if they yield to the event loop. Each call sees the records of all earlier
-   * calls.
+   * Only one `plan` runs at a time, even if it yields to the event loop. It sees the records of all earlier plans.
    *
    * `what` is the metric label for the time spent in `plan`.
    */

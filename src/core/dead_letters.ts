@@ -17,7 +17,9 @@ export const DeadLetterConfig = {
 interface DeadLetterSettings {
   readonly prefix: string;
   readonly createsTopics: boolean;
-  /** The value of the dead-letter topic's config; undefined if that topic does not exist. */
+  /**
+   * The value of the topic config that allows dead letters in the target topic; undefined if the topic does not exist.
+   */
   readonly enabled: string | undefined;
 }
 

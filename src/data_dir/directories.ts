@@ -80,8 +80,8 @@ function problemOf(disk: Disk, path: string): string | null {
     return null;
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    // If another process holds the lock, the disk itself works, so this is not reported here. Startup fails later, when
-    // this node takes the lock.
+    // A lock held by another process is not a disk failure, so it is not reported here. Startup fails later, when this
+    // node tries to take the lock.
     return error.code === "locked" ? null : error.message;
   }
 }
@@ -92,16 +92,18 @@ export function hasLogs(disk: Disk, directory: string): boolean {
 }
 
 /**
- * The advice to the operator when a log directory is unexpectedly empty. The node does not simply use the directory,
- * because its disk may only be unmounted. Mounting the disk later would then hide the newly written data.
+ * The advice to the operator when a log directory is unexpectedly empty. The node refuses to use such a directory,
+ * because its disk may just be unmounted. If the disk were mounted later, it would hide the data written in the
+ * meantime.
  */
 const HINT =
   `mount its disk and start again; if the disk is lost, create an empty file ${META_PROPERTIES} in it`;
 
 /**
- * Returns a map from the path of each log directory to its id. The node stores this map in the metadata directory, to
- * detect a lost disk at the next start. The metadata directory itself is omitted, because the map would be lost
- * together with that directory.
+ * Returns a map from the path of each log directory to its id. The node saves this map, to detect a lost disk at the
+ * next start.
+ *
+ * The map omits the metadata directory. It is saved in that directory, so it could never detect the loss of that disk.
  */
 export function directoriesToNote(
   { logs, metadata }: NodeDirectories,

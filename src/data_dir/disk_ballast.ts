@@ -1,6 +1,6 @@
 /**
- * Reserves disk space for the metadata log and for restarts, with a dummy file called the ballast. The file is emptied
- * when the disk is almost full.
+ * Reserves disk space with a dummy file, called the ballast. When the disk is almost full, the file is emptied, which
+ * frees space for the metadata log and for restarts.
  *
  * Without this reserve, other programs could fill the disk. The node could then not write its metadata log, and would
  * keep running with stale metadata.
@@ -15,12 +15,13 @@ import type { Timer, Timers } from "../platform/platform.ts";
 const FILE = ".sluice_ballast";
 const LOOK_INTERVAL_MS = 500;
 /**
- * The size of the ballast file is the smaller of two values: `log.reserved.disk.bytes` times `PART_OF_RESERVE`, and the
- * disk's size times `PART_OF_DISK`.
+ * The ballast file's size is the smaller of:
+ * - `log.reserved.disk.bytes` * `PART_OF_RESERVE`
+ * - the disk's size * `PART_OF_DISK`
  */
 const PART_OF_RESERVE = 1 / 16;
 const PART_OF_DISK = 1 / 50;
-/** The ballast file grows only while the free disk space is more than this many times the file's full size. */
+/** The ballast file may grow only if the free disk space exceeds the file's target size times this factor. */
 const FREE_SPACE_FACTOR = 4;
 const PIECE_BYTES = 1024 * 1024;
 
@@ -28,7 +29,7 @@ export interface DiskBallastParts {
   readonly disk: Disk;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** Returns `log.reserved.disk.bytes`, the size of the file that reserves disk space. With 0, no space is reserved. */
+  /** Returns `log.reserved.disk.bytes`. The ballast file's size is a fraction of this value; 0 disables the file. */
   readonly reservedBytes: () => number;
 }
 

@@ -1,9 +1,9 @@
 /**
- * Recovers a quorum that has permanently lost the majority of its voters, by making one controller the only voter. The
- * operator must ask for this, because Raft cannot detect that a loss is permanent.
+ * Recovers a quorum that has permanently lost most of its voters, by making one controller the only voter. An operator
+ * must start this, because Raft cannot know that a loss is permanent.
  *
- * The recovery appends a new epoch and the new voter set to the metadata log. It uses the same record types as a
- * leader.
+ * The recovery appends a new epoch and the new voter set to the metadata log, with the same record types that a leader
+ * uses.
  */
 
 import { UsageError } from "../core/errors.ts";
@@ -29,8 +29,8 @@ export interface Remains {
   /** The other voters. */
   readonly others: readonly Voter[];
   /**
-   * The end offset and last epoch of the metadata log. Among the surviving controllers, the highest epoch shows which
-   * log is the most up to date. If the epochs are equal, the highest offset decides.
+   * The end offset and last epoch of the metadata log. They show which surviving controller has the most complete log:
+   * compare the epochs first, and then the offsets.
    */
   readonly endOffset: Offset;
   readonly endEpoch: LeaderEpoch;
@@ -81,8 +81,8 @@ export async function voteAlone(machine: Machine, directory: string, logger: Log
   const { own, meta, endEpoch } = await readRemains(machine, directory, logger);
   const voter = { ...own, directoryId: meta.directoryId };
   await withMetadataLog(machine, { directory, logger }, async (log) => {
-    // Removes the file that stores the quorum's committed offset, because this controller's log may end before that
-    // offset. The committed records after the log's end are lost; the operator has accepted that.
+    // Removes the file with the quorum's committed offset, because this controller's log may end before that offset.
+    // The operator has accepted the loss of the committed records that this log lacks.
     machine.disk.remove(`${directory}/${COMMIT_MARK}`);
     const stateFile = new QuorumStateFile(machine.disk, log.directory);
     const epoch = Math.max(stateFile.read().leaderEpoch, endEpoch) + 1 as LeaderEpoch;

@@ -1,7 +1,8 @@
 /**
- * Restores `meta.properties`, which holds the node id and cluster id of a directory. Users often delete this file,
- * because that is the common advice when Kafka reports a cluster id mismatch. Without the file the node would get a new
- * identity, which matches neither its cluster nor its own data.
+ * Restores a deleted `meta.properties` file, which holds the node id and cluster id of a directory.
+ *
+ * Users often delete this file, because that is the common advice when Kafka reports a cluster id mismatch. The node
+ * would then get a new identity, and would no longer match its cluster or its own data.
  */
 
 import { UsageError } from "../core/errors.ts";

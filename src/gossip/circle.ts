@@ -27,9 +27,10 @@ export class Circle {
   effects: GossipEffect[] = [];
   #lastNumber = 0;
   /**
-   * A measure of how slow this node itself seems to be (Lifeguard's local health score). The score rises when this
-   * node's pings get no response, or when other nodes suspect this node. A higher score makes this node wait longer
-   * before it suspects other nodes.
+   * How slow this node itself seems to be (the "local health score" of the Lifeguard paper). The higher the score, the
+   * longer this node waits before it suspects other nodes.
+   *
+   * The score rises when this node's pings get no response, or when other nodes suspect this node.
    */
   #slowness = 0;
 
@@ -60,8 +61,8 @@ export class Circle {
   send(kind: MessageKind, to: NodeId, about: NodeId, number: number): void {
     const { config, incarnation, members, rumours } = this;
     const member = members.get(to);
-    // If this node considers the recipient suspect or dead, the message tells the recipient that first. The recipient
-    // can then announce that it is alive.
+    // If this node considers the recipient suspect or dead, that state is the first update in the message. The
+    // recipient can then announce that it is alive.
     const accusation = member === undefined || member.standing === "alive" ? null : newsOf(member);
     const news = rumours.take(members.size, accusation);
     const message: GossipMessage = { kind, from: config.localId, to, incarnation, number, about, news };

@@ -20,10 +20,10 @@ import type { News, Standing } from "./types.ts";
 
 /**
  * The kinds of gossip messages:
- * - `ping` requests an `answer`.
- * - `ask` requests the recipient to ping the node `about` on the sender's behalf.
- * - `answer` reports that the node `about` has responded. The recipient of an `ask` forwards it.
- * - `silence` reports that the ping for an `ask` got no response.
+ * - `ping` asks the recipient for an `answer`.
+ * - `ask` asks the recipient to ping the node `about`, and to report the result.
+ * - `answer` reports that the node `about` has responded, either directly or to a ping that an `ask` requested.
+ * - `silence` reports that the node `about` has not responded to a ping that an `ask` requested.
  * - `news` carries only membership updates.
  */
 export type MessageKind = "ping" | "answer" | "ask" | "silence" | "news";

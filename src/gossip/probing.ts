@@ -21,8 +21,8 @@ const HELPER_TIMEOUT_FACTOR = 1.5;
  */
 const MAX_PINGED_SUSPECTS = 4;
 /**
- * New members get their first ping only while fewer than this many pings are in flight. Otherwise all responses of a
- * large cluster would arrive at once.
+ * While this many pings are in flight, the first pings to new members are postponed. Otherwise all members of a large
+ * cluster would respond at the same moment.
  */
 const MAX_FIRST_PINGS = 16;
 
@@ -61,8 +61,8 @@ function isPinged(circle: Circle, id: NodeId): boolean {
 /**
  * Pings new members at once, without waiting for their round-robin turn.
  *
- * The failure detector suspects only members that have responded at least once. This early ping gets that first
- * response quickly. Otherwise a member that freezes soon after its start would never be suspected.
+ * A member can be suspected of failure only after its first response. Without this early ping, a member that freezes
+ * soon after its start would never be suspected.
  */
 export function greet(circle: Circle): void {
   for (const member of circle.members) {
@@ -87,8 +87,8 @@ export function pursue(circle: Circle): void {
   for (const [number, probe] of circle.probes) {
     if (circle.nowMs < probe.deadlineMs) continue;
     if (probe.asker !== null) {
-      // Another node asked for this ping, so reports the timeout to that node. It does not matter whether the target
-      // has ever responded to this node: the asking node already knows that the target was reachable.
+      // Another node asked for this ping, so the timeout is reported to that node. This is done even if the target has
+      // never responded to this node, because the other node knows that the target was reachable before.
       circle.probes.delete(number);
       circle.send("silence", probe.asker.id, probe.target, probe.asker.number);
     } else if (probe.isIndirect) {
@@ -114,15 +114,15 @@ function askHelpers(circle: Circle, number: number, probe: Probe): void {
 function conclude(circle: Circle, { target, helperCount, witnesses }: Probe): void {
   const member = circle.members.get(target);
   if (member === undefined || !member.hasAnswered || member.standing === "dead") return;
-  // The nodes that were asked to ping the target report back even if their ping fails. If no report has arrived, this
-  // node's own network may be the problem.
+  // Other nodes were asked to ping the target, and they must respond even if their ping fails. If none has responded,
+  // this node's own network may be the problem.
   if (helperCount > 0 && witnesses.size === 0) circle.onSlow();
   suspect(circle, member, [circle.config.localId, ...witnesses]);
 }
 
 /**
- * Keeps pinging suspected nodes. An ordinary node pings only the suspects that it has itself failed to reach. A quorum
- * voter (listed in `deciders`) also pings the nodes that others suspect.
+ * Keeps pinging the nodes that are suspected of failure. A quorum voter (listed in `deciders`) pings any suspected
+ * node. Other nodes ping a suspected node only if they have failed to reach it themselves.
  */
 export function pingSuspects(circle: Circle): void {
   const { config: { localId }, deciders } = circle;

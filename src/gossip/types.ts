@@ -3,15 +3,18 @@
 import type { NodeId } from "../core/ids.ts";
 import type { GossipMessage } from "./messages.ts";
 
-/** The state of a node. A suspected node can still refute the suspicion. A dead node stays dead until it comes back. */
+/**
+ * The presumed state of a node. "suspect" means that it has not responded, but can still prove that it is alive. "dead"
+ * means that it is considered failed until it comes back.
+ */
 export type Standing = "alive" | "suspect" | "dead";
 
 /** A membership update: the reported state of one node. */
 export interface News {
   readonly id: NodeId;
   /**
-   * The node's incarnation number. Only the node itself increases it, and it does so when it is suspected. This is the
-   * only way to refute a suspicion.
+   * The node's incarnation number. A node that is suspected of failure increases its own number to prove that it is
+   * alive. No other node may change the number.
    */
   readonly incarnation: number;
   readonly standing: Standing;

@@ -33,9 +33,8 @@ export function httpAddress(config: BrokerConfig): Address | null {
 }
 
 /**
- * Returns true if all Kafka listeners use port 0 (any free port) and `http.listen` is not set. In that case the HTTP
- * server also uses any free port. Port 8080 then stays available, for example for a program that is being tested
- * against this broker.
+ * Returns true if the HTTP server should use any free port. It does so if all Kafka listeners use port 0 and
+ * `http.listen` is not set. This leaves port 8080 free, for example for a program that is tested against this broker.
  */
 function asksForFreePorts(config: BrokerConfig): boolean {
   return !config.statics.has("http.listen") && config.get("listeners").every((one) => /:0$/.test(one));

@@ -8,10 +8,7 @@ import { SegmentPool } from "./segments/segment_pool.ts";
 
 /** An event for the operator's log. `message` is one line. */
 export type LogEvent =
-  /**
-   * A log was opened after an unclean stop, and its batches were checked. If `cutBytes` is not 0, the log was
-   * truncated.
-   */
+  /** A log was recovered after an unclean stop. `cutBytes` is the number of bytes that recovery truncated. */
   | {
     readonly kind: "recovered";
     readonly log: string;

@@ -147,8 +147,8 @@ export class LogFlusher {
   /**
    * Stops flushing, because the log is closed or offline. All pending {@link flushedTo} calls resolve to false.
    *
-   * The recovery point stays where it is, because some indexes and producer snapshots may be unsaved. The next recovery
-   * rebuilds those files, including the aborted-transaction indexes.
+   * The recovery point does not advance, so the next recovery rebuilds any unsaved producer snapshots and indexes,
+   * including the aborted-transaction indexes.
    */
   stop(): void {
     this.#isStopped = true;
@@ -205,10 +205,10 @@ export class LogFlusher {
       if (!(error instanceof DiskError)) throw error;
       // Ignores errors about files that were removed during this flush. The next flush does not include those files.
       if (isAboutRemoved(error)) return;
-      // A failed sync is not retried, because the operating system may have discarded the unsynced records. The log
-      // goes offline instead. Only these errors are retried:
-      // - a temporary error after a successful sync;
-      // - too many open files.
+      // After a failed sync, the operating system may have discarded the unsynced records. So the log goes offline. The
+      // flush is retried only in these cases:
+      // - The sync succeeded, and a later step failed with a temporary error.
+      // - A file could not be opened because too many files are open.
       if (isSynced ? error.isPassing : error.code === "too-many-files") this.#rest();
       else this.#log.fail(error);
     }
@@ -279,8 +279,8 @@ export class LogFlusher {
     if (this.#isStopped) return;
     if (this.#sealed.length === 0 || this.#sealed[0]!.endOffset > target) {
       this.settledOffset = Math.max(this.settledOffset, Math.min(target, this.flushedOffset));
-      // The inventory file, which lists the closed segments, must be saved before the recovery point advances. At
-      // startup, the inventory is ignored unless it lists every segment below the recovery point.
+      // Saves the inventory file (the list of closed segments) before the recovery point advances. Startup would ignore
+      // an inventory that lacks a segment below the recovery point.
       if (this.recoveryPoint <= this.#log.active.baseOffset) await this.#log.saveInventory();
       if (this.#isStopped) return;
       this.recoveryPoint = Math.max(this.recoveryPoint, Math.min(target, this.flushedOffset));

@@ -52,8 +52,8 @@ export class LogTruncation {
   truncateTo(offset: number): Promise<void> {
     const { epochs, state } = this.#parts;
     if (offset >= state.logEndOffset) {
-      // No records need to be removed. But drops the leader epochs in which this node led without writing anything,
-      // because the next leader may not know these epochs.
+      // No records need to be removed. Leader epochs in which this node was the leader but wrote nothing are still
+      // dropped, because the next leader may not know them.
       epochs.truncateFromEnd(state.logEndOffset);
       return Promise.resolve();
     }
@@ -96,8 +96,8 @@ export class LogTruncation {
   async #carryOut(cut: Steps<void>): Promise<void> {
     try {
       await this.#parts.flusher.idle();
-      // Waits for a running segment swap. Otherwise, after a crash, the swap could restore records that are being
-      // truncated now.
+      // Waits until compaction has finished replacing segments. Otherwise, after a crash, recovery could complete the
+      // replacement and so bring back the truncated records.
       await this.#swapUnderWay;
       await runSteps(cut, { loop: this.#log.context, what: "log: truncation" });
     } catch (error) {
@@ -118,8 +118,8 @@ export class LogTruncation {
     if (offset <= segments.first.baseOffset) return yield* this.#emptyAt(offset);
     const segment = segments.list[segments.indexOf(offset)]!;
     const indexes = yield* waitFor(segments.ensureIndexes(segment, log.config.indexIntervalBytes));
-    // Starts the scan at a batch that ends before `offset`. The scan must see the last batch that survives the
-    // truncation, because its end becomes the new log end offset.
+    // The scan starts before `offset`, because it must find the last batch that the truncation keeps. The end of that
+    // batch becomes the new log end offset.
     const from = indexes.offsets.positionFor(offset - 1);
     const point = yield* findCut(segment, { from, offset, endOffset: log.endOf(segment) });
     // Reports damage instead of truncating. The truncation point is unknown, and truncating earlier would remove
@@ -128,11 +128,11 @@ export class LogTruncation {
       return log.noteDamage(`no valid batch found before offset ${offset}`, segment.baseOffset);
     }
     const endOffset = point.nextOffset ?? segment.baseOffset;
-    // The truncation would move the log end below the log start offset. Instead, empties the log and restarts it at the
-    // log start offset, so that lower offsets are never reused.
+    // The log end offset must not fall below the log start offset, or old offsets would be reused. In that case, the
+    // log is emptied and restarts at the log start offset.
     if (endOffset < log.logStartOffset) return yield* this.#emptyAt(log.logStartOffset);
-    // True if damage makes the log end before `offset`, so that more records are removed than the caller asked for. The
-    // log then remembers `offset` as its expected end.
+    // True if records below `offset` are damaged, so that the truncation removes more records than requested. The log
+    // then stores `offset` as the end offset that it should have.
     const lacksRecords = (log.integrity.unreadableFrom(endOffset)?.from ?? Infinity) < offset;
     // Unseals the segment, which becomes the active one. Its indexes now stay in memory.
     segment.sealed = false;
@@ -141,8 +141,8 @@ export class LogTruncation {
     // Segments are removed from the last to the first, so that the remaining segments never have a gap.
     const gone = segments.list.slice(segments.indexOf(offset) + 1);
     segments.remove(gone.toReversed(), log.config.fileDeleteDelayMs);
-    // The removal of later segments must be durable before this one is truncated, or a crash could leave a gap
-    // between them.
+    // Makes the removal of the later segments durable before this segment is truncated. Otherwise a crash could bring
+    // them back, and leave an offset gap after this segment.
     if (gone.length > 0) yield log.context.disk.syncDirectory(log.directory);
     segments.cutActive(point.position);
     segment.abortedTxns?.truncateToOffset(endOffset);
@@ -180,11 +180,13 @@ export class LogTruncation {
   }
 
   /**
-   * The first step of a truncation. Drops the in-memory state from `endOffset` on, sets `logStartOffset` if given, and
-   * saves the checkpoint files.
+   * The first step of a truncation:
+   * - drops the in-memory state for `endOffset` and higher offsets
+   * - sets `logStartOffset`, if it is given
+   * - saves the checkpoint files
    *
-   * The caller must await this step before it changes the segment files. Otherwise, after a crash, the checkpoints
-   * could refer to removed records.
+   * Await this step before changing the segment files. Otherwise, after a crash, the checkpoints could refer to removed
+   * records.
    */
   async #begin(
     endOffset: number,
@@ -252,8 +254,8 @@ function* findCut(
       return true;
     },
   });
-  // A scan that starts at an index entry must find at least one batch that ends below `offset`. If it finds none, the
-  // first batch's header is damaged.
+  // If `from` is not 0, it comes from an index entry that points to a batch below `offset`. If the scan did not find
+  // such a batch, the header of that batch is damaged.
   const isSound = result.fault === null && (nextOffset !== null || from === 0);
   return isSound ? { position: result.end, nextOffset } : null;
 }

@@ -56,16 +56,16 @@ export class PartitionLog {
   readonly context: LogContext;
   readonly directory: string;
   /**
-   * Whether this log supports the repair of damage. Such a log lists its segments and its damaged offset ranges in an
-   * inventory file.
+   * Whether damage in this log can be repaired. If so, an inventory file lists the log's segments and damaged offset
+   * ranges.
    *
-   * False for the metadata log, which Raft manages. Recovery truncates that log at the first damage.
+   * False for the metadata log, which Raft manages. Recovery truncates the metadata log at the first damage.
    */
   readonly isRepairable: boolean;
   readonly integrity: LogIntegrity;
   /**
-   * If true, a read skips a batch with corrupt offsets instead of failing, so consumers may miss records. It is set
-   * when the log will not be repaired.
+   * If true, a read skips a batch with corrupt offsets instead of failing, so consumers may miss records. This is used
+   * for a log whose damage will not be repaired.
    */
   readsPastGaps = false;
   /**
@@ -260,8 +260,8 @@ export class PartitionLog {
   }
 
   /**
-   * Appends batches that were fetched from the leader, and keeps their offsets and epochs. A batch that the log already
-   * holds is not skipped: it fails the append with "unexpected-offset".
+   * Appends batches that were fetched from the leader, and keeps their offsets and epochs. If the log already has one
+   * of the batches, the append fails with "unexpected-offset".
    *
    * All batches of one call go into the same segment, even if the leader has them in several segments.
    */
@@ -310,8 +310,8 @@ export class PartitionLog {
   }
 
   /**
-   * Takes the log offline like {@link fail}, but without reporting the error. Used when another log on the same disk
-   * has failed, so that the error is reported only once.
+   * Takes the log offline like {@link fail}, but does not report the error. Use it when another log on the same disk
+   * has already reported the failure.
    */
   takeOffline(error: DiskError): void {
     if (this.#offline !== null || this.#closed) return;
@@ -335,8 +335,8 @@ export class PartitionLog {
   }
 
   /**
-   * Called with an end offset that the log is known to have had earlier. If the log now ends before `offset`, reports
-   * the missing records as damage. Otherwise does nothing.
+   * Tells the log that it once reached the end offset `offset`. If it now ends earlier, the missing records are
+   * reported as damage.
    */
   expectEnd(offset: number): void {
     if (offset <= this.logEndOffset) return;
@@ -364,9 +364,10 @@ export class PartitionLog {
   }
 
   /**
-   * Advances the log end offset to `offset`, and marks the skipped range as missing so that a repair fills it later.
-   * `epochs` gives the leader epochs of the skipped range. Nothing may be appended until the promise resolves. Throws
-   * DiskError.
+   * Advances the log end offset to `offset`. The skipped offsets are marked as missing, so that a repair fills them
+   * later. `epochs` lists their leader epochs.
+   *
+   * Nothing may be appended until the promise resolves. Throws DiskError.
    */
   async skipTo(offset: number, epochs: readonly EpochEntry[]): Promise<void> {
     const state = this.#state;
@@ -374,8 +375,8 @@ export class PartitionLog {
     if (range.from >= offset || this.isBusy) return;
     this.integrity.add(range);
     try {
-      // Saves the missing range first, and only then skips its offsets. Otherwise a crash could leave a gap in the log
-      // that is not marked as missing.
+      // Saves the range as missing before the log end offset moves past it. Otherwise a crash could leave an unmarked
+      // gap in the log.
       await this.saveInventory();
       if (this.isBusy) return;
       state.logEndOffset = offset;
@@ -491,8 +492,10 @@ export class PartitionLog {
   }
 
   /**
-   * Removes all records and restarts the log at `offset`. A follower needs this when the leader has already deleted the
-   * follower's next offset. `producers` is a snapshot of the producer state before `offset`, or empty if there is none.
+   * Removes all records and restarts the log at `offset`. A follower does this if the leader has already deleted the
+   * records that the follower needs next.
+   *
+   * `producers` is a snapshot of the producer state before `offset`, or empty if there is none.
    */
   truncateFullyAndStartAt(offset: number, producers: Uint8Array = new Uint8Array(0)): Promise<void> {
     return this.#truncation.truncateFullyAndStartAt(offset, producers);
@@ -560,8 +563,8 @@ export class PartitionLog {
 
   /** Removes the segments before the log start offset. */
   *#removeOld(deleteDelayMs: number): Steps<void> {
-    // The code that runs this generator limits how long it blocks the event loop, but measures only from the first
-    // `yield`. So that `yield` must come before the removals, which can be slow.
+    // Yields before the removals, which can be slow. The scheduler limits how long a generator blocks the event loop,
+    // but its measurement starts only at the first `yield`.
     yield;
     try {
       for (const _ of this.#parts.segments.removeBefore(() => this.logStartOffset, deleteDelayMs)) {

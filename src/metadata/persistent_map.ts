@@ -6,7 +6,10 @@
 
 const BITS = 5;
 const MASK = 31;
-/** The largest bit shift of the hash. Below this depth no hash bits are left, so colliding entries share one node. */
+/**
+ * The bit shift of the hash at the deepest level of the trie. No hash bits are left after that level, so entries that
+ * still collide share one node.
+ */
 const MAX_SHIFT = 30;
 
 type Key = string | number;

@@ -1,7 +1,9 @@
 /**
- * Tracks the nodes that an operator has permanently removed from the cluster. A reboot or a service manager may restart
- * such a node, but the node must not rejoin without an explicit request. The metadata log stores the removal as a
- * config of the node, because Kafka preserves configs that it does not know.
+ * Tracks the nodes that an operator has permanently removed from the cluster. Such a node must not rejoin just because
+ * a reboot or a service manager restarts it.
+ *
+ * The removal is stored in the metadata log as a config of the node. This is compatible with Kafka, which preserves
+ * unknown configs.
  */
 
 import { brokerConfigs, ConfigResourceType, type MetadataImage } from "./image.ts";

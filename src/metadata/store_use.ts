@@ -1,6 +1,6 @@
 /**
- * The cluster metadata about remote storage. The metadata log stores it as configs of broker -1, which does not exist.
- * Kafka preserves such configs but ignores them, and clients cannot change them.
+ * The cluster metadata about remote storage. The metadata log stores it as configs of the nonexistent broker -1. Kafka
+ * preserves such configs but ignores them, and clients cannot change them.
  */
 
 import { brokerConfigs, ConfigResourceType, type MetadataImage } from "./image.ts";
@@ -10,15 +10,15 @@ const RESOURCE = -1;
 
 export interface StoreUse {
   /**
-   * The ids of the cluster's terms, oldest first. A term is the period in which one controller is active. A restored
-   * copy of the cluster has different terms, so the two clusters can be told apart; see `store_terms.ts`.
+   * The ids of the cluster's terms, oldest first. A term is the period in which one controller is active. The terms
+   * distinguish a cluster from a restored copy of it; see `store_terms.ts`.
    */
   readonly terms: readonly string[];
   /** The leader epoch of the controller that added the last entry of `terms`; -1 if there is none. */
   readonly controllerEpoch: number;
   /**
-   * The ids of the brokers that have found this cluster's marker object in the remote storage that they are configured
-   * to use.
+   * The ids of the brokers that have confirmed that they use this cluster's remote storage, by finding the cluster's
+   * marker object there.
    */
   readonly brokers: readonly number[];
 }

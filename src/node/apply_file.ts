@@ -17,7 +17,7 @@ import type { Node } from "./node.ts";
 export { type FileAccess, readClusterFile } from "../admin/cluster_file/cluster_file.ts";
 
 /**
- * How long a node waits for more brokers to join, if the cluster file cannot be applied without them, in milliseconds.
+ * If the cluster file needs more brokers than the cluster has, a node waits this many milliseconds for them to join.
  */
 const WAIT_MS = 60_000;
 
@@ -66,8 +66,8 @@ export async function applyAtStart(
  */
 function mayPass(error: unknown, { isSingleNode }: BrokerConfig): boolean {
   const cause = (error instanceof Error ? error.cause : undefined) ?? error;
-  // In a cluster of several nodes, a schema registry error may be temporary. Another node may be in the middle of
-  // registering the same subject, so some of the subject's settings or versions may still be missing.
+  // In a cluster of several nodes, a schema registry error may be temporary. Another node may be registering the same
+  // subject right now, and may not have stored all its settings and versions yet.
   if (cause instanceof RegistryError) return !isSingleNode && cause.code !== INVALID_SCHEMA;
   const code = cause instanceof BrokerError ? cause.code : null;
   if (code === ErrorCode.INVALID_REPLICATION_FACTOR || code === ErrorCode.INVALID_PARTITIONS) {

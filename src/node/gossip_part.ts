@@ -32,10 +32,10 @@ import type { PeerListener, QuorumPart } from "./quorum_part.ts";
 const CODE_BYTES = 16;
 
 /**
- * How long a node counts as unreachable after gossip declares it dead, in milliseconds. Afterwards, only the normal
- * timeouts can detect that the node has failed.
+ * How long a node counts as unreachable after gossip declares it dead, in milliseconds. After this time, only the
+ * normal timeouts apply to the node.
  *
- * The time is limited because gossip can be wrong, for example if a firewall blocks UDP to a healthy node.
+ * The limit exists because gossip can be wrong, for example if a firewall blocks UDP to a healthy node.
  */
 const DEATH_VALID_MS = 10_000;
 
@@ -100,8 +100,8 @@ export class GossipPart {
     this.#place = place;
     this.#gossip = new Gossip({
       localId: place.id,
-      // Gossip needs a higher incarnation number after each restart, so the wall clock is used. If the clock was set
-      // back, the node learns its old number from other nodes and raises its own.
+      // The incarnation number must increase with each restart, so it is taken from the wall clock. If the clock was
+      // set back, other nodes report the earlier number, and this node then continues above it.
       incarnation: Math.max(0, Math.floor(clock.wallMs())),
       random: (bound) => random.below(bound),
       ...DEFAULT_TIMES,
@@ -135,8 +135,8 @@ export class GossipPart {
     peers.delete(id);
     this.#peers = peers;
     if (peers.size > 0 && this.#socket === null) void this.#open();
-    // Resets the gossip state of nodes that have restarted. The new process may not be reachable over UDP, for example
-    // if gossip is now disabled. With the old state, that healthy node would be declared dead.
+    // Resets the gossip state of restarted nodes. A node may have restarted with gossip disabled, for example. With its
+    // old state, that healthy node would be declared dead as soon as it missed its pings.
     const kept = [...peers].filter(([id, peer]) => isSame(before.get(id) ?? peer, peer)).map(([id]) => id);
     for (const id of this.#deadMs.keys()) if (!kept.includes(id)) this.#deadMs.delete(id);
     if (kept.length < peers.size) this.#setMembers(kept);
@@ -156,8 +156,8 @@ export class GossipPart {
       const socket = await datagrams.open(this.#place.address, (bytes) => this.#onDatagram(bytes));
       if (this.#isStopped) return socket.close();
       this.#socket = socket;
-      // Gossip messages were dropped until the socket was open. So gossip is restarted now, by removing all members and
-      // adding them again.
+      // All messages that were sent before the socket opened were lost. So this restarts gossip, by removing all
+      // members and adding them again.
       this.#setMembers([]);
       this.#setMembers([...this.#peers.keys()]);
     } catch (error) {

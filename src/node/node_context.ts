@@ -132,14 +132,14 @@ export class NodeContext {
   }
 
   /**
-   * Returns the SASL authentication of the controller listener. Unlike {@link loginOf}, it also accepts the credentials
-   * that this node itself uses to log in to controllers.
+   * Returns the SASL authentication of the controller listener. It accepts the same logins as {@link loginOf}, and also
+   * this node's own credentials for controllers.
    */
   controllerLoginOf(config: BrokerConfig, listener: string): ListenerLogin | null {
     const { accounts, platform, logger, logins } = this;
     const { who = null } = logins.controllers ?? {};
-    // Other nodes may log in with this node's own user name and password. If this node uses a delegation token instead,
-    // there is no such rule.
+    // The listener also accepts the user name and password with which this node logs in to controllers. If this node
+    // uses a delegation token, the token is not accepted in this way.
     const peer = who?.isToken === true ? null : who;
     return listenerLogin(config, listener, { accounts, platform, logger, peer });
   }

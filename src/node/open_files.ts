@@ -22,8 +22,8 @@ export function connectionsWithin({ openFilesLimit = 0 }: Pick<Disk, "openFilesL
 /** Idle HTTP connections are closed when more than this fraction of the open-file limit is in use. */
 const CROWDED_SHARE = 3 / 4;
 /**
- * The number of spare file descriptors that are kept for partition logs: `files`, but at most the fraction `share` of
- * the open-file limit.
+ * Limits the spare file descriptors that are kept for partition logs. `files` is the maximum number, and `share` is the
+ * maximum fraction of the open-file limit.
  */
 const RESERVED_FOR_LOGS = { files: 64, share: 1 / 16 };
 

@@ -107,14 +107,15 @@ export interface Disk {
    */
   onScarceFiles?(close: () => boolean): () => void;
   /**
-   * Keeps `count` file descriptors in reserve. If the open-file limit is reached and no other file can be closed, a
-   * reserved descriptor is closed to make room. Call this method regularly to refill the reserve. Returns a lower bound
-   * for the number of open files and connections.
+   * Keeps `count` spare file descriptors open. When the open-file limit is reached and no other file can be closed, a
+   * spare descriptor is closed to make room. Call this method regularly to replace the closed descriptors.
+   *
+   * Returns a lower bound for the number of open files and connections.
    */
   setFilesAside?(count: number): number;
   /**
-   * Identifies the current boot of the operating system, if known. An unchanged id proves that no written data was
-   * lost, even unsynced data: such data survives a killed process, though not a power cut.
+   * Identifies the current boot of the operating system, if known. If the id has not changed, the machine has not
+   * restarted. Even unsynced writes of an earlier process are then intact.
    */
   readonly bootId?: string | undefined;
   /**
@@ -123,8 +124,10 @@ export interface Disk {
    */
   readonly mount?: Mount;
   /**
-   * Opens a file. `create` creates a missing file. `exclusive` fails with "exists" if the file exists. `readOnly` is
-   * for files that nobody may write, and is never combined with the other options.
+   * Opens a file. The options are:
+   * - `create`: creates the file if it is missing.
+   * - `exclusive`: fails with "exists" if the file exists.
+   * - `readOnly`: opens the file without write access. Never combine it with the other options.
    */
   open(path: string, options?: OpenOptions): DiskFile;
   /** The whole of a small file. Fails with "not-found" when absent. */
@@ -153,13 +156,12 @@ export interface Disk {
   /** Declares that nothing in a directory has to survive a crash of the machine: syncs there return at once. */
   skipSyncsIn?(path: string): void;
   /**
-   * Speeds up shutdown: from now on, a sync flushes the whole file systems that hold `paths`, not a single file.
-   * Returns false if the system does not support this.
+   * Speeds up shutdown. After this call, each sync flushes all file systems that contain `paths`, instead of a single
+   * file. Concurrent syncs share one flush, so thousands of small files take no longer than a few. The drawback is that
+   * the data of other programs is flushed too.
    *
-   * Concurrent syncs share one flush, so syncing thousands of small files is as fast as syncing a few. The drawback is
-   * that other programs' data is flushed too.
-   *
-   * `atOnce` is the number of files that may be written concurrently.
+   * `atOnce` is the number of files that may be written concurrently. Resolves with false if the system does not
+   * support this mode.
    */
   syncTogether?(paths: readonly string[], atOnce: number): Promise<boolean>;
   space(path: string): DiskSpace;

@@ -23,11 +23,11 @@ export interface AppendPoint {
 }
 
 /**
- * Builds the records to append at the log position `at`. If it returns no records, the append only waits until the
- * existing records are committed.
+ * Builds the records to append at the log position `at`. If there are none, the append only waits until the existing
+ * records are committed.
  *
- * The function may be asynchronous. In rare cases the log grows while the function runs; the function is then called
- * again with the new position.
+ * The function may be asynchronous. If the log grows while it runs, which is rare, it is called again with the new
+ * position.
  */
 export type MakeRecords = (
   at: AppendPoint,
@@ -94,8 +94,8 @@ export class Appends {
   }
 
   /**
-   * Proposes an append. `made` is null, or holds records that were built asynchronously in advance. Such records may
-   * have been built for an older log end offset.
+   * Proposes an append. `made` holds the records if they were already built, and is null otherwise. They are built
+   * again if the log end offset has changed since then.
    */
   #propose(append: Append, made: PreparedBatch | null): void {
     let written = made;

@@ -37,12 +37,12 @@ export function raftConfigOf(options: QuorumOptions, image: () => MetadataImage)
     bootstrapVoters: isAlone ? [{ ...localKey, endpoints, ...SUPPORTED_KRAFT_VERSIONS }] : named,
     bootstrapKRaftVersion: named.length > 0 ? 0 : 1,
     namesVoters: named.length > 0,
-    // Auto-join is on by default for a controller in the configured voter list. That controller can then become a voter
+    // By default, a controller in the configured voter list joins the quorum automatically. This lets it become a voter
     // again after it has lost its disk.
     autoJoin: config.get("controller.quorum.auto.join.enable") ||
       isNamed && !config.statics.has("controller.quorum.auto.join.enable"),
-    // A controller that was removed may never join automatically. For a controller in the configured voter list, the
-    // number of voters does not matter.
+    // A controller that was removed from the cluster never joins automatically. The limits on the number of voters do
+    // not apply to a controller in the configured voter list.
     mayJoin: (voters) =>
       !isRemoved(image(), meta.nodeId) &&
       (isNamed || areRolesSet || mayJoin(image(), voters, meta.nodeId)),
@@ -64,7 +64,7 @@ function fetchMaxWaitMs(config: BrokerConfig): number {
 }
 
 /**
- * Returns the longest time that a healthy follower of the metadata log can stay silent. The result includes no margin
+ * Returns the longest time between two fetches of a healthy follower of the metadata log. The result includes no margin
  * for short process pauses.
  */
 export function livingSilenceMs(config: BrokerConfig): number {
@@ -112,14 +112,12 @@ export function bootstrapEndpoint(config: BrokerConfig, id: NodeId): Endpoint | 
 const MAX_AUTOMATIC_VOTERS = 5;
 
 /**
- * Whether controller `id` may join the voters automatically now (KIP-1186). Used only if no list of voters is
+ * Whether controller `id` may now become a voter automatically (KIP-1186). Used only if no list of voters is
  * configured.
- *
- * Live controllers join in the order of their ids, up to five voters; the rest stay observers. They join in pairs to
- * keep the number of voters odd, because two voters tolerate no more failures than one.
- *
- * A controller's registration never expires, so it does not show whether the controller is alive. The state of the
- * broker on the same node is used instead. Every node has a broker unless it runs with `--roles controller`.
+ * - Live controllers join in the order of their ids, until there are five voters. The rest stay observers.
+ * - They join in pairs, because an even number of voters tolerates no more failures than the odd number below it.
+ * - A controller counts as live if the broker on the same node is unfenced. The controller's own registration cannot
+ *   show this, because it never expires. Every node has a broker unless it runs with `--roles controller`.
  */
 function mayJoin(image: MetadataImage, voters: readonly Voter[], id: NodeId): boolean {
   const candidates = [...image.controllers.keys()]

@@ -54,8 +54,8 @@ export interface RecordsOptions {
  * Iterates over the records of a batch. The getters return views into the decompressed payload; nothing else is
  * allocated.
  *
- * For a malformed payload, the constructor throws DecompressError or {@link next} throws {@link DecodeError}. A correct
- * CRC does not rule this out: it only proves that the batch arrived as it was sent.
+ * If the payload is malformed, the constructor throws DecompressError or {@link next} throws {@link DecodeError}. This
+ * can happen even with a correct CRC, because the producer may have sent a malformed payload.
  */
 export class RecordCursor {
   offset = -1;

@@ -50,16 +50,17 @@ export class RecordWalk {
   }
 
   /**
-   * Continues to validate records until `count` records of the batch are done, including those of earlier calls.
-   * Returns false if a record is malformed. Throws {@link DecodeError} if a varint is too long.
+   * Validates more records, until a total of `count` records of the batch are validated. Returns false if a record is
+   * malformed. Throws {@link DecodeError} if a varint is too long.
    */
   pass(payload: Uint8Array, count: number): boolean {
     let least = this.minTimestampDelta;
     let most = this.maxTimestampDelta;
     let at = this.#at;
-    // Reads the bytes directly, which is five times as fast as using a reader. The loop needs no bounds checks: reading
-    // past the end gives undefined and does not throw. The overrun is detected later, because the final position
-    // differs from the payload's length.
+    // Reads the bytes directly, which is five times as fast as using a reader.
+    //
+    // Bounds checks are not needed, because a read past the end only gives undefined. Such a payload is rejected later,
+    // when the final position is compared with the payload's length.
     for (let index = this.#passed; index < count; index++) {
       const start = at;
       let byte = payload[at++]!;

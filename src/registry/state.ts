@@ -158,8 +158,8 @@ export class RegistryState {
   }
 
   /**
-   * Returns the id that a schema has, or once had, in a context. A former id is never given to another schema, because
-   * data may still refer to it.
+   * Returns the id of a schema in a context, even if the schema was deleted. The id of a deleted schema is never given
+   * to another schema, because records may still refer to it.
    */
   idOf(content: Content, context: string): number | undefined {
     const found = this.#contexts.get(context);
@@ -175,8 +175,8 @@ export class RegistryState {
   }
 
   /**
-   * A registry record that stores the highest schema id of each context. Without this record, ids could be reused,
-   * because compaction removes the records of deleted and replaced schemas.
+   * A registry record that stores the highest schema id of each context. It prevents the reuse of ids after compaction
+   * has removed the records of deleted and replaced schemas.
    */
   get usedIds(): RegistryRecord {
     const maxIds = Object.fromEntries([...this.#contexts].map(([name, { maxId }]) => [name, maxId]));
@@ -215,11 +215,11 @@ export class RegistryState {
   }
 
   /**
-   * Returns the effective settings of a subject. Uses the first that exists: the subject's settings, its context's
-   * settings, or the global settings.
+   * Returns the effective settings of a subject: its own settings, or else its context's settings, or else the global
+   * settings.
    *
-   * Only the compatibility level is inherited on its own: if the chosen settings lack it, it comes from the next wider
-   * scope that has it.
+   * These three levels are not merged. The only exception is a missing compatibility level, which is inherited from the
+   * context or from the global settings.
    */
   configFor(subject: string): RegistryConfig | null {
     const [config, ...wider] = inScope(this.#configs, subject);
@@ -298,8 +298,8 @@ export class RegistryState {
     const same = byId.get(schema.id)!.filter((one) => one !== schema);
     if (same.length > 0) byId.set(schema.id, same);
     else byId.delete(schema.id);
-    // If the removed schema has references, its text must not get the same id again. The referenced schemas may now be
-    // replaced, and the same text would then mean a different schema.
+    // Forgets the id of a removed schema that has references. The schemas that it refers to may now be replaced. The
+    // same text would then mean a different schema, so it must get a new id.
     if (same.length === 0 && schema.references.length > 0 && idOf.get(contentKey(schema)) === schema.id) {
       idOf.delete(contentKey(schema));
     }
@@ -311,8 +311,8 @@ export class RegistryState {
 }
 
 /**
- * Returns a key that is equal for equal schemas. Most schemas consist only of text; the text then serves as the key
- * without being copied.
+ * Returns a map key for a schema; equal schemas get equal keys. Most schemas have nothing but their text, and then the
+ * text itself is the key, which avoids a copy.
  */
 function contentKey({ schemaType, schema, references, metadata, ruleSet }: Content): string {
   if (schemaType === "AVRO" && references.length === 0 && metadata === null && ruleSet === null) {

@@ -100,8 +100,8 @@ export class SchemasTopic {
   }
 
   /**
-   * Prepares a write: makes this node the writer, and reads the topic to its end. If this node has no producer yet, it
-   * creates one, which fences the other nodes.
+   * Prepares a write. If this node has no transactional producer yet, creates one, which fences the producers of the
+   * other nodes. Then reads the topic to its end.
    *
    * The returned `write` function stores records in one transaction. It fails if another node has fenced this node in
    * the meantime.
@@ -115,8 +115,8 @@ export class SchemasTopic {
   /**
    * Whether this node's last write is committed.
    *
-   * After a failed write the outcome is unknown, so call {@link take} first. It ends the open transaction and reads the
-   * topic, which updates this value.
+   * A write that failed may still have been committed. To find out, call {@link take} before reading this value: `take`
+   * ends the open transaction and reads the topic.
    */
   get hasWritten(): boolean {
     return this.#written?.isRead === true;
@@ -152,8 +152,8 @@ export class SchemasTopic {
   }
 
   /**
-   * Polls until this node's last record can be read. The transaction coordinator confirms a commit first, and only then
-   * writes the commit marker that makes the records visible.
+   * Polls until this node's last record can be read. A successful commit is not enough: the coordinator responds before
+   * it writes the commit marker that makes the records visible.
    */
   async #untilRead(): Promise<void> {
     const { clock, timers } = this.#parts.reading().options;

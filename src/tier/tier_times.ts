@@ -7,11 +7,11 @@ export interface TierTimes {
   /** The timeout of a segment upload. */
   readonly copyMs: number;
   /**
-   * The interval at which a leader lists the remote objects of a partition, to find objects that belong to no segment.
-   * An object is removed after two listings have found it.
+   * The interval at which a leader searches remote storage for objects that belong to no segment. It removes an object
+   * that two searches have found.
    *
-   * The interval must exceed the upload timeout plus the time of one request. Otherwise the objects of a running upload
-   * could be removed.
+   * The objects of a running upload must not be removed. So the interval must exceed the upload timeout plus the time
+   * of one request.
    */
   readonly sweepMs: number;
   /** The maximum delay before a stored object appears in listings. */

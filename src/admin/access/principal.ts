@@ -11,17 +11,18 @@ export function withType(user: string): string {
 }
 
 /**
- * Removes the prefix `User:` from a principal. Keeps the prefix if the remaining name is empty or itself starts with
- * `User:`. In these cases {@link withType} could not reverse the removal.
+ * Removes the prefix `User:` from a principal. The principals "User:" and "User:User:..." are returned unchanged,
+ * because {@link withType} could not restore them.
  */
 export function withoutType(principal: string): string {
   return principal.replace(/^User:(?!User:|$)/, "");
 }
 
 /**
- * Returns both forms in which an ACL may store a user: `User:alice` and `alice`. An ACL with the second form never
- * matches a client, but Kafka's tools can create it. Filters search for both forms, so that such useless ACLs can be
- * found and removed.
+ * Returns both forms in which an ACL may store a user: `User:alice` and `alice`.
+ *
+ * Kafka's tools can create an ACL for plain `alice`, although it never matches a client. Filters search for both forms,
+ * so that such ACLs can be found and removed.
  */
 export function storedNames(user: string): string[] {
   const principal = withType(user);

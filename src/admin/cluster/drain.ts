@@ -39,11 +39,10 @@ export function moveOf({ topic, index, from, to, sizeBytes }: PartitionMove): Pl
 const nameOf = ({ topic, index }: Pick<BalancePartition, "topic" | "index">) => `${topic}-${index}`;
 
 /**
- * Plans the moves that take all replicas off the broker `node`. The partitions in `givenUp` are skipped.
+ * Plans the moves that take all replicas off the broker `node`, except for the partitions in `givenUp`.
  *
- * If no other broker can take one of the replicas:
- * - By default, the result has an `obstacle` and no moves.
- * - With `fewerReplicas`, the plan drops the replica. The only replica of a partition is still an `obstacle`.
+ * If no other broker can take one of the replicas, the result has an `obstacle` and no moves. With `fewerReplicas`,
+ * such a replica is dropped instead, provided that its partition has another replica.
  */
 export function drainPlan(
   facts: BalanceFacts,

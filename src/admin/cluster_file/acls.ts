@@ -82,8 +82,8 @@ function stepsOf(
 }
 
 /**
- * Returns whether the ACL can be written as a rule in a cluster file. This is impossible for some stored ACLs. An
- * example is an ACL with a host name instead of an address; such an ACL never matches a client.
+ * Returns whether a rule in a cluster file can express the ACL. For example, no rule can express an ACL that has a host
+ * name instead of an IP address. Such an ACL never matches a client anyway.
  */
 function isExportable(acl: Acl): boolean {
   const { user, operation, resource, permission, host, principal } = ruleOf(acl);

@@ -6,8 +6,9 @@ import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 
 /**
- * The reasons why a transactional record can be hidden from read_committed consumers. `pending` means that the record's
- * transaction is open, or that the partition has an earlier transaction that is still open.
+ * The reasons why read_committed consumers may not see a transactional record:
+ * - `aborted`: its transaction was aborted.
+ * - `pending`: its own transaction, or an earlier transaction in the partition, is still open.
  */
 export const TRANSACTION_STATES = ["aborted", "pending"] as const;
 export type TransactionState = (typeof TRANSACTION_STATES)[number];
@@ -19,11 +20,10 @@ export interface FetchedWithStates {
 }
 
 /**
- * Fetches records like `fetchOnce`, and also reports the transaction state of each record. Throws the same errors as
- * `fetchOnce`.
+ * Like `fetchOnce`, but also reports the transaction state of each record. Throws the same errors.
  *
- * Records below the last stable offset are always fetched with read_committed, even if the caller asks for
- * read_uncommitted. Brokers list the aborted transactions only in read_committed responses.
+ * Brokers list aborted transactions only in read_committed responses. So records below the last stable offset are
+ * fetched with read_committed, even if the caller asks for read_uncommitted.
  */
 export async function fetchWithStates(
   cluster: Cluster,

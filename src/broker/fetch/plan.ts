@@ -92,8 +92,8 @@ function name(session: FetchSession, one: FetchedPartition): void {
     known.lastFetchedEpoch = one.lastFetchedEpoch;
     known.logStartOffset = one.logStartOffset;
     known.maxBytes = one.maxBytes;
-    // Forces the partition into the next response, because the follower may have discarded the previous response. A
-    // follower discards a response when it must flush or truncate its log, or when the leader epoch changes.
+    // Forces the partition into the next response, because the follower may have discarded the previous response. This
+    // happens when the follower must flush or truncate its log, or when the leader epoch changes.
     if (session.links.isFollower) known.toldLogStartOffset = -1;
   }
   session.links.name(known ?? one);

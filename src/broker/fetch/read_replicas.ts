@@ -1,7 +1,10 @@
 /**
- * Chooses the replica that a consumer should read from. The rack-aware selector prefers a replica in the consumer's
- * rack, to save traffic between racks (KIP-392). If no selector is configured, only leaders serve consumers. A follower
- * then immediately rejects a fetch from a client with stale metadata (KAFKA-14255).
+ * Chooses the replica that a consumer should read from.
+ *
+ * The rack-aware selector prefers a replica in the consumer's rack, to save traffic between racks (KIP-392).
+ *
+ * Without a selector, only leaders serve consumers. If stale metadata sends a consumer to a follower, the follower
+ * rejects the fetch immediately (KAFKA-14255).
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";

@@ -24,8 +24,8 @@ export interface FetchedPartition {
   /** The log start offset that was last sent to the client. -1 forces the partition into the next response. */
   toldLogStartOffset: number;
   /**
-   * Whether the current request lists this partition. If it does not, the follower's values in this entry come from an
-   * earlier request and may be outdated.
+   * Whether the current request lists this partition. If false, the follower's offsets and epochs in this entry come
+   * from an earlier request and may be outdated.
    */
   isNamed: boolean;
   /** The position of this partition in a consumer's session. Partitions with lower numbers are read first. */
@@ -94,8 +94,8 @@ export class FetchSession {
   }
 
   /**
-   * Marks all partitions as changed if `view` differs from the previous request's `view`. `view` lists the values that
-   * affect a response but are not partition data, such as the client's permissions.
+   * `view` lists the values other than partition data that affect a response, such as the client's permissions. If any
+   * of them has changed since the previous request, this method marks all partitions as changed.
    */
   lookFrom(view: readonly unknown[]): void {
     const before = this.#view;

@@ -70,8 +70,8 @@ export function merge(
 ): AnsweredTopic[] {
   const topics = answered.map((topic) => ({ ...topic, partitions: [...topic.partitions] }));
   const keyOf = ({ name, topicId }: AnsweredTopic) => `${topicId}/${name}`;
-  // Maps each topic to its first entry in the response. A Map keeps the last value of a duplicate key, so the list is
-  // reversed first.
+  // Maps each topic to its first entry in the response. The list is reversed because a Map keeps the last value of a
+  // duplicate key.
   const byKey = new Map(topics.toReversed().map((topic) => [keyOf(topic), topic]));
   for (const topic of refused) {
     const first = byKey.get(keyOf(topic));

@@ -75,8 +75,8 @@ export function listOffsetsHandler(broker: BrokerContext): Handler {
 }
 
 /**
- * Finds the partitions that a request lists more than once. As in Kafka, they are rejected. Each lookup may read the
- * disk, so a request gets at most one lookup per partition.
+ * Finds the partitions that a request lists more than once. They are rejected, as in Kafka. This also stops a request
+ * from causing many disk reads for one partition.
  */
 function partitionsAskedTwice(request: ListOffsetsRequest): ReadonlySet<string> {
   const seen = new Set<string>();
@@ -117,8 +117,8 @@ function answerOne(broker: BrokerContext, asked: Asked, requested: Requested): A
   const look = () => lookUp(partition, wanted, readableEnd(partition, asked.request));
   const isLocal = partition.tier === null || onlyLocal.has(wanted) && !partition.tier.isEndUnknown;
   const answer = (position: Position | number): Answer => {
-    // Returns a retriable error until a new leader's high watermark has caught up. Until then, the high watermark may
-    // be lower than offsets that clients have already seen (KIP-207).
+    // A new leader's high watermark may at first be lower than offsets that clients have already seen. Until it has
+    // caught up, the client gets a retriable error (KIP-207).
     if (isBehind && (timestamp === LATEST || position === nowhere)) return refuse(notYet(asked.context));
     return typeof position === "number"
       ? refuse(position)
@@ -181,8 +181,8 @@ async function search(partition: Partition, timestamp: Long): Promise<TimestampS
   const stored = await tier?.offsetForTimestamp(timestamp) ?? null;
   if (stored !== null) return stored;
   const local = await offsetForTimestamp(log, timestamp);
-  // Searches again if the local log start offset has moved, which means that a local segment was deleted during the
-  // search. Both the remote search and the local search may have missed that segment.
+  // If the local log start offset has moved, a local segment was deleted during the search. Both the remote search and
+  // the local search may have missed that segment, so the search is repeated.
   return tier !== null && log.logStartOffset !== logStartOffset ? await search(partition, timestamp) : local;
 }
 

@@ -47,8 +47,10 @@ export function describeClusterHandler(broker: BrokerContext): Handler {
 }
 
 /**
- * Returns the address to report for a broker. A client inside this process is connected through an in-memory address.
- * It still gets the broker's real network address, because it passes the address on to external clients.
+ * Returns the address to report for a broker.
+ *
+ * A client inside this process gets the broker's real network address, although it connects through memory. Such a
+ * client passes the address on to external clients.
  */
 function shownAddress(broker: BrokerContext, id: NodeId, context: RequestContext): Address {
   const { local, listener } = context.connection;

@@ -16,8 +16,8 @@ export class MetadataCache {
   readonly #timers: Timers;
   #image: MetadataImage;
   /**
-   * One callback for each pending `waitFor`. If `givesUp` is true, the callback cancels the wait. If it is false, the
-   * callback checks the condition against the current image.
+   * One callback for each pending `waitFor` call. The argument `true` cancels the wait, and `false` checks the wait's
+   * condition against the current image.
    */
   readonly #waiters = new Set<(givesUp: boolean) => void>();
   /** Resolves when the newest committed image is applied. Null if that image is already applied. */

@@ -24,8 +24,8 @@ export class MetadataPublisher {
   /** Settles when the last queued image is applied; null when no image is queued. */
   #applying: Promise<void> | null = null;
   /**
-   * Holds the newest metadata image during startup. No image is applied until one contains this broker's registration.
-   * After that, this field is null.
+   * During startup, the newest metadata image, which is not applied yet. The field becomes null when an image contains
+   * this broker's registration and is applied.
    */
   #behind: MetadataImage | null;
 
@@ -43,8 +43,8 @@ export class MetadataPublisher {
   /**
    * Applies the first metadata image after startup, as soon as an image contains this broker's registration.
    *
-   * Older images are skipped, because they can be older than the local logs. For example, an old image may show a topic
-   * that was later deleted and recreated, while the local log already belongs to the new topic.
+   * Earlier images are skipped, because the local logs may be newer than they are. For example, an image may still show
+   * a deleted topic, while the local log already belongs to a new topic with the same name.
    */
   catchUp(): void {
     const { epoch, context: { metadata } } = this.#options;

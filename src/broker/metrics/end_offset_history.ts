@@ -62,7 +62,10 @@ export class EndOffsetHistory {
     return move.fromMs + share * (move.toMs - move.fromMs);
   }
 
-  /** The time of a partition's first sample; null before that sample. Records older than the history existed by then. */
+  /**
+   * The time at which the partition was first sampled, or null if it has no sample yet. Records that are too old to be
+   * in the history were written before this time.
+   */
   startMs(partition: Followed): number | null {
     return this.#histories.get(partition)?.startMs ?? null;
   }

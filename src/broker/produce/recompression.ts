@@ -39,8 +39,10 @@ export interface Recompression {
 }
 
 /**
- * Returns the recompression that `records` need. Returns null if they already have the right codec, or if the topic
- * keeps the producer's codec. Also returns null for an invalid batch, which the log will report.
+ * Returns how `records` must be recompressed. Returns null if:
+ * - they already have the topic's codec
+ * - the topic keeps the producer's codec
+ * - the batch is invalid (the log reports this later)
  */
 export function recompressionOf(records: Uint8Array, config: TopicConfig): Recompression | null {
   const type = config["compression.type"];

@@ -1,9 +1,9 @@
 /**
- * Lets a newly elected leader recover lost records before it starts to lead. If the end of its log is missing, it
- * copies those records from the other replicas.
+ * Lets a newly elected leader copy records that are missing at the end of its log from the other replicas, before it
+ * starts to lead. Otherwise the followers would truncate their logs to match the leader, and the last copies of these
+ * records would be lost.
  *
- * Otherwise the followers would truncate their logs to match the leader, and so delete the last copies of the records.
- * This is the unclean recovery of KIP-966, done by the elected replica.
+ * This is the unclean recovery of KIP-966, but the elected replica performs it.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -24,9 +24,9 @@ type Others = Pick<OtherReplicas, "of" | "ask">;
 /**
  * Asks every live replica for its log end offset, and copies the records that the local log lacks. Throws DiskError.
  *
- * The check is stricter if the local log is known to have lost its last records. It then completes only when all
- * replicas have responded, or when an operator has accepted the loss. Lost offsets that no replica has are marked for
- * repair, so that new records do not reuse them.
+ * If the local log is known to have lost its last records, two more rules apply:
+ * - The check completes only after all replicas have responded, or after an operator has accepted the loss.
+ * - If no replica has the lost records, their offsets are marked for repair, so that new records do not reuse them.
  */
 export async function checkEnd(others: Others, partition: Partition): Promise<void> {
   const ids = others.of(partition);
@@ -65,18 +65,17 @@ function continuationOf(partition: Partition, other: ReplicaAnswer): number | nu
   const common = commonEnd(own, other);
   const isComparable = ownEpoch >= 0 && logStartOffset < logEndOffset && other.logStartOffset < logEndOffset;
   if (!isComparable || common >= logEndOffset) return other.logEndOffset > logEndOffset ? logEndOffset : null;
-  // If the check is repeated, this replica is already the leader. Its committed records must then never be replaced,
-  // because clients may have read them.
+  // When this check runs a second time, the local replica is already the leader. Clients may have read its committed
+  // records, so these records must not be replaced.
   if (partition.repeatsEndCheck && common < partition.log.highWatermark) return null;
-  // If the other replica has a later leader epoch, its records replace the local records from the point of divergence.
-  // This is safe: the leader of the later epoch had all committed records, so the diverging local records were never
-  // committed.
+  // If the other replica has a later leader epoch, its records replace the local records from the offset where the logs
+  // diverge. No committed record is lost, because the leader of the later epoch had all committed records.
   return otherEpoch > ownEpoch && common > 0 ? common : null;
 }
 
 /**
- * For a log whose records have all been deleted, returns the leader epoch that the log had before the deletion. Returns
- * -1 if that epoch is unknown, or if the log was not emptied by deletion.
+ * Returns the leader epoch of the last deleted records, if deletion has emptied the log. Otherwise, or if that epoch is
+ * unknown, returns -1.
  */
 function deletedEpochOf({ log: { logStartOffset, logEndOffset, epochs }, leaderEpoch }: Partition): number {
   const isEmptied = logStartOffset > 0 && logStartOffset === logEndOffset;
@@ -116,9 +115,9 @@ async function takeAnswer({ log }: Partition, answer: ReplicaAnswer, offset: num
   const { batches, missingTo } = answer;
   const baseOffset = batches.length === 0 ? offset : new BatchView(batches).baseOffset;
   const logStartOffset = Math.max(answer.logStartOffset, log.logStartOffset);
-  // The other replica's log starts at or after the local log's end, because of retention or DeleteRecords. Empties the
-  // local log and restarts it at the other replica's first batch. The batch's base offset may be lower than the log
-  // start offset.
+  // Retention or DeleteRecords may have moved the other replica's log start offset up to or past the local log end
+  // offset. The local log is then emptied, and restarts at the base offset of the other replica's first batch. That
+  // batch may begin below the log start offset.
   if (logStartOffset >= log.logEndOffset && Math.min(baseOffset, offset) !== log.logEndOffset) {
     const start = Math.min(baseOffset, offset);
     await log.truncateFullyAndStartAt(start, log.producers.encodeBefore(start));

@@ -23,8 +23,8 @@ export interface ThrottledSides {
 }
 
 /**
- * Caches each list of throttled replicas from a topic's config as a set. Such a list may name every replica of the
- * topic, and it is searched once per replica.
+ * Caches a topic's list of throttled replicas as a set. The list may be long, and is searched once for each replica of
+ * the topic.
  */
 const throttledReplicas = new WeakMap<readonly string[], ReadonlySet<string>>();
 

@@ -15,8 +15,8 @@ export interface ShareConfig extends ShareSettings {
   /** If true, a record in the dead-letter topic contains the key and value of the original record. */
   readonly copiesRecords: boolean;
   /**
-   * Whether a dead letter also contains the record's headers and the consumer's failure reason. If true, a record is
-   * also kept until its dead letter is written.
+   * If true, a record in the dead-letter topic also contains the original headers and the consumer's failure reason. In
+   * addition, the original record is kept until that copy is written.
    */
   readonly hasWholeLetters: boolean;
 }

@@ -63,8 +63,8 @@ function leafCase({ path, leaf }: LeafPath): string {
   const pattern = path.length === 1 ? `"${path[0]} "*` : `"${path.join(" ")}"`;
   const specs = leaf.options.map(optionSpec);
   if (leaf.argument !== null) specs.push(quoted(`*:${leaf.argument.kind}:${action(leaf.argument)}`));
-  // The generated code shifts zsh's `words` array so that it starts at the subcommand. `_arguments` treats the first
-  // word as the command name.
+  // The generated code removes the words before the subcommand from zsh's `words` array, because `_arguments` treats
+  // the first word as the command name.
   return `    ${pattern})
       shift ${path.length} words
       ((CURRENT -= ${path.length}))

@@ -76,11 +76,11 @@ async function topicsOf(cluster: Cluster, id: string): Promise<string[]> {
 }
 
 /**
- * Guesses an application's internal topics from their names. This is needed because earlier Sluice releases did not
- * store the list of these topics.
+ * Guesses an application's internal topics from their names, because earlier Sluice releases did not store a list of
+ * them.
  *
- * Matching the prefix is not enough. For example, the prefix "orders-" of the application "orders" also matches the
- * topics of the application "orders-eu".
+ * The name prefix alone is not enough: "orders-" matches the topics of both the application "orders" and the
+ * application "orders-eu".
  */
 async function guessedTopics(cluster: Cluster, id: string, existing: readonly string[]): Promise<string[]> {
   const groups = (await listGroups(cluster)).map(({ groupId }) => groupId);

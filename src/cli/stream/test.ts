@@ -120,9 +120,10 @@ function topicFinder(topology: Topology, otherwise: string | undefined): (line: 
 }
 
 /**
- * Returns whether the program decodes a topic's keys with a schema, and the same for its values. The test input must
- * give such keys and values as JSON. The format is that of `decodedKey` and `decodedValue` in `sluice consume --format
- * json`.
+ * Returns whether the program uses a schema for a topic's keys, and whether it uses one for the values.
+ *
+ * If it does, the test input must contain that key or value as JSON, as `sluice consume --format json` prints it in
+ * `decodedKey` or `decodedValue`.
  */
 function schemasOf(topic: string, topology: Topology): WithSchemas {
   const serdes = serdesOfSource(topology, topic);

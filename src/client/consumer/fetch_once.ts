@@ -36,8 +36,8 @@ export async function fetchOnce(
     action: "fetch",
     ask: async (brokerId) => {
       const { topicId = ZERO_UUID, partitions = [] } = cluster.known(topic) ?? {};
-      // The request includes the leader epoch, so that a former leader rejects it. Without the epoch, that broker would
-      // serve the fetch as a follower (KIP-392), and its log may lack records.
+      // Sends the leader epoch, so that a broker that is no longer the leader rejects the request. Otherwise that
+      // broker would serve the fetch as a follower (KIP-392), and might lack the newest records.
       const leaderEpoch = partitions[partition]?.leaderEpoch ?? -1;
       const place = { topic, topicId, partition, offset: options.offset, leaderEpoch };
       return [await askLeader(cluster, brokerId, place, options)];

@@ -34,8 +34,8 @@ interface Reading extends FetchPlace {
   leaderEpoch: number;
   leaderId: number;
   /**
-   * The epoch to send in Fetch requests, so that a new leader can check whether its log has diverged. The field is
-   * cleared after that leader has responded.
+   * The epoch of the last fetched batch, as sent in Fetch requests. A new leader uses it to detect that its log
+   * diverges from the fetched records. Cleared after that leader has responded.
    */
   lastFetchedEpoch: number;
   /** The epoch of the last fetched batch. */
@@ -273,8 +273,8 @@ export class Fetcher {
   }
 
   /**
-   * Moves a partition's fetch position to `to`. The call of `onReset` is queued: it happens after {@link next} has
-   * returned the records that were fetched before the move.
+   * Moves a partition's fetch position to `to`. `onReset` is called later, after {@link next} has returned the records
+   * that were already fetched.
    */
   #continueAt(reading: Reading, to: number): void {
     this.#queue.pushLast({ reading, from: reading.offset, to });

@@ -90,8 +90,8 @@ async function tailOffset(
     }
     return from;
   } catch (error) {
-    // If reading fails, returns the best estimate so far. Reading can fail for a valid command: a user may be allowed
-    // to trim a topic or reset a group, but not to read records.
+    // If reading fails, returns the best estimate so far instead of an error. A user may be allowed to trim a topic or
+    // reset a group without being allowed to read records.
     if (error instanceof BrokerError || error instanceof DecodeError) return from;
     throw error;
   }
@@ -116,10 +116,10 @@ class Tail {
   }
 
   /**
-   * Returns true if the offsets from `from` to `to` have no gaps and no transactional records. In a long range, only
-   * the beginning is checked.
+   * Returns true if every offset from `from` to `to` seems to hold one non-transactional record. The caller then does
+   * not need to read the range to count its records.
    *
-   * If the result is true, the caller assumes one record per offset, and does not read the range to count the records.
+   * In a long range, only the beginning is checked.
    */
   async beginsDense(from: number, to: number): Promise<boolean> {
     for (let next = from; next < to && this.#bytes < PIECE_BYTES;) {
@@ -131,7 +131,7 @@ class Tail {
   }
 
   /**
-   * Counts the records from offset `from` to offset `to`. The search moves backward, so `to` is the `from` of the
+   * Counts the records between the offsets `from` and `to`. Each call must cover the range just before the range of the
    * previous call. Returns false if the search has reached its byte limit.
    */
   async read(from: number, to: number): Promise<boolean> {

@@ -65,8 +65,8 @@ export class TopicFollower {
     }
     const topicId = cluster.known(this.#topic)?.topicId ?? null;
     if (topicId !== this.#topicId) {
-      // A new topic id means that the topic was recreated, so reading restarts at offset 0. The records of this fetch
-      // are usable only if the fetch began at offset 0, as the first fetch does.
+      // A new topic id means that the topic was recreated, so reading restarts at offset 0. The records that were just
+      // fetched are discarded, unless this fetch also began at offset 0.
       const hasBegun = this.#nextOffset > 0;
       this.#restart(topicId, 0);
       if (hasBegun) return false;

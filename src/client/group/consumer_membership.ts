@@ -44,8 +44,10 @@ export class ConsumerMembership implements GroupMembership {
   readonly #pauses = new HeartbeatPauses();
   readonly #news = new Gate();
   /**
-   * Three stages of the assignment. `#target` is the latest assignment from the coordinator. `#given` was passed to the
-   * consumer. `#reconciled` was applied by the consumer.
+   * The assignment in three stages:
+   * - `#target`: last received from the coordinator
+   * - `#given`: last passed to the consumer
+   * - `#reconciled`: last applied by the consumer
    */
   #target = NOTHING;
   #given = NOTHING;
@@ -53,8 +55,8 @@ export class ConsumerMembership implements GroupMembership {
   /** The error of the last heartbeat if it got no response; otherwise null. */
   #outage: unknown = null;
   /**
-   * True while heartbeats are paused; {@link join} resumes them. The pause is needed after the member has lost its
-   * partitions, because the consumer may still be reading those partitions.
+   * True while heartbeats are paused. They pause when the member loses its partitions, because the consumer may still
+   * be reading them. {@link join} resumes the heartbeats.
    */
   #isPaused = true;
   #hasLeft = false;
@@ -166,8 +168,8 @@ export class ConsumerMembership implements GroupMembership {
   }
 
   /**
-   * Sends a heartbeat with all fields, not only the changed ones. The coordinator then repeats the assignment, which
-   * helps if an earlier response was lost.
+   * Sends a heartbeat that includes the unchanged fields too. The coordinator responds to such a heartbeat with the
+   * current assignment, so a lost earlier response does no harm.
    */
   #send() {
     const { coordinator, options: { groupId, groupInstanceId, rebalanceTimeoutMs } } = this.#parts;

@@ -92,10 +92,11 @@ export async function commitOffsets(
  * Fetches a group's committed offsets for the partitions in `places`, or for all partitions if `places` is null.
  * Partitions without a committed offset are omitted.
  *
- * By default, the call waits while an open transaction has pending offset commits (KIP-447). A consumer needs that
- * before it resumes reading. With `requireStable: false`, the call does not wait.
+ * If an open transaction has committed offsets for the group, the call waits until it ends (KIP-447). A consumer must
+ * wait for that before it resumes reading. `requireStable: false` disables the wait.
  *
- * Throws {@link BrokerError} if the coordinator rejects the request, and the errors of {@link CoordinatorClient.ask}.
+ * Throws {@link BrokerError} if the coordinator rejects the request. Also throws the errors of
+ * {@link CoordinatorClient.ask}.
  */
 export async function fetchOffsets(
   cluster: Cluster,
@@ -144,10 +145,11 @@ async function fetchOnce(
 }
 
 /**
- * Fetches the committed offsets of several groups with the same coordinator, in one request (KIP-709).
- * - A group with a permanent error gets an empty list.
- * - A group with a temporary error is missing from the result. If the broker is too old, all groups are missing. Call
- *   {@link fetchOffsets} for each missing group.
+ * Fetches the committed offsets of several groups with the same coordinator, in one request (KIP-709). A group with a
+ * permanent error gets an empty list.
+ *
+ * The result omits a group with a temporary error. It omits all groups if the broker is too old for this request. Call
+ * {@link fetchOffsets} for each omitted group.
  */
 export async function fetchOffsetsOfGroups(
   cluster: Cluster,

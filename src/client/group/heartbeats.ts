@@ -22,8 +22,8 @@ export class HeartbeatPauses {
   #failures = 0;
 
   /**
-   * Returns the pause after a successful heartbeat. While the member is waiting for partitions, the pause is shorter
-   * than `intervalMs`, because an assignment arrives only in a heartbeat response.
+   * Returns the delay until the next heartbeat after a successful one. A member that is waiting for partitions uses
+   * less than `intervalMs`, because only a heartbeat response can bring its assignment.
    */
   after(intervalMs: number, { isWaiting }: { readonly isWaiting: boolean }): number {
     this.#failures = 0;
@@ -33,7 +33,7 @@ export class HeartbeatPauses {
   }
 
   /**
-   * Returns the back-off after a failed heartbeat. Logs a warning only once the back-off has reached its maximum,
+   * Returns the back-off after a failed heartbeat. No warning is logged until the back-off has reached its maximum,
    * because a short outage is normal when a coordinator starts or moves.
    */
   afterFailure(logger: Logger, error: unknown): number {

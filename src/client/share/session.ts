@@ -123,8 +123,8 @@ export class ShareSession {
     const hadRecords = this.hasLocks || this.hasAcknowledgements;
     try {
       if (this.renewalMs <= this.#nowMs()) await this.#renew();
-      // Acknowledgements can be sent as part of the fetch, but not if any of them is for a revoked partition. Listing
-      // that partition in the fetch would add it to the session again.
+      // Acknowledgements are normally sent in the fetch request. They need a separate request if one of them is for a
+      // revoked partition, because the fetch would add that partition to the session again.
       const fitsFetch = limits !== null &&
         this.#acknowledgements.every(({ place }) => this.wanted.has(keyOfPlace(place)));
       if (this.hasAcknowledgements && !fitsFetch) await this.#acknowledge();

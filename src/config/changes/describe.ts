@@ -90,10 +90,10 @@ function documentationOf(definition: Definition): string {
 }
 
 /**
- * Lists the synonyms of a broker config: its dynamic, static and default values, highest precedence first.
+ * Lists the synonyms of a broker config: its dynamic, static and default values, highest precedence first. The list
+ * starts at the first entry called `name`.
  *
- * A synonym may have another name. For example, `log.retention.ms` is a synonym of `log.retention.hours`. The list
- * starts at the first entry that is called `name`.
+ * Other entries may have other names. For example, `log.retention.ms` and `log.retention.hours` are synonyms.
  */
 function brokerSynonyms(config: BrokerConfig, name: string): ConfigSynonym[] {
   const base = baseName(name);

@@ -86,8 +86,8 @@ export function plainValue(name: string, definition: Definition, text: string): 
 const SLIP_LETTERS = 3;
 
 /**
- * If `name` is probably a typo of a known config, returns the correct name. Returns null if `name` is correct, or if it
- * resembles no known name. In the second case, `name` may be a config of a newer broker version.
+ * If `name` is probably a typo of a known config, returns the correct name. Otherwise returns null. An unknown name
+ * that resembles no known name may be a config of a newer broker version.
  */
 export function misspelling(name: string, table: Table): string | null {
   return definitionIn(table, name) === undefined ? nearest(name, Object.keys(table), SLIP_LETTERS) : null;

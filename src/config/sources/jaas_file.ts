@@ -60,9 +60,10 @@ function saslListeners(config: BrokerConfig): string[] {
 }
 
 /**
- * Reads the JAAS settings for each listener in `config`. They come from the section `LISTENER.KafkaServer`, or from
- * `KafkaServer` if that section is missing. As in Kafka, a `sasl.jaas.config` overrides the file. Unusable entries
- * cause warnings.
+ * Reads the JAAS settings for each listener in `config`. A listener uses the section `LISTENER.KafkaServer` if it
+ * exists, and otherwise `KafkaServer`.
+ *
+ * As in Kafka, `sasl.jaas.config` overrides the file. Unusable entries cause warnings.
  */
 export function jaasFileSettings(
   options: string,

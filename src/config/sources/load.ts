@@ -146,8 +146,10 @@ class Layers {
 
   /**
    * Removes existing settings that are synonyms of the `added` settings, so that the source with the higher priority
-   * wins. For example, log.retention.ms normally has precedence over log.retention.hours. But log.retention.hours on
-   * the command line must override log.retention.ms in the config file.
+   * wins.
+   *
+   * For example, log.retention.hours on the command line must override log.retention.ms in the config file. If both
+   * settings were kept, log.retention.ms would win.
    */
   #coverSynonyms(added: ReadonlyMap<string, StaticSetting>): void {
     for (const names of sameMeaning) {
@@ -156,8 +158,8 @@ class Layers {
     }
     if (added.has("node.id")) this.settings.delete("broker.id");
     if (added.has("broker.id")) this.settings.delete("node.id");
-    // The `advertised.listeners` of the defaults file match only the `listeners` of that file. So they are dropped when
-    // another source sets `listeners`.
+    // If another source overrides the `listeners` of the defaults file, the `advertised.listeners` of that file no
+    // longer fit and are dropped.
     const advertised = this.settings.get("advertised.listeners");
     if (added.has("listeners") && advertised !== undefined && advertised === this.#advertisedByDefault) {
       this.settings.delete("advertised.listeners");
@@ -231,10 +233,10 @@ export async function loadConfig(sources: ConfigSources = {}): Promise<LoadedCon
 }
 
 /**
- * Returns a predicate that tells whether the quotes around a config value may be a real part of that value. This is
- * possible for:
- * - a password;
- * - a log directory, if a data directory with the quoted name already exists.
+ * Returns a predicate that tells whether the quotes around a config value may be intended as part of the value. They
+ * may be in two cases:
+ * - The value is a password.
+ * - The value is a log directory, and a data directory exists whose name includes the quotes.
  */
 function mayHaveQuotes({ readFile }: ConfigSources) {
   const hasData = (directory: string) => {

@@ -80,8 +80,10 @@ function targetOf(image: MetadataImage, { name, topicId }: Wanted): TopicImage |
 }
 
 /**
- * Returns the error for a client that may not delete a topic, or null if the client may delete it. If the client may
- * not describe the topic either, the error must not reveal whether the topic exists, or which name belongs to an id.
+ * Returns an authorization error if the client may not delete the topic, otherwise null.
+ *
+ * If the client also lacks the DESCRIBE permission, the error must not reveal whether the topic exists. For a request
+ * by id, it must not reveal the topic's name either.
  */
 function unauthorized(
   access: Access,

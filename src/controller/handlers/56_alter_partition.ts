@@ -125,8 +125,10 @@ function isrProblem(
   // A broker in controlled shutdown may not join the ISR, but may stay in it until it is fenced.
   const mayBeIn = (id: NodeId) =>
     view.isActive(id) || (before.isr.includes(id) && view.image.brokers.get(id)?.fenced === false);
-  // A replica may not join the ISR if its log directory is nearly full or unknown. With an unknown directory, the
-  // replica cannot lead. A reassignment could then shrink the ISR to this replica and leave the partition leaderless.
+  // A replica may not join the ISR if its log directory is nearly full or unknown.
+  //
+  // A replica with an unknown directory cannot become the leader. If a reassignment left only this replica in the ISR,
+  // the partition would have no leader.
   const mayJoin = (id: NodeId) => view.isOnline(id, before) && !view.isFull(id, before);
   const isEligible = ({ brokerId, brokerEpoch }: IsrMember) =>
     mayBeIn(brokerId as NodeId) &&

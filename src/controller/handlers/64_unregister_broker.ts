@@ -1,10 +1,10 @@
 /**
  * UnregisterBroker (64), version 0: removes the registration of a broker; its replicas stay offline (KIP-631).
  *
- * The broker may register again at its next start, unless the request sets `staysOut`.
+ * Normally the broker may register again at its next start. The request field `staysOut` forbids this.
  *
- * A request with `staysOut` fails if the broker still has a replica of a partition that has a leader. For example, a
- * replica may have been assigned to the broker after it was drained.
+ * With `staysOut`, the request fails if the broker still has replicas, for example because a new one was assigned after
+ * the broker was drained. Replicas of leaderless partitions do not count.
  */
 
 import type { NodeId } from "../../core/ids.ts";

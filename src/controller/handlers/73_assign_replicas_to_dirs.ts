@@ -75,17 +75,16 @@ function assign(
   if (partition === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   const at = partition.replicas.indexOf(broker.id);
   if (at < 0) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-  // Refuses to mark the only in-sync replica as lost. Instead, the replica stays in the ISR and repairs its own log.
-  // Removing it would leave the partition without a leader until an eligible leader replica (ELR) is online, which may
-  // take long.
+  // The last in-sync replica may not be marked as lost. It stays in the ISR and repairs its own log. Without it, the
+  // partition would have no leader until an eligible leader replica (ELR) comes online, which may take a long time.
   const isNeeded = (partition.isr.length > 0 ? partition.isr : partition.elr).every((id) => id === broker.id);
   if (directory === LOST_DIRECTORY && isNeeded) return ErrorCode.INELIGIBLE_REPLICA;
   // Detects a replica that was recreated empty, because its former disk is lost or not mounted. Such a replica must not
   // become the leader of a leaderless partition.
   //
-  // A replica that is still in the ISR or among the eligible leader replicas (ELR) was not recreated. When a broker
-  // registers, the replicas on its missing disks are removed from both lists. A replica that is still listed must have
-  // moved to another disk before the failure.
+  // The replica is not empty if it is still in the ISR or among the eligible leader replicas (ELR). It must then have
+  // moved to another disk before its old disk failed. Otherwise the controller would have removed it from both lists
+  // when the broker registered without that disk.
   const isReplaced = !isDirectoryOnline(broker, partition.directories[at] ?? directory) &&
     !(view.isElrEnabled && [...partition.isr, ...partition.elr].includes(broker.id));
   if (isReplaced && partition.leader < 0) return ErrorCode.INELIGIBLE_REPLICA;

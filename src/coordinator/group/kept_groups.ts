@@ -1,9 +1,9 @@
 /**
- * Preserves the records of streams groups (KIP-1071) that other broker software, such as Kafka, has written to the log.
- * Sluice does not support streams groups yet.
+ * Preserves the log records of streams groups (KIP-1071), which Sluice does not support yet. Other broker software,
+ * such as Kafka, may have written these records.
  *
- * The id of such a group stays reserved until the group is deleted with DeleteGroups. Kafka differs: there, a classic
- * consumer can take over the id of an empty streams group.
+ * The id of such a group cannot be used until DeleteGroups deletes the group. Kafka is less strict: it lets a classic
+ * consumer take over the id of an empty streams group.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -51,8 +51,8 @@ export class KeptGroup implements Group {
   }
 
   /**
-   * The group's state. A group that was loaded with members is Stable for one session timeout, and then becomes Empty.
-   * Its members always time out, because Sluice does not accept heartbeats for streams groups.
+   * The group's state. Sluice accepts no heartbeats for streams groups, so all their members time out. A group that was
+   * loaded with members is therefore Stable for one session timeout, and then Empty.
    */
   get state(): "Empty" | "Stable" {
     const { now, loadedAtMs } = this.#shard;

@@ -137,10 +137,10 @@ export class GroupShardState {
   }
 
   /**
-   * Appends records for a group. The group changes only when the records are committed; until then it counts as having
-   * a write in flight.
-   * - `onSettled` is called at the first of these events: commit, rejection or timeout.
-   * - `onFate` is called at the commit or rejection, even after a timeout.
+   * Appends records for a group. The group's state changes only when the records are committed.
+   * - `onSettled` is called when the append is committed, is rejected or times out, whichever happens first.
+   * - `onFate` is called when the append is committed or rejected, even if it has already timed out. Until then, the
+   *   group has a write in flight.
    */
   write(
     groupId: string,
@@ -149,8 +149,8 @@ export class GroupShardState {
     onFate: () => void = () => {},
   ): void {
     assert(!this.isWriting(groupId), "a consumer group takes one step at a time");
-    // Only one request at a time may change a group. Moves the group's other queued requests from "ready" back to
-    // waiting, until this write ends.
+    // Only one request at a time may change a group. So the group's other queued requests must wait again, until this
+    // write ends.
     this.#writing.set(groupId, this.#ready.get(groupId) ?? new Deque());
     this.#ready.delete(groupId);
     this.append({
@@ -198,11 +198,11 @@ export class GroupShardState {
   }
 
   /**
-   * Calls `then` once all appends that are in flight now are committed or rejected. If there are none, calls it at
-   * once.
+   * Waits until every append that is currently in flight is committed or rejected, and calls the callback `then` with
+   * the error code NONE. If no append is in flight, the call is immediate.
    *
-   * `then` normally gets NONE. If the outcome of an append is unknown, for example after a timeout, `then` gets the
-   * error code to send to the client.
+   * If the outcome of an append is unknown, for example after a timeout, the callback gets the error code to send to
+   * the client.
    */
   afterInFlight(then: OnSettled): void {
     const { last } = this.inFlight;
@@ -235,8 +235,8 @@ export class GroupShardState {
   }
 
   /**
-   * Returns whether offset commits of a group may be in flight. Only classic groups count their in-flight appends. For
-   * any other existing group, the result is therefore always true.
+   * Returns whether a group may have offset commits in flight. For an existing group that is not a classic group, the
+   * result is always true, because only classic groups count their appends.
    */
   mayHaveAppends(groupId: string): boolean {
     const group = this.groups.get(groupId);

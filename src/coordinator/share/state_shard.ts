@@ -1,12 +1,13 @@
 /**
  * The share coordinator for one `__share_group_state` partition (KIP-932). It stores the share states that partition
- * leaders send. It is a state machine that is called in the same way as group/group_shard.ts.
+ * leaders send. Like group/group_shard.ts, it is a state machine.
  *
- * A request changes the state in memory at once. The response is sent when the change is in the log. If the append
- * fails, the next request for that share partition writes a full snapshot, so that the log matches memory again.
+ * A request changes the state in memory at once, but gets its response only when the change is in the log. If the
+ * append fails, the log no longer matches memory. The next request for that share partition then writes a full
+ * snapshot.
  *
- * The log is pruned instead of compacted: the caller deletes all records before the oldest snapshot that is still
- * needed. Idle share partitions get new snapshots from time to time, so that they do not block this deletion.
+ * The log is not compacted. Instead, the caller deletes all records before the oldest snapshot that is still needed.
+ * Idle share partitions get new snapshots from time to time, so that their old snapshots can be deleted.
  */
 
 import type { Uuid } from "../../core/ids.ts";
@@ -103,8 +104,7 @@ export class StateShard {
   }
 
   /**
-   * Replays a record from the log; allowed only before the "loaded" event. `offset` is a lower bound for the record's
-   * offset.
+   * Applies a record that was read from the log while the shard is loading. The record's offset is `offset` or higher.
    */
   replay(record: StateRecord, offset: number): void {
     this.#apply(record);
@@ -165,8 +165,8 @@ export class StateShard {
   }
 
   /**
-   * Returns the record to append for a valid request. Returns null if no append is needed, because the complete state
-   * is already written or being written.
+   * Returns the record to append for a valid request. Returns null if the log already has the complete state, or will
+   * have it after the appends in flight.
    */
   #recordFor(request: StateRequest, name: string): StateRecord | null {
     const { key } = request;
@@ -199,8 +199,10 @@ export class StateShard {
   }
 
   /**
-   * Builds an update record, or a snapshot record if one is due. The start offset and `deliveryCompleteCount` never
-   * move backwards, because `write` may be a delayed, outdated request.
+   * Builds an update record, or a snapshot record if a snapshot is due.
+   *
+   * `write` may come from an outdated request, so it is not allowed to lower the start offset or
+   * `deliveryCompleteCount`.
    */
   #recordOf(state: State, leaderEpoch: number, write: StateWrite): StateRecord {
     const { key, snapshotEpoch } = state;

@@ -23,12 +23,12 @@ export interface StateBatch {
 }
 
 /**
- * Sluice's compact form of a share state. It is used when the state has too many offset ranges for one log record.
+ * Sluice's compact form of a share state, for a state that has too many offset ranges to fit in one log record.
  *
- * Every record below `endOffset` counts as finished (acknowledged or archived), with two exceptions:
- * - Records in the offset ranges that are stored with the checkpoint.
- * - Records that are still delayed. They are not listed. A record is still delayed if it is due after `dueMs`, or if it
- *   is due at `dueMs` and its offset is at least `dueOffset`.
+ * All records below `endOffset` are finished (acknowledged or archived), except for:
+ * - records in the offset ranges that are stored with the checkpoint
+ * - records whose delivery is delayed until after `dueMs`
+ * - records whose delivery is delayed until exactly `dueMs`, and whose offset is at least `dueOffset`
  *
  * A Kafka broker would ignore the checkpoint and deliver the finished records again.
  */
@@ -64,7 +64,8 @@ export interface ShareSettings {
   readonly backoffMs: number;
   readonly maxBackoffMs: number;
   /**
-   * Whether delayed delivery is enabled. A record with a due time in a header is then not delivered before that time.
+   * Whether delayed delivery is enabled. If so, a record header can specify the earliest time at which the record is
+   * delivered.
    */
   readonly delays: boolean;
   /** Whether ordering by key is enabled. For each key, only the first unfinished record is then delivered. */

@@ -14,8 +14,8 @@ import { KeyOrder } from "./key_order.ts";
 import { type Checkpoint, RecordState } from "./types.ts";
 
 /**
- * A group of records that were first acquired together. Later deliveries keep them together, until they have failed too
- * often.
+ * A group of records that were acquired together for their first delivery. They are also redelivered together, until
+ * their delivery has failed too often.
  */
 export interface Unit {
   size: number;
@@ -39,8 +39,8 @@ export interface Run {
    */
   dueMs: number;
   /**
-   * The set of records that were first acquired together with these records. Null until the records have been read from
-   * the log.
+   * The group that these records belong to: all records that were acquired together for their first delivery. Null
+   * until the records have been read from the log.
    */
   unit: Unit | null;
   /**
@@ -56,15 +56,14 @@ export interface Run {
   /** Whether the pending change (`next`) is part of the write that is in flight to the share coordinator. */
   isSent: boolean;
   /**
-   * Whether a worker rejected the record, and (in `reason`) why. Both are used if the record goes to the dead-letter
+   * Whether a worker rejected the record; `reason` says why. Both fields are used if the record goes to the dead-letter
    * topic.
    */
   isRejected: boolean;
   reason: string | null;
   /**
-   * Set if this range was restored from a `Checkpoint`, the compact form of stored state. A checkpoint does not list
-   * which records are finished and which are only delayed. To find out, the broker must read the records' due times
-   * from the log.
+   * The `Checkpoint` (a compact form of stored state) from which this range was restored, if any. Each record in such a
+   * range is either finished or delayed. The broker must read the record's due time from the log to find out which.
    */
   checkpoint: Checkpoint | null;
 }

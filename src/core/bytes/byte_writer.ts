@@ -20,8 +20,8 @@ export interface BytesSource {
   /**
    * Returns a reference to the bytes, so that large data need not be copied. Returns null if that is impossible. The
    * reference stays valid until it is released.
-   * - `mayBeFile`: the reference may point to a file.
-   * - `ratherFile`: the reference should point to the file even if the bytes are also in memory.
+   * - `mayBeFile`: a reference to a file is allowed.
+   * - `ratherFile`: a reference to the file is preferred, even if the bytes are also in memory.
    */
   hold?(mayBeFile: boolean, ratherFile: boolean): HeldBytes | null;
 }
@@ -100,8 +100,8 @@ export class ByteWriter {
   ensure(length: number): void {
     const needed = this.position + length;
     if (needed <= this.#bytes.length) return;
-    // The new size is a power of two, like the maximum size of a pooled buffer. With other sizes, a buffer could grow
-    // past that maximum unnecessarily, and could then not be reused.
+    // Grows to a power of two, because the pool's size limit is a power of two too. Other sizes could overshoot that
+    // limit needlessly, and the pool would then not reuse the buffer.
     const grown = new Uint8Array(2 ** Math.ceil(Math.log2(needed)));
     grown.set(this.#bytes.subarray(0, this.position));
     this.#bytes = grown;
@@ -160,8 +160,8 @@ export class ByteWriter {
   }
 
   /**
-   * Writes an integer as an int64, clamped to the int64 range. JavaScript rounds the largest int64, 2^63-1, up to 2^63.
-   * The clamping writes that number as 2^63-1 again.
+   * Writes an integer as an int64, clamped to the int64 range. Clamping is needed for the largest int64, 2^63-1,
+   * because JavaScript rounds it up to 2^63.
    */
   writeInt64(value: number): void {
     if (!Number.isSafeInteger(value)) {

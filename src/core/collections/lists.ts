@@ -12,8 +12,9 @@ export function isSameList<T>(one: ArrayLike<T>, other: ArrayLike<T>): boolean {
 const MAX_WITH_DUPLICATES = 32;
 
 /**
- * Removes items with duplicate keys from a list in a request, so that a client cannot get a huge response by repeating
- * one item. Short lists are returned unchanged, to match Kafka, which responds to each duplicate.
+ * Removes duplicates from a list in a request, so that a client cannot get a huge response by repeating one item.
+ *
+ * A short list keeps its duplicates, because Kafka responds to each duplicate too.
  */
 export function eachOnce<T>(asked: readonly T[], keyOf: (one: T) => unknown = (one) => one): T[] {
   if (asked.length <= MAX_WITH_DUPLICATES) return [...asked];

@@ -67,8 +67,8 @@ export function isFields(value: unknown): value is Readonly<Record<string, unkno
 /** Converts a JSON value to an int64; null if it is not one. */
 export function longOf(value: unknown): Long | null {
   if (Number.isSafeInteger(value)) return value as number;
-  // Outside the safe integer range, `String(value)` still gives the digits of the JSON text. The parser guarantees
-  // this: it returns a `WrittenNumber` whenever a number would change the digits.
+  // `String(value)` gives the original digits even outside the safe integer range. If the digits were different, the
+  // parser would have returned a `WrittenNumber` instead of a number.
   if (typeof value === "number") return parseLong(String(value));
   if (!(value instanceof WrittenNumber)) return null;
   const { whole, hasFraction } = splitNumber(value.text);

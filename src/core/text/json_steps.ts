@@ -55,8 +55,8 @@ function* addFields(target: object, piece: string, level: number): Generator<voi
 }
 
 /**
- * Whether a piece of the JSON text is a single large array element or object field. Checking the length is enough,
- * because several small items are never grouped into a piece this long.
+ * Whether a piece of the JSON text is a single large array element or object field. Other pieces are groups of small
+ * items, and {@link piecesOf} limits such a group to twice `STEP_CHARACTERS`.
  */
 function isSingle(piece: string): boolean {
   return piece.length > 2 * STEP_CHARACTERS;
@@ -85,7 +85,7 @@ function isSpace(code: number): boolean {
  * piece.
  */
 function* piecesOf(text: string): Generator<string> {
-  /** The start of the next piece, and the start of the item that is being scanned. */
+  /** Positions in `text`: `start` is where the next piece begins, and `item` is where the current item begins. */
   let start = 0;
   let item = 0;
   let depth = 0;
@@ -107,6 +107,7 @@ function* piecesOf(text: string): Generator<string> {
     yield text.slice(start, at);
     start = item;
   }
-  // If text is left over, a string lacks its closing quote: skipping that string moved the scan past the end.
+  // The loop yields the last piece only if it stops exactly at the end of the text. A string without a closing quote
+  // makes it jump past the end.
   if (start <= text.length) throw new SyntaxError("unterminated string");
 }

@@ -1,7 +1,8 @@
 /**
- * A rate limit in bytes per second, implemented as a token bucket. The bucket holds enough tokens for one second. A
- * transfer may take more tokens than the bucket has, and later transfers repay this debt. Otherwise a batch larger than
- * the bucket could never pass.
+ * A rate limit in bytes per second, implemented as a token bucket that holds one second's worth of tokens.
+ *
+ * A transfer may take more tokens than the bucket has; later transfers then wait longer. Without this rule, a batch
+ * larger than the bucket could never be transferred.
  */
 
 /** Rates of this value or more, such as the largest long, mean no limit. */

@@ -81,8 +81,8 @@ export function seriesFilter(sender: Sender, names: readonly string[]): (series:
   const seesSums = sender.has(ClusterRight.DESCRIBE) && names.map(topicOf).every(seesTopic);
   return (series) => {
     const topic = topicOf(series);
-    // Extracts the group id from a series name, which is `out:TOPIC>GROUP` or `out:GROUP`. Because a group id may
-    // contain ">", the name `out:A>B` can mean group `B` or group `A>B`.
+    // Extracts the group id from a series name of the form `out:TOPIC>GROUP` or `out:GROUP`. A group id may itself
+    // contain ">", so `out:A>B` is ambiguous: the group is either `B` or `A>B`.
     const [, name] = /^(?:lag|out):(.+)$/s.exec(series) ?? [];
     const groups = name === undefined ? [] : [name.slice(name.indexOf(">") + 1), ...seesSums ? [name] : []];
     return (topic === undefined ? seesSums : seesTopic(topic)) &&

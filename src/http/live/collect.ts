@@ -5,7 +5,10 @@
 
 import type { PlainSteps } from "../../core/work/steps.ts";
 
-/** Returns all non-null samples, yielding after each item. `onFound` is called for each sample. */
+/**
+ * Collects the non-null items of `things`, and calls `onFound` for each of them. Yields after every item, so that other
+ * work can run.
+ */
 export function* collect<T>(
   things: Iterable<T | null>,
   onFound: (thing: T) => void = () => {},

@@ -16,7 +16,10 @@ export type AppendError =
    * missing key in a compacted topic.
    */
   | "invalid-record"
-  /** INVALID_TIMESTAMP: beyond `message.timestamp.before.max.ms` or `message.timestamp.after.max.ms`. */
+  /**
+   * INVALID_TIMESTAMP: a timestamp differs from the broker's time by more than `message.timestamp.before.max.ms` or
+   * `message.timestamp.after.max.ms` allows.
+   */
   | "invalid-timestamp"
   /** The batch conflicts with the stored state of its producer; see {@link ProducerFault}. */
   | ProducerFault
@@ -34,7 +37,9 @@ export interface Appended {
   readonly error: null;
   readonly baseOffset: number;
   readonly lastOffset: number;
-  /** For LogAppendTime, the timestamp the records were given in milliseconds; otherwise -1. */
+  /**
+   * If the topic uses LogAppendTime, the timestamp that the log assigned to the records, in milliseconds. Otherwise -1.
+   */
   readonly logAppendTimeMs: number;
   readonly logStartOffset: number;
   /** True when an idempotent producer repeated a batch: the offsets are those of the first append. */
@@ -78,11 +83,11 @@ export interface AppendOptions {
   /** "client" by default. */
   readonly origin?: AppendOrigin | undefined;
   /**
-   * Shows whether the transaction coordinator has verified this batch's transaction (KIP-890).
-   * - A guard object: it has.
-   * - Null: it was not asked, because the transaction was already open in this log. The append checks that the
-   *   transaction is still open.
-   * - Undefined: the append skips this check.
+   * The result of verifying this batch's transaction with the transaction coordinator (KIP-890):
+   * - A guard object: the coordinator has verified the transaction.
+   * - Null: no verification was needed, because the transaction was already open in this log. The append checks that it
+   *   is still open.
+   * - Undefined: the append does not check the transaction.
    */
   readonly guard?: VerificationGuard | null | undefined;
   /** The result of `checkInSlices`, for a batch whose records were checked before the append. */

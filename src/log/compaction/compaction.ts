@@ -1,14 +1,14 @@
 /**
  * Compacts a log (`cleanup.policy=compact`): only the last record of each key stays, with its offset, timestamp and
- * headers. Compaction works in small steps, so that appends and fetches can continue.
+ * headers. The work is done in small steps, so that appends and fetches can continue.
  *
  * A pass has two phases:
- * - It reads the dirty records and maps each key to its last offset. If the map becomes full, the remaining dirty
+ * - It reads the dirty records, and maps each key to its last offset. If the map becomes full, the remaining dirty
  *   records wait for the next pass.
- * - It copies every segment, and leaves out each record whose key has a later offset in the map.
+ * - It copies every segment, without the records whose key has a later offset in the map.
  *
- * The last batch of a segment always stays, even if it has no records left. The copy then ends at the same offset as
- * the original. Otherwise recovery and verification would report the removed records as lost.
+ * The last batch of a segment is kept even if it becomes empty, so that the segment's end offset stays the same.
+ * Otherwise recovery and verification would report the removed records as lost.
  */
 
 import type { ByteQuota } from "../../core/work/byte_quota.ts";
@@ -200,8 +200,9 @@ class Compaction {
    */
   *#putBatch(batch: BatchView): Steps<boolean> {
     const { firstDirtyOffset } = this.#plan;
-    // Skips batches that are already compacted, control batches and empty batches. An empty batch must be skipped
-    // before its transaction is looked up, because earlier releases could remove its marker during compaction.
+    // Skips control batches, empty batches, and batches that are already compacted.
+    // An empty batch is skipped before the transaction lookup below. Its transaction may look undecided forever,
+    // because compaction in earlier releases could remove the marker.
     if (batch.lastOffset < firstDirtyOffset || batch.isControl || batch.recordsCount === 0) return true;
     if (batch.isTransactional) {
       this.#outcomes ??= yield* TxnOutcomes.load(this.#log, firstDirtyOffset, this.#options.quota);
@@ -220,8 +221,8 @@ class Compaction {
         yield;
       }
     } catch (error) {
-      // The batch's records cannot be decoded. This is not disk damage: the producer sent the batch in this form. The
-      // batch stays in the log, but is skipped here, so it does not replace earlier records with the same keys.
+      // The producer sent records that cannot be decoded; this is not disk damage. The batch stays in the log. Its keys
+      // are not added to the map, so earlier records with the same keys stay too.
       if (!(error instanceof DecodeError)) throw error;
       return true;
     }
@@ -304,8 +305,8 @@ class Compaction {
   }
 
   /**
-   * Returns true if a batch begins a leader epoch, unless it is the first batch of the log. The method keeps state, so
-   * it must be called once for each batch, in order.
+   * Returns true if a batch is the first of its leader epoch, but not the first of the log. The method remembers the
+   * previous epoch, so call it once for each batch, in order.
    */
   #beginsEpoch({ baseOffset, partitionLeaderEpoch }: BatchView): boolean {
     if (partitionLeaderEpoch === this.#copiedEpoch) return false;

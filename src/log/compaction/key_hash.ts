@@ -19,8 +19,9 @@ export class KeyHash {
   h3 = 0;
   readonly #secret: Int32Array;
   /**
-   * Chaskey's two subkeys. The first is the secret multiplied by x, and is used if the last block is full. The second
-   * is the secret multiplied by x squared, and is used if the last block is padded.
+   * Chaskey's two subkeys, which are derived from the secret in the field GF(2^128):
+   * - secret * x, used if the last block of the input is full
+   * - secret * x^2, used if the last block is padded
    */
   readonly #whole: Int32Array;
   readonly #padded: Int32Array;
@@ -91,8 +92,7 @@ function word(bytes: Uint8Array, at: number): number {
 }
 
 /**
- * Reads four bytes, little-endian. The input ends at `to`. Beyond that position, the first byte reads as 1 and all
- * further bytes read as 0.
+ * Reads four bytes, little-endian. The input ends at `to`, and is padded with a single 1 byte followed by zero bytes.
  */
 function paddedWord(bytes: Uint8Array, at: number, to: number): number {
   if (at + 4 <= to) return word(bytes, at);

@@ -1,7 +1,8 @@
 /**
- * Writes the batches of a compacted segment in large blocks, and builds the segment's indexes. If there is only one
- * source segment, writing starts only when compaction first changes a batch. This avoids copying the many segments that
- * need no change.
+ * Writes the batches of a compacted segment in large blocks, and builds the segment's indexes.
+ *
+ * Many segments need no change, and copying them would be wasteful. So when a single segment is compacted, nothing is
+ * written until the first batch changes.
  */
 
 import { assert } from "../../core/assert.ts";

@@ -1,9 +1,9 @@
 /**
- * Tells compaction which transactions were aborted, by reading the transaction markers in the log. Compaction removes
- * an aborted record immediately, and keeps the earlier value of that record's key.
+ * Tells compaction which transactions were aborted, by reading the transaction markers in the log. An aborted record is
+ * removed at once, and does not replace the earlier record with the same key.
  *
- * Markers that are not durable yet are ignored. A crash could lose such a marker, and the transaction could then end
- * with a different outcome.
+ * Only durable markers count. A crash could lose any other marker, and the transaction could then end with a different
+ * outcome.
  */
 
 import { addTo, partitionPoint } from "../../core/collections/lists.ts";

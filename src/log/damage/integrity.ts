@@ -33,10 +33,7 @@ export interface DamagedRange extends OffsetRange {
 /** The damage information that is saved to disk and survives a restart. */
 export interface SavedDamage {
   readonly ranges: readonly DamagedRange[];
-  /**
-   * The end offset that the log should have. It is set only if the log was found too short when it was opened, and is 0
-   * otherwise.
-   */
+  /** If the log has lost its last records, the end offset that the log should have. Otherwise 0. */
   readonly expectedEnd: number;
 }
 
@@ -69,8 +66,8 @@ export class LogIntegrity implements SavedDamage {
    */
   isEndProven = true;
   /**
-   * A copy of the leader epoch checkpoint as it was when the log was opened. It may list the epochs of records that are
-   * now missing. Empty unless the log was found to have lost its newest records.
+   * If the log has lost its newest records, the entries that the leader epoch checkpoint had when the log was opened.
+   * They may include the epochs of the lost records. Otherwise empty.
    */
   formerEpochs: readonly EpochEntry[] = [];
   /** True if an operator has accepted that the currently missing records may be lost permanently. */
@@ -137,8 +134,8 @@ export class LogIntegrity implements SavedDamage {
   }
 
   /**
-   * Called when the log was truncated at `offset`. `expectedEnd` is normally 0. If the truncation left the log too
-   * short, `expectedEnd` is the end offset that the log should have.
+   * Called when the log was truncated at `offset`. If damage forced the truncation to remove more records than
+   * requested, `expectedEnd` is the end offset that the log should have. Otherwise it is 0.
    */
   onTruncated(offset: number, expectedEnd: number): void {
     this.remove({ from: offset, to: Infinity }, ...DAMAGE_KINDS);
@@ -156,8 +153,9 @@ export class LogIntegrity implements SavedDamage {
   }
 
   /**
-   * Called when an operator accepts the data loss. Ranges that are already lost are no longer reported. A repair may
-   * now also give up on a missing range if no live replica has it.
+   * Called when an operator accepts the data loss. This has two effects:
+   * - Ranges that are marked as lost are no longer reported.
+   * - A repair may declare a missing range lost as soon as no live replica has it.
    */
   acceptLoss(): void {
     this.#ranges = this.#ranges.map((range) =>

@@ -73,8 +73,8 @@ export function* checkSegment(
       if (log.integrity.hasGivenUp({ from, to })) placeholders.push({ from, to });
       else fault ??= WRONG_OFFSET;
     }
-    // `fault` is null if the batches only repeat earlier offsets (KAFKA-3919), because no records are missing then. A
-    // repair leaves such batches in the file.
+    // Batches that only repeat earlier offsets (KAFKA-3919) are not a fault, because no records are missing. A repair
+    // leaves such batches in the file.
     if (fault !== null) gaps.push({ from, to, position, endPosition, fault });
     else if (from < to && isWanted({ from, to })) {
       gaps.push({ from, to, position, endPosition: position, fault });

@@ -41,8 +41,10 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Returns true if the entries differ from those in the checkpoint file. Epochs that start at or after `logEndOffset`
-   * are ignored: they have no records, so they are dropped anyway when the log is opened.
+   * Returns true if the entries differ from those in the checkpoint file.
+   *
+   * The comparison ignores epochs that start at or after `logEndOffset`. They have no records, and would be dropped
+   * anyway when the log is opened.
    */
   isUnsaved(logEndOffset = Infinity): boolean {
     const written = (entries: readonly EpochEntry[]) =>
@@ -69,11 +71,10 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Records that `epoch` begins at `startOffset`. Does nothing if `epoch` is already the latest epoch and begins at or
-   * before that offset.
+   * Records that `epoch` begins at `startOffset`. This replaces all entries with the same or a higher epoch, and all
+   * entries that begin at or after `startOffset`.
    *
-   * Conflicting entries are removed first: those with an epoch >= `epoch`, and those with a start offset >=
-   * `startOffset`.
+   * Does nothing if the latest entry already has `epoch` and begins at or before `startOffset`.
    */
   assign(epoch: number, startOffset: number): void {
     assert(epoch >= 0 && startOffset >= 0, "an epoch and its start are not negative");
@@ -98,8 +99,8 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Changes the epoch of the offsets from `from` to `to`, in the middle of the log. Does nothing if later offsets have
-   * a lower epoch, because epochs must not decrease.
+   * Assigns `epoch` to the offset range [`from`, `to`) in the middle of the log. Does nothing if a later entry has a
+   * lower epoch, because epochs must not decrease.
    */
   correct({ epoch, from, to }: { readonly epoch: number; readonly from: number; readonly to: number }): void {
     const following = { epoch: this.epochAt(to), startOffset: to };
@@ -111,8 +112,9 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Inserts `entries` before the existing entries. Does nothing if the epochs would then decrease. If `entries` ends
-   * with the first existing epoch, that epoch gets its start offset from `entries`.
+   * Inserts `entries` before the existing entries. Does nothing if this would put the epochs out of order.
+   *
+   * If the last new entry and the first existing entry have the same epoch, only the new entry is kept.
    */
   prepend(entries: readonly EpochEntry[]): void {
     const known = this.#entries;

@@ -1,8 +1,8 @@
 /**
  * A wrapper around the disk for one log. It has two purposes:
- * - After a log is deleted, a new log can take its name at once, while a flush, truncation or compaction of the old log
- *   is still running. The wrapper makes the old log's operations fail, so that they cannot touch the new log's files.
- * - The log's directory may have a temporary name, because its normal name is in use. The wrapper then redirects all
+ * - It protects a new log that takes the name of a deleted log. A flush, truncation or compaction of the deleted log
+ *   may still be running, and the wrapper makes these operations fail.
+ * - It lets the log's directory have a temporary name while its normal name is in use. The wrapper then redirects all
  *   paths to the temporary name.
  */
 

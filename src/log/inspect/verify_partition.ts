@@ -96,8 +96,8 @@ async function verifySegments(
   epochs: readonly EpochEntry[],
 ): Promise<number | null> {
   const { disk, report, directory, deep, isLive, recoveryPoint = 0 } = options;
-  // A running broker may be compacting this log for the first time. The cleaner checkpoint shows that only after the
-  // pass has ended. So a `.cleaned`, `.swap` or `.deleted` file also counts as a sign of compaction.
+  // The cleaner checkpoint lists a log only after its first compaction has ended. To detect a first compaction that is
+  // still running, this also looks for `.cleaned`, `.swap` and `.deleted` files.
   const isCompacted = options.isCompacted ||
     isLive && names.some((name) => /\.(cleaned|swap|deleted)$/.test(name));
   const bases = names.map((name) => offsetOfName(name, LOG_SUFFIX)).filter((offset) => offset !== null)
@@ -110,9 +110,9 @@ async function verifySegments(
       report.damage(path, `offsets ${nextOffset} to ${baseOffset - 1} are missing before it`);
     }
     const next = bases[index + 1];
-    // True if a partial last batch or a stale index is normal for this segment, and so is not damage. This applies to:
-    // - a segment that is still being written, or was being written at a crash;
-    // - every segment of a compacted log while the broker runs, because compaction replaces the files one at a time.
+    // True if this segment may legitimately have a partial last batch or a stale index. This applies to:
+    // - a segment that is still being written, or was being written when the broker crashed
+    // - any segment of a compacted log on a running broker, because compaction replaces the files one at a time
     const isUnfinished = (isLive && (next === undefined || isCompacted)) ||
       (options.isUnclean && (next === undefined || next > recoveryPoint));
     const found = await verifySegment({

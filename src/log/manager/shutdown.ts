@@ -7,10 +7,7 @@ import type { LogDirectory } from "../log_directory.ts";
 import type { PartitionLog } from "../partition_log.ts";
 
 const CLOSED_AT_ONCE = 16;
-/**
- * With at least this many logs, shutdown uses one sync for many logs, which is faster. It then closes up to
- * `CLOSED_TOGETHER` logs at a time.
- */
+/** From this number of logs on, shutdown saves time by letting up to `CLOSED_TOGETHER` logs share one sync. */
 const SHARED_SYNC_LOGS = 200;
 const CLOSED_TOGETHER = 1024;
 
@@ -55,8 +52,8 @@ export async function closeDirectories(
       await directory.writeCheckpoint("recoveryPoints");
       await directory.writeCheckpoint("logStartOffsets");
       await directory.writeCheckpoint("highWatermarks");
-      // Writes no clean-shutdown marker if some logs were never opened. They still need recovery, and the missing
-      // marker makes the next start run it.
+      // Logs that were never opened still need recovery. In that case no clean-shutdown marker is written, so that the
+      // next start recovers them.
       if (isClean && directory.unopened.size === 0) await directory.writeCleanShutdownMarker(brokerEpoch);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;

@@ -1,7 +1,9 @@
 /**
- * Recovers logs in the background after a power cut, because their last writes may be lost or incomplete. A log cannot
- * be used until it is checked, but other logs are served meanwhile. Requested logs are recovered first, then the logs
- * of urgent topics, then the rest with the smallest first.
+ * Recovers logs in the background after a power cut, which may have lost or damaged their last writes. Each log becomes
+ * usable as soon as it is recovered. The order of recovery is:
+ * - logs that a request is waiting for
+ * - logs of topics that the caller has marked as urgent
+ * - all other logs, smallest first
  */
 
 import { runSteps, Stopped } from "../../core/work/runner.ts";
@@ -41,8 +43,8 @@ const PROGRESS_INTERVAL_MS = 10_000;
 
 export class UncheckedLogs {
   /**
-   * Called when a log no longer waits for recovery: it was opened, it was deleted, or its disk failed. For an opened
-   * log, the call comes synchronously after the log is registered.
+   * Called when a log leaves the recovery queue, because it was opened or deleted, or because its disk failed. If the
+   * log was opened, this call follows its registration synchronously.
    */
   onSettled: (partition: TopicPartition) => void = () => {};
   /** Called when every log has either been opened or failed with a disk error. */
@@ -156,12 +158,10 @@ export class UncheckedLogs {
   }
 
   /**
-   * Returns true if the recovery of `next` may start now.
+   * Returns true if the recovery of the log `next` may start now.
    *
-   * If no request is waiting for `next`, it starts only when no other recovery is running.
-   *
-   * If a request is waiting, `next` may run in parallel with other recoveries. Each of the other logs must either have
-   * no waiting request, or be more than twice as large as `next`.
+   * Normally only one log is recovered at a time. But if a request is waiting for `next`, its recovery may run in
+   * parallel. It then waits only for logs that also have a waiting request and are at most twice as large as `next`.
    */
   #mayBegin(next: Unchecked): boolean {
     const running = [...this.#running.keys()];

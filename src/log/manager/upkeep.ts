@@ -11,7 +11,7 @@ import type { LogScheduler } from "./scheduler.ts";
 
 /** The interval of the check for logs that are due to be flushed or rolled, in milliseconds. */
 const FLUSH_CHECK_INTERVAL_MS = 1000;
-/** A log with unflushed records is flushed once its last flush is this old, in milliseconds. */
+/** New records may stay unsynced until this many milliseconds have passed since the last flush of their log. */
 const UNFLUSHED_MS = 60_000;
 
 /** The intervals of the periodic log maintenance tasks. */
@@ -59,8 +59,8 @@ export function startUpkeep(
     log.rollIfOld();
     if (unflushedMs(log, clock) >= log.config.flushMs) void log.flush();
   });
-  // Saves the recovery points before their interval has passed if much data was written. A busy node writes tens of
-  // gigabytes per interval, and after a crash, recovery would have to read all of that data.
+  // After many writes, the recovery points are saved before the next regular checkpoint. A busy node writes tens of
+  // gigabytes between two checkpoints, and crash recovery would have to read all of it.
   let savedBytes = 0;
   const saveRecoveryPointsEarly = async () => {
     if (activity.settledBytes - savedBytes < checkpointBytes) return;
@@ -87,11 +87,11 @@ function* eachLog(logs: OpenLogs, task: (log: PartitionLog) => void): PlainSteps
 }
 
 /**
- * Flushes the logs that were not flushed for a while, so that recovery has less data to scan after a power cut. Also
- * saves each outdated inventory file (a log's list of segments).
+ * Flushes the logs whose last flush was a while ago, so that recovery has less data to scan after a power cut. Also
+ * saves each log's list of segments (its inventory file) if it has changed.
  *
- * Logs are flushed one at a time. That is fast enough, because the operating system has already written most of the
- * data, and no client is waiting.
+ * The logs are handled one at a time. That is fast enough: no client is waiting, and the operating system has already
+ * written most of the data.
  */
 async function flushOld({ context, logs, scheduler }: UpkeepParts): Promise<void> {
   for (const log of logs.values()) {

@@ -92,8 +92,10 @@ export class ProducerEntry {
   }
 
   /**
-   * Reconstructs the state that the producer had before `offset`, from the batches in `batches`. Returns null if there
-   * are batches and all of them end at or after `offset`, because the producer may not have existed earlier.
+   * Reconstructs the state that the producer had before `offset`.
+   *
+   * Returns null if the producer has remembered batches, but none of them ends before `offset`. The producer may then
+   * have started later.
    */
   before(offset: number): ProducerEntry | null {
     const then = this.copy();
@@ -114,10 +116,10 @@ export class ProducerEntry {
   }
 
   /**
-   * Writes the producer to a snapshot, with one entry for each batch in `batches`, oldest first. After a restart, a
-   * retry of any of these batches is then still detected as a duplicate.
+   * Writes the producer to a snapshot, with one entry per remembered batch, oldest first. So even after a restart, a
+   * retry of any of these batches is detected as a duplicate.
    *
-   * Kafka writes only one entry per producer, but it can read this snapshot: it uses the producer's last entry.
+   * Kafka itself writes only one entry per producer. If it reads this snapshot, it uses each producer's last entry.
    */
   writeTo(snapshot: ProducerSnapshotWriter): void {
     const { producerId, producerEpoch, coordinatorEpoch, currentTxnFirstOffset, lastTimestampMs } = this;

@@ -1,10 +1,11 @@
 /**
  * Tracks the idempotent and transactional producers of a partition (KIP-98, KIP-360). Decides whether a batch may be
- * appended, is a duplicate, or is out of sequence. The state depends only on the batches in the log. So a follower, or
- * recovery, reaches the same state by replaying the batches.
+ * appended, is a duplicate, or is out of sequence.
  *
- * As in Kafka 4, an unknown or forgotten producer may begin with any sequence. UNKNOWN_PRODUCER_ID is never returned,
- * because any reaction of a producer to that error would risk a duplicate.
+ * The state depends only on the batches in the log, so followers and recovery can rebuild it by replaying them.
+ *
+ * As in Kafka 4, a producer without state may begin with any sequence. The error UNKNOWN_PRODUCER_ID is never returned,
+ * because a producer cannot handle it without risking a duplicate.
  */
 
 import type { Long } from "../../core/bytes/long.ts";
@@ -32,10 +33,10 @@ export interface CompletedTxn {
 }
 
 /**
- * Tracks a batch that waits for the coordinator to confirm that this partition is part of its transaction (KIP-890).
+ * Represents a batch whose transaction is being verified with the coordinator (KIP-890).
  *
- * If the transaction's end marker arrives during the wait, the guard becomes invalid and the batch is rejected.
- * Appending the batch after the marker would open a transaction that never ends.
+ * If the transaction's end marker arrives in the meantime, the guard becomes invalid and the batch is rejected.
+ * Otherwise the batch would be appended after the marker, and would open a transaction that never ends.
  */
 export interface VerificationGuard {
   readonly producerId: Long;
@@ -199,10 +200,11 @@ export class ProducerState {
   }
 
   /**
-   * Registers that a batch waits for the coordinator to verify its transaction. Returns the guard to pass to {@link
-   * checkVerified} afterwards. Batches with the same producer id and epoch share one guard.
+   * Starts the verification of a batch's transaction with the coordinator. Returns a guard, which the caller passes to
+   * {@link checkVerified} after the coordinator has responded. Batches with the same producer id and epoch share one
+   * guard.
    *
-   * Returns null if the transaction is already open in this log, and so needs no verification.
+   * Returns null if no verification is needed, because the transaction is already open in this log.
    */
   startVerification(
     producerId: Long,
@@ -293,8 +295,8 @@ export class ProducerState {
     entry.addBatch(batch, lastOffset);
     if (!batch.isTransactional) return null;
     if (this.#guards.size > 0) this.#guards.delete(producerId);
-    // An empty batch must not open a transaction, because its end marker may be missing. Earlier releases could remove
-    // the marker during compaction and keep the empty batch. The transaction would then stay open forever.
+    // An empty batch does not open a transaction. Compaction in earlier releases could keep such a batch but remove its
+    // end marker, and the transaction would then stay open forever.
     if (entry.currentTxnFirstOffset < 0 && batch.recordsCount > 0) {
       entry.currentTxnFirstOffset = firstOffset;
       this.#ongoing.set(producerId, firstOffset);
@@ -372,7 +374,7 @@ export class ProducerState {
   /**
    * Encodes the producer state as it was before `offset`. Returns an empty array if no producer wrote before `offset`.
    *
-   * A copy of the log that starts at `offset` needs this state to detect duplicates of earlier batches.
+   * A replica whose log starts at `offset` needs this state to detect duplicates of earlier batches.
    */
   encodeBefore(offset: number): Uint8Array {
     const earlier = [...this.#producers.values()].flatMap((entry) => entry.before(offset) ?? []);
@@ -404,12 +406,12 @@ const NOT_SEARCHED = -2;
 const LAST_EPOCH = 32767;
 
 /**
- * Returns true if a marker arrives late and would end the wrong transaction. Call this only if the marker's epoch
- * equals the producer's current epoch.
+ * Returns true if a delayed marker would end the wrong transaction. Call this only if the marker's epoch equals the
+ * producer's current epoch.
  *
- * In transaction version 2, a marker has a higher epoch than the transaction that it ends. An open transaction with the
- * same epoch as the marker must therefore be a later transaction. If no transaction is open, the marker is just a
- * retry.
+ * In transaction version 2, a marker's epoch is higher than the epoch of its transaction. So there are two cases:
+ * - A transaction is open. It has the marker's epoch, so it began after the marker's own transaction.
+ * - No transaction is open. The marker is just a retry.
  */
 function isOfLaterTxn(entry: ProducerEntry): boolean {
   return entry.currentTxnFirstOffset >= 0 && entry.producerEpoch < LAST_EPOCH;
@@ -421,8 +423,8 @@ export function checkBatch(entry: ProducerEntry | undefined, batch: BatchView): 
   if (entry === undefined || entry.producerEpoch < 0) return null;
   const { producerEpoch } = batch;
   if (producerEpoch < entry.producerEpoch) return "invalid-producer-epoch";
-  // Checks the sequence. The first batch of a new epoch must have sequence 0. If the current epoch has only markers so
-  // far, its last sequence is -1, so `isNext` also expects sequence 0.
+  // The first batch of each epoch must have sequence 0. `entry.isNext` applies this rule too if the current epoch has
+  // only markers so far.
   const isNext = producerEpoch > entry.producerEpoch
     ? batch.baseSequence === 0
     : entry.isNext(batch.baseSequence);

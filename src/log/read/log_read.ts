@@ -11,11 +11,10 @@ export interface ReadOptions {
   /** Return the first batch even when it alone is larger than `maxBytes` (KIP-74). */
   readonly minOneBatch: boolean;
   /**
-   * Whether to skip the empty batches that compaction leaves; false by default. They are skipped only if a batch with
-   * records follows.
-   * - Set it for consumers. If a response has only empty batches, some consumers fail, and others advance by just one
-   *   offset.
-   * - Do not set it for followers, which must copy the empty batches too.
+   * Whether to skip the empty batches that compaction leaves, if a batch with records follows them. False by default.
+   *
+   * Set it for consumers: if a response has only empty batches, some consumers fail and others advance by just one
+   * offset. Do not set it for followers, which must copy the empty batches too.
    */
   readonly skipEmptyBatches?: boolean;
   /**

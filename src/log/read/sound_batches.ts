@@ -1,8 +1,8 @@
 /**
  * Validates the batches that were read from a file before they are sent, because a disk can return corrupt data.
  *
- * Consumers would not always notice the corruption: some of them never verify the checksum, and the checksum does not
- * cover base offsets and leader epochs.
+ * This cannot be left to consumers. Some never verify the checksum, and the checksum does not cover base offsets and
+ * leader epochs.
  */
 
 import { BatchView, checkFrame, headerBytes, verifyBatch } from "../../records/batch.ts";
@@ -28,8 +28,8 @@ export interface BatchesWanted {
 /**
  * Verifies the batches in `bytes`. Returns the position where they end, or a description of the damage.
  *
- * If one batch is damaged, the valid batches before it are not returned either. The damaged batch could be an abort
- * marker, and a consumer would then read the aborted records as if they were committed.
+ * One damaged batch fails the whole read, including the valid batches before it. The damaged batch could be an abort
+ * marker, and without it a consumer would treat the aborted records as committed.
  */
 export function endOfSound(bytes: Uint8Array, wanted: BatchesWanted): number | string {
   const { from, upTo, remaining, endOffset, epochs } = wanted;
@@ -43,8 +43,8 @@ export function endOfSound(bytes: Uint8Array, wanted: BatchesWanted): number | s
     if (end > from) {
       const leavesGap = firstOffsetOf(batch, nextOffset) > nextOffset;
       const following = leavesGap ? offsetAt(bytes, end + batch.sizeBytes, remaining) : null;
-      // This batch follows an offset gap, so checking its base offset needs the header of the next batch. If that
-      // header is not in the buffer, the result ends before this batch, and the next read checks it.
+      // After an offset gap, a batch's base offset can be checked only against the header of the next batch. If that
+      // header is not in the buffer, this batch is left for the next read.
       if (following === undefined) break;
       if (isMisplaced(batch, { from: nextOffset, to: endOffset }, following)) break;
     }

@@ -1,7 +1,8 @@
 /**
- * Keeps the most recently appended bytes in memory, so that fetches at the end of a log read no file. All logs share
- * one memory budget. A new chunk evicts the oldest chunk, which may belong to any log. The new chunk reuses the evicted
- * buffer, so the garbage collector has no work.
+ * Keeps the most recently appended bytes in memory, so that a fetch at the end of a log needs no file read.
+ *
+ * The bytes are stored in chunks, and all logs share one memory budget. When the budget is used up, a new chunk takes
+ * over the buffer of the oldest chunk of any log. Reusing buffers avoids garbage collection.
  */
 
 import type { HeldFile } from "../../platform/network/held_bytes.ts";
@@ -17,8 +18,8 @@ const LARGEST_CHUNK_BYTES = 1024 * 1024;
  */
 const UNREAD_BYTES = 16 * 1024 * 1024;
 /**
- * The cache limit for a log whose end has never been read. It is small, so that thousands of unread logs do not evict
- * the logs that have readers.
+ * The cache limit for a log in which no client has read the newest records yet. The limit is small, so that thousands
+ * of unread logs do not evict the data of logs that have readers.
  */
 const NEVER_READ_BYTES = 4 * 1024;
 /** An append that exceeds the largest chunk size gets its own chunk, whose size is a multiple of this value. */
@@ -28,8 +29,8 @@ const LARGE_CHUNK_STEP_BYTES = 256 * 1024;
 export interface TailChunk {
   readonly bytes: Uint8Array<ArrayBuffer>;
   /**
-   * The reusable buffer that holds this chunk. The buffer's generation number changes on each reuse. A response that is
-   * not sent yet compares that number to detect that its bytes were overwritten.
+   * The reusable buffer that holds this chunk. Each reuse changes the buffer's generation number. Before a response is
+   * sent, that number shows whether the chunk has been overwritten.
    */
   readonly slot: ChunkSlot;
   readonly generation: number;
@@ -99,10 +100,8 @@ export class TailCache {
 /**
  * A range of cached batches, in one chunk or in several consecutive chunks.
  *
- * As long as the bytes stay in the cache, they can be sent even after the log is truncated or deleted.
- *
- * If a chunk's buffer is reused first, the bytes are read from the segment file instead. This fallback fails if the
- * records were truncated or deleted.
+ * The batches are sent from the cache, even if the log has been truncated or deleted in the meantime. If the cache has
+ * evicted them, they are read from the segment file. That read fails after a truncation or deletion.
  */
 export class TailSlice implements RecordsSource {
   readonly byteLength: number;
@@ -205,8 +204,9 @@ export class LogTail {
   }
 
   /**
-   * Caches batches that were written to `segment` at `position`. The caller must then report each batch with
-   * {@link noteBatch}. Returns false if the batches are too large or the log has no readers; the cache is then empty.
+   * Caches batches that were written to `segment` at `position`. Afterwards, call {@link noteBatch} for each batch.
+   *
+   * If the batches are too large or the log has no readers, empties the cache and returns false.
    */
   append(bytes: Uint8Array, segment: Segment, at: { position: number; baseOffset: number }): boolean {
     if (bytes.length > this.#allowedBytes) {
@@ -272,9 +272,11 @@ export class LogTail {
   }
 
   /**
-   * Returns whole batches below `upTo`, starting with the batch that holds `offset`. Returns null if there are none.
-   * The result stays within one segment and within `maxBytes`. With `minOneBatch`, the first batch may exceed
-   * `maxBytes`. `offset` must be in the cache.
+   * Returns whole batches of one segment, starting with the batch that holds `offset`. Returns null if there are none.
+   * `offset` must be in the cache.
+   *
+   * The batches end below the offset `upTo` and fit into `maxBytes`. With `minOneBatch`, the first batch is returned
+   * even if it is larger.
    */
   slice(offset: number, maxBytes: number, { upTo, minOneBatch }: ReadOptions): TailSlice | null {
     let index = this.#chunkOf(offset);
@@ -286,8 +288,8 @@ export class LogTail {
       to = oneBatchEnd(first, from, upTo);
       return to === from ? null : new TailSlice(first, from, to, null);
     }
-    // A slice that spans several chunks is a linked list with one element per chunk. This loop collects the slice's end
-    // position in each chunk after the first. For most slices there are no such chunks.
+    // Most slices fit in one chunk. For a longer slice, this loop visits the following chunks, and collects the
+    // position at which the slice ends in each of them.
     const parts: number[] = [];
     let left = maxBytes - (to - from);
     let last = first;
@@ -383,8 +385,8 @@ function batchStart(chunk: TailChunk, offset: number): number {
 function batchesEnd(chunk: TailChunk, from: number, maxBytes: number, upTo: number): number {
   const end = upTo >= chunk.nextOffset ? chunk.length : batchStart(chunk, upTo);
   if (end - from <= maxBytes) return Math.max(from, end);
-  // Finds the batch that crosses the size limit, and leaves that batch out. It is the last batch that begins at or
-  // before the limit.
+  // The read ends just before the first batch that does not fit into `maxBytes`. That batch is the last one that begins
+  // at or before the byte limit.
   const last = findBatch(chunk, START, from + maxBytes + 1) - 1;
   return Math.max(from, chunk.batches[last * 2]!);
 }

@@ -40,8 +40,8 @@ export class FoundSegments {
   readonly #context: LogContext;
   readonly #directory: string;
   /**
-   * The paths of `.log.deleted` files. These files show that a segment was deleted on purpose and not lost. So they are
-   * kept until the log's list of expected segments (the inventory) is saved.
+   * The paths of `.log.deleted` files, which prove that a segment was deleted on purpose and was not lost. They are
+   * removed only after the list of the log's expected segments has been saved.
    */
   readonly #deleted: string[] = [];
 
@@ -82,11 +82,11 @@ export class FoundSegments {
   }
 
   /**
-   * Returns the saved log start offset, cross-checked with the leader epoch file because its own checkpoint has no
-   * checksum.
+   * Returns the saved log start offset.
    *
-   * After a clean shutdown, the first leader epoch starts at the log start offset. If the two files disagree, the lower
-   * offset is used, so that a corrupt number cannot cause the deletion of records.
+   * The checkpoint file of this offset has no checksum. So after a clean shutdown, the offset is compared with the
+   * start of the first leader epoch, which should be equal. If they differ, the lower offset is used, so that a corrupt
+   * number cannot cause records to be deleted.
    */
   confirmedStart([first]: readonly EpochEntry[], saved: SavedStart): number {
     const { logStartOffset } = saved;
@@ -130,7 +130,10 @@ export class FoundSegments {
     return findings;
   }
 
-  /** Drops each aborted-transaction index whose checksum differs from the inventory, so that it is rebuilt. */
+  /**
+   * Compares the checksum of each aborted-transaction index with the checksum saved in the log's inventory file. An
+   * index that does not match is dropped, so that it is rebuilt.
+   */
   compareAborted(
     { closed, aborted }: Holdings,
     { cleanShutdown }: { readonly cleanShutdown: boolean },
@@ -160,8 +163,8 @@ export class FoundSegments {
     segment.sealed = true;
     segment.firstTimestamp = UNREAD;
     segment.maxTimestamp = NaN;
-    // If the offset index is missing, rebuilds the aborted-transaction index too. An operator may have deleted all
-    // index files to force a rebuild, which is common practice with Kafka.
+    // If the offset index is missing, an operator may have deleted all index files to force a rebuild, as is common
+    // with Kafka. So the aborted-transaction index is rebuilt too.
     if (!names.has(offsetName(baseOffset) + OFFSET_INDEX_SUFFIX)) segment.abortedTxns = null;
     if (names.has(offsetName(baseOffset) + TXN_INDEX_SUFFIX)) this.#loadAbortedTxns(segment);
     return segment;

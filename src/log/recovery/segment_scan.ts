@@ -53,7 +53,7 @@ export interface ScanOptions {
    * at the damage.
    */
   readonly onFault?: ((fault: ScanFault) => boolean) | undefined;
-  /** The file may end with a write that a crash has interrupted. False by default. */
+  /** True if a crash may have interrupted the last write to the file. False by default. */
   readonly mayBeTorn?: boolean;
   /**
    * Called for every batch that is skipped because of wrong offsets. If it returns false, the scan ends before that
@@ -63,7 +63,7 @@ export interface ScanOptions {
 }
 
 export interface ScanOrder {
-  /** The lowest allowed base offset of the first batch; null if that batch is known to be correct. */
+  /** The minimum base offset of the first scanned batch. Null means that the first batch's offset is trusted. */
   readonly nextOffset: number | null;
   /** The exclusive upper limit for the offsets of all batches. */
   readonly endOffset: number;

@@ -35,8 +35,8 @@ function isDoubtful(value: unknown): value is DoubtfulTime {
 }
 
 /**
- * When the wall clock jumps forward, retention ignores the jump for one day. This constant is the interval for saving
- * how much of that day is left, in milliseconds.
+ * Retention ignores a forward jump of the wall clock for one day. The remaining time of that day is saved to disk at
+ * this interval, in milliseconds.
  */
 const WRITE_MS = 3_600_000;
 

@@ -26,11 +26,10 @@ export function firstOffsetOf({ baseOffset, isWrapper }: BatchOffsets, from: num
 }
 
 /**
- * Returns true if a batch has wrong offsets. Correct offsets lie between `from` (the end of the preceding batches) and
- * `to` (the end of the segment).
+ * Returns true if a batch has wrong offsets. Its offsets should be at least `from`, where the previous batch ends, and
+ * below `to`, where the segment ends.
  *
- * `followingOffset` is the base offset of the next batch, or null. It is needed only if `batch` does not start at
- * `from`.
+ * `followingOffset` is the base offset of the next batch, or null. It matters only if there is a gap before `batch`.
  */
 export function isMisplaced(
   batch: BatchOffsets,
@@ -40,16 +39,16 @@ export function isMisplaced(
   const { baseOffset, lastOffset, lastOffsetDelta } = batch;
   if (baseOffset < from || lastOffsetDelta < 0 || lastOffset >= to) return true;
   if (firstOffsetOf(batch, from) === from) return false;
-  // The batch starts after an offset gap, so its base offset may be too high. It counts as wrong if both are true:
-  // - The next batch starts at or below this batch's last offset.
-  // - This batch's records would fit between `from` and the start of the next batch.
+  // There is a gap before this batch, so its base offset may be corrupt. This is assumed if both are true:
+  // - The next batch does not start after this batch's last offset.
+  // - This batch would end before the next batch if it started at `from`.
   return followingOffset !== null && followingOffset <= lastOffset &&
     lastOffsetDelta < followingOffset - from;
 }
 
 /**
- * Collects the batches with wrong offsets since the last correct batch. The next correct batch then shows whether any
- * offsets are missing.
+ * Collects consecutive batches with wrong offsets. At the next correct batch, the caller can check whether the
+ * collected batches explain the offset gap before it.
  */
 export class MisplacedBatches {
   #smallestDelta = Infinity;
@@ -69,8 +68,8 @@ export class MisplacedBatches {
   }
 
   /**
-   * Returns true if the offsets of `gap` may belong to one of the collected batches. That is possible if a batch
-   * overlaps the gap, or is small enough to fit into it. The call also clears the collection.
+   * Returns true if the missing offsets in `gap` may belong to a collected batch: that batch overlaps the gap, or is
+   * small enough to fit into it. Afterwards the collection is empty.
    */
   mayFill({ from, to }: OffsetGap): boolean {
     const hasRoom = this.#smallestDelta < to - from;

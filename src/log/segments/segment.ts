@@ -31,9 +31,8 @@ import { TxnIndex } from "./txn_index.ts";
  */
 const LOG_LAST = SEGMENT_FILE_SUFFIXES.toReversed();
 /**
- * The order in which files are renamed when a segment is deleted rather than replaced. The aborted-transaction index is
- * renamed last, so that a crash cannot leave the `.log` file without it. That index cannot be rebuilt from the
- * segment's batches alone.
+ * The order in which the files of a deleted segment are renamed. The aborted-transaction index comes last, because it
+ * cannot be rebuilt from the segment's batches. A crash must therefore never leave the `.log` file without that index.
  */
 export const ABORTED_LAST = [TIME_INDEX_SUFFIX, OFFSET_INDEX_SUFFIX, LOG_SUFFIX, TXN_INDEX_SUFFIX];
 
@@ -94,8 +93,10 @@ export class Segment implements Poolable {
   /** Null while the indexes of a sealed segment are not loaded. */
   indexes: SegmentIndexes | null = null;
   /**
-   * The aborted transactions that end in this segment. They always stay in memory, because they cannot be derived from
-   * the batches alone. The value is null only while the log is being opened and the list still needs a rebuild.
+   * The aborted transactions that end in this segment. The list always stays in memory, because it cannot be derived
+   * from the segment's batches alone.
+   *
+   * Null means that the list must be rebuilt, which happens only while the log is being opened.
    */
   abortedTxns: TxnIndex | null = new TxnIndex();
   /** True once nothing is appended any more. */
@@ -105,8 +106,8 @@ export class Segment implements Poolable {
   used = false;
   pins = 0;
   /**
-   * A positive count keeps the indexes in memory, because they are not saved yet. The similar counter `pins` also keeps
-   * the segment's file open; this counter does not.
+   * While this counter is positive, the indexes stay in memory, because they are not saved yet. Unlike `pins`, it does
+   * not keep the segment's file open.
    */
   indexPins = 0;
   /**
@@ -127,8 +128,9 @@ export class Segment implements Poolable {
   #checkedFrom = 0;
   #checkedTo = 0;
   /**
-   * Two times in Unix milliseconds. `#trustedSinceMs` is the time at which this process last wrote the file or began to
-   * verify it. `#reviewedMs` is the time at which this process last checked the file's modification time.
+   * Two times in Unix milliseconds:
+   * - `#trustedSinceMs`: when this process last wrote the file or began to verify it
+   * - `#reviewedMs`: when this process last checked the file's modification time
    */
   #trustedSinceMs = 0;
   #reviewedMs = 0;
@@ -336,8 +338,8 @@ export class Segment implements Poolable {
     const offsets = OffsetIndex.decode(this.baseOffset, offsetBytes, this.sizeBytes);
     const times = TimeIndex.decode(this.baseOffset, timeBytes);
     if (offsets === null || times === null) return false;
-    // Treats an empty time index as invalid, to force one rebuild. An empty index is correct only in the rare case that
-    // no record has a timestamp. If the index is still empty after the rebuild, it is accepted.
+    // An empty time index is correct only if no record has a timestamp, which is rare. So an empty index is rebuilt
+    // once, and is accepted if it is still empty afterwards.
     if (times.count === 0 && offsets.count > 0 && !this.indexesBuilt) return false;
     this.#takeTimeFrom(times);
     this.useIndexes({ offsets, times });
@@ -403,8 +405,8 @@ export class Segment implements Poolable {
     await this.#saveIndex(TIME_INDEX_SUFFIX, indexes.times.encode(), options.sync);
     const { abortedTxns } = this;
     if (abortedTxns === null) return;
-    // Creates no file for an empty index. But an existing file is overwritten, because it may list aborted transactions
-    // that no longer exist.
+    // An empty index needs no file. But if the file exists, it must be overwritten, because its old entries are
+    // outdated.
     if (abortedTxns.count === 0 && !this.#disk.exists(this.path(TXN_INDEX_SUFFIX))) return;
     await this.#saveIndex(TXN_INDEX_SUFFIX, abortedTxns.encode(), options.sync);
   }

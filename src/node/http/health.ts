@@ -125,9 +125,10 @@ function storage({ broker }: ShownBroker): HealthCheck[] {
 }
 
 /**
- * Checks that no log still needs recovery after an unclean shutdown. A broker in a cluster is not ready until this
- * check passes, which makes a rolling restart wait for the recovery. A standalone broker is ready at once, and serves
- * each partition as soon as that partition is recovered.
+ * Checks that no log still needs recovery after an unclean shutdown.
+ *
+ * In a cluster, a broker is not ready until this check passes, so a rolling restart waits for the recovery. A
+ * standalone broker is ready at once, and serves each partition as soon as it is recovered.
  */
 function logs({ broker }: ShownBroker): HealthCheck {
   const unchecked = broker.metrics.directories().reduce((sum, disk) => sum + disk.uncheckedLogs, 0);

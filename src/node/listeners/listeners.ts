@@ -80,9 +80,10 @@ export function endpointOf(listener: ConfiguredListener, bound: Address, hostNam
 }
 
 /**
- * Returns the listener on which other nodes reach this node's controller. By default it uses the host of the first
- * listener and any free port. After a restart it uses the same port again (`rememberedPort`), because other nodes still
- * connect to that port.
+ * Returns the listener on which other nodes reach this node's controller.
+ *
+ * By default it uses the host of the first listener, and any free port. After a restart it reuses the previous port
+ * (`rememberedPort`), because other nodes still connect to that port.
  */
 export function controllerListener(
   config: BrokerConfig,

@@ -75,11 +75,11 @@ export class Accounts {
   }
 
   /**
-   * Returns the account that nodes use to log in to controllers. It accepts two passwords: the one in the metadata log,
-   * and the one in this node's configs.
+   * Returns the account with which nodes log in to controllers. Two passwords are accepted: the password in the
+   * metadata log, and the password in this node's configs.
    *
-   * The second password avoids a deadlock. Controllers need a quorum leader to get the current metadata, but they must
-   * log in to each other to elect that leader.
+   * Accepting only the first could cause a deadlock. Controllers cannot update their metadata without a quorum leader,
+   * and they cannot elect a leader without logging in to each other.
    */
   async findPeer(mechanism: ScramMechanism, { user, password }: PasswordLogin): Promise<ScramAccount> {
     const account = this.find(mechanism, user);

@@ -85,8 +85,8 @@ export async function findMembership(
 }
 
 /**
- * Returns the name of the config that lists the nodes to contact at startup. Normally this is `cluster.join`. A new
- * node that has no other way to learn the cluster id uses `controller.quorum.bootstrap.servers`.
+ * Returns the name of the config that lists the nodes to contact at startup. This is normally `cluster.join`. It is
+ * `controller.quorum.bootstrap.servers` if a new node has no other way to learn the cluster id.
  */
 function memberSetting(config: BrokerConfig, existing: MetaProperties | null) {
   const isToldApart = existing !== null || config.get("cluster.id") !== null ||
@@ -135,8 +135,8 @@ function rolesOf(config: BrokerConfig, joining: ClusterFacts | null): readonly s
 /**
  * Returns the id of this node. If no id is configured or stored, the node takes the highest id in the cluster plus one.
  *
- * Two brokers that join at the same time may choose the same id. So a new broker registers with the controller
- * immediately, and tries the next id if its choice is taken.
+ * Two brokers that join at the same time may choose the same id. To detect this, a new broker registers with the
+ * controller immediately. If the id is taken, it tries the next one.
  */
 export async function nodeIdOf(
   config: BrokerConfig,
@@ -197,8 +197,8 @@ async function tryId(
 ): Promise<number> {
   const connection = await ClientConnection.open(leader, search);
   try {
-    // Registers with a temporary log directory id, because the real directory ids are assigned only after the node has
-    // its node id. The broker registers again later with the real ids.
+    // The real log directory ids are assigned only after the node has its node id. So this registration uses a
+    // temporary directory id, and the broker registers again later.
     const logDirs = [uuidFromRandom((length) => search.random.bytes(length))];
     const response = await connection.send(
       brokerRegistration,
@@ -220,8 +220,8 @@ function hasJoined({ joining, notes }: Membership): boolean {
 
 /** Returns the controller port and addresses to save for the next start. */
 export function notesOf(membership: Membership, controllerPort: number): NodeNotes {
-  // A node that created its cluster saves no controller addresses. It finds the other controllers in its metadata log,
-  // and must ignore a --join option on a later start.
+  // The node that created the cluster saves no controller addresses. It finds the other controllers in its metadata log
+  // instead, and must ignore --join on later starts.
   const controllers = hasJoined(membership) ? membership.controllers : [];
   return { ...membership.notes, controllerPort, controllers };
 }
@@ -252,8 +252,10 @@ export function settledConfig(
 }
 
 /**
- * Derives a cluster id from `controller.quorum.voters`. Returns undefined if that config is not set. The voters of a
- * new cluster have no running node to ask for the id, so each voter computes the same id from the list.
+ * Derives a cluster id from `controller.quorum.voters`; undefined if that config is not set.
+ *
+ * The voters of a new cluster cannot ask a running node for the id. Deriving it from the voter list gives all of them
+ * the same id.
  */
 export function clusterIdOfVoters(config: BrokerConfig): Uuid | undefined {
   const voters = [...config.get("controller.quorum.voters")].sort().join();

@@ -74,8 +74,8 @@ function clientOf(cluster: Cluster, access: ClientAccess, options: ConnectOption
     partitions,
     producer: { ...PRODUCER_OPTIONS, compression, timeoutMs },
   });
-  // Admin operations get their own connections. They may wait for the controller, which would delay records on a shared
-  // connection.
+  // Admin operations get their own connections. On a shared connection, an admin request that waits for the controller
+  // would delay the records behind it.
   const adminCluster = new Cluster(access.cluster);
   const readers = { cluster: access.cluster, formats, open: new Set<{ close(): Promise<void> }>() };
   let closing: Promise<void> | null = null;
@@ -174,8 +174,8 @@ interface JobRunner<V, K> {
 /**
  * Decodes one record, runs the handler, and returns the outcome.
  *
- * If the schema registry fails, the promise rejects and the worker stops. The job does not count as failed, because a
- * registry outage would then use up the delivery attempts of all records.
+ * If the schema registry fails, the promise rejects and the worker stops. Treating this as a failed job would let one
+ * registry outage use up the delivery attempts of all records.
  */
 async function runJob<V, K>(
   delivery: Delivery,

@@ -6,8 +6,8 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 
 /**
- * Holds the worker and the client that own the running job. If the job calls `close` on one of them, that call must not
- * wait for the job. The set is emptied when the job ends.
+ * The worker and the client that run the current job. If the job itself closes one of them, `close` must not wait for
+ * the job. The set is emptied when the job ends.
  */
 const owners = new AsyncLocalStorage<Set<object>>();
 

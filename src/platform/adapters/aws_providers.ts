@@ -19,8 +19,8 @@ export const awsProviders: AwsProviders = {
 
   async ofProfile(profile, files, { tokenService, container, instanceEndpoint }) {
     const { fromIni } = await import("@aws-sdk/credential-provider-ini");
-    // Sets the endpoints through environment variables. If an endpoint were set in `clientConfig`, the single sign-on
-    // requests would go to that endpoint too.
+    // Sets the endpoints through environment variables, not in `clientConfig`. An endpoint in `clientConfig` would
+    // wrongly apply to the single sign-on requests too.
     setVariable("AWS_ENDPOINT_URL_STS", tokenService.endpoint);
     setVariable("AWS_EC2_METADATA_SERVICE_ENDPOINT", instanceEndpoint);
     return await fromIni({

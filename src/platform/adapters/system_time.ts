@@ -56,8 +56,8 @@ const turnQueue = new TurnQueue({ nextTurn, afterNetwork: nextTurn, nowMs: () =>
 export const systemTimers: Timers = {
   after: (delayMs, task) => new SystemTimer(delayMs, task),
   sleep: (delayMs) => new Promise((resolve) => new SystemTimer(delayMs, resolve)),
-  // A caller that has done little work (`isShort`) only waits for the next event loop iteration. It does not need
-  // `turnQueue`, which waits for a network poll: Bun and Node poll before each iteration anyway.
+  // After little work (`isShort`), waiting for the next event loop iteration is enough. `turnQueue` would also wait for
+  // a network poll, but Bun and Node poll before each iteration anyway.
   yield: (isShort) => isShort === true ? new Promise(nextTurn) : turnQueue.next(),
   turns: new Turns(nextTurn),
 };

@@ -86,9 +86,8 @@ export class Snapshotter {
     const id: OffsetAndEpoch = { offset: (image.offset + 1) as Offset, epoch: image.epoch };
     const content = { records: snapshotRecords(image), control: this.#controlRecords() };
     const bytes = await encodeSnapshot(image, platform, content);
-    // The log must be flushed up to the snapshot's offset before the snapshot is written. Otherwise a crash could leave
-    // a gap below that offset, where recovery does not check the log. The undetected gap would make the later records
-    // unusable.
+    // Flushes the log up to the snapshot's offset first. Otherwise a crash could leave a gap below that offset.
+    // Recovery does not check that part of the log, and the undetected gap would make all later records unusable.
     //
     // Even committed records may be unflushed here, because the other voters can commit them without this node.
     if (!await log.flushedTo(id.offset)) {

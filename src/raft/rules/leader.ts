@@ -119,14 +119,14 @@ export function pollLeader(replica: Replica, leader: LeaderState): boolean {
  * Advances the high watermark to the offset that is durable on a majority of the voters. The leader's own log counts
  * only if the leader is a voter (KIP-853).
  *
- * Nothing is committed until the majority has a record of the current epoch. Before that, a later leader could still
- * overwrite the records of earlier epochs (Raft section 5.4.2, figure 8).
+ * The high watermark does not move until a majority has a record of the current epoch. Until then, a later leader could
+ * still overwrite the records of earlier epochs (Raft section 5.4.2, figure 8).
  */
 function advanceCommit(replica: Replica, leader: LeaderState): void {
   const { others, isVoting } = voterProgress(replica, leader);
   const areNamed = replica.voters.kraftVersion.version > 0;
-  // A voter whose directory id is unknown does not count toward the majority. The directory id is what reveals that a
-  // voter has lost its disk. After an unnoticed loss, the voter could elect a leader that lacks committed records.
+  // A voter does not count toward the majority while its directory id is unknown. Without that id, nobody would notice
+  // if the voter lost its disk. It could then help to elect a leader that lacks committed records.
   const ends = others.map(({ voter, progress }) =>
     areNamed && voter.directoryId === ZERO_UUID ? offset(-1) : progress.logEndOffset
   );
@@ -141,10 +141,9 @@ function advanceCommit(replica: Replica, leader: LeaderState): void {
 }
 
 /**
- * Returns the last time at which this leader was in contact with a majority of the voters. That is, each voter of that
- * majority has contacted the leader at or after this time.
+ * Returns the latest time T such that a majority of the voters has contacted this leader at or after T.
  *
- * A leader that is a voter counts toward the majority. Returns Infinity if the leader alone is a majority.
+ * The leader counts toward the majority if it is a voter. Returns Infinity if the leader alone is a majority.
  */
 export function majorityHeardMs(replica: Replica, leader: LeaderState): number {
   const { others, isVoting } = voterProgress(replica, leader);
@@ -208,15 +207,15 @@ export function leaderDeadlineMs(replica: Replica, leader: LeaderState): number 
 
 /**
  * Runs the periodic work of a leader that has resigned. Returns true if the replica's role has changed.
- * - Sends EndQuorumEpoch to each voter that has not acknowledged it yet (KIP-595).
- * - Changes to the Unattached role at `state.deadlineMs`. During a shutdown, the change happens as soon as all voters
- *   have acknowledged.
+ *
+ * The replica sends EndQuorumEpoch to each voter until that voter acknowledges it (KIP-595). At `state.deadlineMs` it
+ * changes to the Unattached role. During a shutdown, it changes earlier if all voters have acknowledged.
  */
 export function pollResigned(replica: Replica, state: ResignedState): boolean {
   const isOver = state.unacknowledged.size === 0 && replica.shutdownDeadlineMs !== null;
   if (isOver || replica.nowMs >= state.deadlineMs) {
-    // The former leader still remembers that it voted for itself in this epoch. So it cannot vote for another candidate
-    // in this epoch, and it never leads this epoch again.
+    // The former leader keeps its vote for itself in this epoch, so it cannot vote for another candidate. It also never
+    // leads this epoch again.
     becomeUnattached(replica, replica.epoch);
     return true;
   }

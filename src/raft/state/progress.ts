@@ -8,8 +8,8 @@ import { keyOf, keyText, sameReplica } from "./voters.ts";
 
 export interface Progress {
   /**
-   * The key under which the leader tracks the replica. For a voter, this is its key in the voter set. It may differ
-   * from `reportedKey`, because a static voter set has no directory ids.
+   * The key under which the leader tracks the replica. For a voter, this is its key in the voter set. In a static voter
+   * set, this key has no directory id, so it may differ from `reportedKey`.
    */
   key: ReplicaKey;
   /** The key that the replica reports in its own requests. */

@@ -22,8 +22,8 @@ export interface ProspectiveState {
   readonly tally: VoteTally;
   readonly electionDeadlineMs: number;
   /**
-   * The earliest time at which this replica may become a candidate. It is postponed when a replica with a lower id is
-   * also seeking election, so that the other replica goes first.
+   * The earliest time at which this replica may become a candidate. If a replica with a lower id also wants to be
+   * elected, this time is postponed to let that replica go first.
    */
   standsAtMs: number;
 }
@@ -46,7 +46,7 @@ export interface SnapshotDownload {
 
 export interface FollowerState {
   readonly role: "follower";
-  /** The time at which the leader counts as lost unless it responds to a fetch. */
+  /** If the leader has not responded to a fetch by this time, the follower assumes that the leader has failed. */
   fetchDeadlineMs: number;
   /**
    * Whether the leader has responded to a fetch in this epoch. If so, the leader counts as alive, and pre-votes are
@@ -65,7 +65,7 @@ export interface VoterChange {
   readonly kind: ChangeVoterResponse["type"];
   /** The token of the request that awaits a reply; null if no reply is pending. */
   token: number | null;
-  /** The voter to add, remove or update. Null if the voter set stays the same and is only written to the log. */
+  /** The voter to add, remove or update. Null if the change only writes the current voter set to the log. */
   readonly voter: Voter | null;
   readonly ackWhenCommitted: boolean;
   readonly deadlineMs: number;

@@ -43,8 +43,8 @@ export async function incompatibilities(
     const old = basis.schemas.stored(version, basis.state);
     const reason = await old.whyUnusable();
     if (reason !== null) {
-      // Skips a version that cannot be parsed, which was imported from another registry. Otherwise no new version of
-      // the subject could ever pass the check.
+      // A version that was imported from another registry may be impossible to parse. It is skipped, because otherwise
+      // every new version of the subject would fail the check.
       basis.logger.warn("skipped a schema version in a compatibility check, because it cannot be parsed", {
         subject: version.subject,
         version: version.version,
@@ -69,8 +69,9 @@ export async function incompatibilities(
 const RESERVED = "confluent:reserved";
 
 /**
- * Reports fields that use a reserved name (`validateFields`). Also reports names that are reserved in the previous
- * version, but no longer reserved in the new schema.
+ * Implements `validateFields`. Reports two kinds of violation:
+ * - a field of the new schema has a reserved name
+ * - the previous version reserves a name that the new schema does not reserve
  */
 async function reservedFields(
   { parsed, metadata }: Candidate,

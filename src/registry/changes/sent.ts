@@ -19,9 +19,9 @@ export interface SentSchema extends Omit<StoredSchema, "id" | "version" | "delet
   /** The schema id that the client specifies in import mode; null otherwise. */
   readonly id: number | null;
   /**
-   * The version number that the client requests. There are two special values:
-   * - null: any existing version with the same schema is a match.
-   * - -1: only the newest version can be a match. If its schema differs, a new version is created.
+   * The version number that the client requests. Two values have special meanings:
+   * - null: any existing version with the same schema is reused.
+   * - -1: the newest version is reused if it has the same schema. Otherwise a new version is created.
    */
   readonly version: number | null;
   /** Whether to normalize the schema's text. */
@@ -44,8 +44,8 @@ export function plainSchema(given: Pick<SentSchema, "subject" | "schema" | "sche
 }
 
 /**
- * Finds the version whose text is identical to the client's text. Most requests match a version in this way, so they
- * need no parsing. This search also finds imported versions that the parser rejects.
+ * Finds the version whose text is identical to the client's text. This avoids parsing for most requests. It also finds
+ * imported versions that cannot be parsed.
  */
 export async function findVerbatim(
   sent: SentSchema,
@@ -72,8 +72,8 @@ export async function lookUp(
   const versions = state.versions(sent.subject, deleted);
   const previous = state.version(sent.subject, "latest");
   const contract = contractOf(sent, previous, state.configFor(sent.subject), null);
-  // A request with a rule set, even an empty one, matches only versions with a rule set. A request without a rule set
-  // matches only versions without one.
+  // The request and the version must either both have a rule set or both lack one. An empty rule set counts as a rule
+  // set.
   const alike = versions.filter(({ ruleSet }) => (ruleSet === null) === (sent.ruleSet === null));
   const verbatim = await findVerbatim(sent, alike, basis);
   if (verbatim !== undefined) return verbatim;

@@ -1,9 +1,11 @@
 /**
- * A sandbox, called the fence, for all work on users' schemas and records. Jobs run in helper processes. A helper
- * starts on first use, exits when idle, and kills itself if it exceeds a time or memory limit.
+ * A sandbox, called the fence, for all work on users' schemas and records.
  *
- * Threads would not be enough. Node is the only runtime that can limit a thread's memory, and that limit covers only
- * the heap.
+ * Jobs run in helper processes. A helper starts on first use, exits when idle, and kills itself if it exceeds a time or
+ * memory limit.
+ *
+ * Threads cannot replace the processes: only Node can limit a thread's memory, and even that limit covers only the
+ * heap.
  */
 
 import { concatenate } from "../../core/bytes/byte_writer.ts";
@@ -17,8 +19,9 @@ import type { Job, JobLimits, Message, Reply, Task } from "./messages.ts";
 
 const MAX_HELPERS = 3;
 /**
- * The maximum number of helper processes that one topic or subject may use at a time. Topics and subjects that recently
- * exceeded a time or memory limit are treated as a single topic: together, they get only this many.
+ * The maximum number of helper processes that one topic or subject may use at a time.
+ *
+ * All topics and subjects that have recently exceeded a time or memory limit must share this number of processes.
  */
 const MAX_OF_PARTY = 2;
 const SUSPECT_MS = 60_000;

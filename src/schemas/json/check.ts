@@ -47,15 +47,15 @@ function prepared(schema: Subschema): Subschema {
       copy[name] = Object.fromEntries(entries.map(([key, one]) => [keyOf(key), prepared(one)]));
     }
   }
-  // Adds an `if` for each pattern only to throw on excessive backtracking; the library does the real matching.
+  // These `if` keywords reject nothing. They only run each pattern, so that excessive backtracking throws an error.
   const patterns = Object.keys(copy["patternProperties"] ?? {});
   const apart: Fields[] = patterns.map((one) => ({ propertyNames: { if: { format: formatOf(one) } } }));
   const isKnown = typeof format === "string" && FORMATS.test(format);
   if (typeof pattern === "string") copy["format"] = formatOf(pattern);
   if (isKnown && pattern === undefined) copy["format"] = format;
   else if (isKnown) apart.push({ format });
-  // Moves `$ref` into an `allOf`, to hide its results from the sibling keywords. They would otherwise treat a property
-  // or item as already evaluated if the referenced schema has checked it.
+  // Moves `$ref` into an `allOf`. Otherwise the library would let the keywords next to `$ref` see which properties and
+  // items the referenced schema has evaluated.
   if ($ref !== undefined) apart.push({ $ref });
   if ($ref !== undefined && Object.keys(schema).length === 1) return schema;
   return apart.length === 0 ? copy : { ...copy, allOf: [...apart, ...copy["allOf"] as Subschema[] ?? []] };

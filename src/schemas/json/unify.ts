@@ -168,8 +168,8 @@ function typesOf(schema: Fields, path: string): readonly string[] | null {
 }
 
 /**
- * Whether a keyword is in effect for this draft and for the schema's types. A keyword for another type (`minLength` on
- * a number) is ignored, because schemas often give it an invalid value.
+ * Whether a keyword applies to this draft and to the schema's types. For example, `minLength` does not apply to a
+ * number. Such a keyword is not even validated, because schemas often give it an invalid value.
  */
 function applies(
   keyword: Keyword,

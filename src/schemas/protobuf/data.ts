@@ -71,8 +71,8 @@ function messageAt(file: DescFile, path: readonly number[]): DescMessage {
 }
 
 /**
- * Finds the message type for an index that a client sent. Clients never send map entry types. So if the index selects
- * one, the client must count map entry types differently, and the index is applied to the list without them.
+ * Finds the message type for an index that a client sent. A record never has a map entry type. If the index selects
+ * one, the client has not counted map entry types, so the index is applied again to the list without them.
  */
 function messageFor(index: number, messages: readonly DescriptorProto[]): DescriptorProto | undefined {
   if (messages[index]?.options?.mapEntry !== true) return messages[index];

@@ -20,8 +20,8 @@ export class BufferPool {
   readonly #writers: ByteWriter[] = [];
   #writerBytes = 0;
   /**
-   * The number of buffers that have stayed unused since the last {@link trim}, which is the pool's smallest size in
-   * that period. The next trim frees that many. `#unneededWriters` counts writers in the same way.
+   * The smallest number of buffers that the pool has held since the last {@link trim}. That many buffers were never
+   * needed, so the next trim frees them. `#unneededWriters` is the same for writers.
    */
   #unneededBuffers = 0;
   #unneededWriters = 0;

@@ -2,11 +2,11 @@
  * The bytes that a connection has received and not yet handled. They consist of frames: an int32 length, followed by
  * that many bytes.
  *
- * The buffer is reused for every read. It grows for a large frame and shrinks afterwards. It grows to the full size
- * only after part of the frame has arrived, so that a client cannot cause a large allocation by sending just a length.
+ * One buffer is reused for all reads. It grows for a large frame and shrinks afterwards. A client must send part of a
+ * large frame before all its space is allocated, so a false length cannot waste much memory.
  *
- * Some network implementations allocate their own chunks of received data ({@link ReceiveBuffer.accept}). Frames are
- * then read directly from the chunk. Only a frame that spans two chunks is copied.
+ * Some network implementations deliver data in chunks that they allocate themselves ({@link ReceiveBuffer.accept}).
+ * Frames are then read directly from the chunk. Only a frame that spans two chunks is copied.
  */
 
 import { ByteReader } from "../../core/bytes/bytes.ts";
@@ -24,8 +24,8 @@ const NORMAL_BYTES = 64 * 1024;
  */
 const BUSY_BYTES = 512 * 1024;
 /**
- * How many bytes the buffer may allocate for a frame whose content has not arrived yet. A larger frame gets its full
- * size only after the client has sent `TRUSTED_BYTES / 2` bytes of it.
+ * The most bytes that are allocated for a frame on the basis of its length field alone. For a larger frame, the client
+ * must first send half of this amount.
  */
 const TRUSTED_BYTES = 1024 * 1024 + 64 * 1024;
 /** Chunks up to this size, in bytes, are copied, which costs less than using them in place. */
@@ -42,10 +42,7 @@ const MIN_FRAME_BYTES = 8;
 export class ReceiveBuffer {
   /** The memory that holds the received frames: the reusable buffer, or a chunk from the network. */
   bytes: Uint8Array<ArrayBuffer> = EMPTY;
-  /**
-   * The connection's reusable buffer, set aside while {@link bytes} points to a chunk from the network. Null at all
-   * other times.
-   */
+  /** Holds the connection's reusable buffer while {@link bytes} points to a chunk from the network. Otherwise null. */
   #own: Uint8Array<ArrayBuffer> | null = null;
   /** Reads the frame that {@link nextFrame} has found. */
   readonly frame: ByteReader = new ByteReader(EMPTY);
@@ -71,12 +68,11 @@ export class ReceiveBuffer {
   }
 
   /**
-   * Adds the bytes of `chunk`, from position `from` on, to the received data. The buffer takes ownership of the chunk.
-   * Returns the number of bytes added.
+   * Adds the bytes of `chunk`, starting at position `from`, and takes ownership of the chunk. Returns the number of
+   * bytes added.
    *
-   * If the buffer already holds an incomplete frame, the method may add only the missing bytes of that frame. The
-   * caller must then handle frames until {@link nextFrame} returns false, and pass the rest of the chunk in another
-   * call.
+   * The method may add only a part of the chunk, just enough to complete an earlier frame. In that case, call
+   * {@link nextFrame} until it returns false, and then call this method again with the rest.
    */
   accept(chunk: Uint8Array<ArrayBuffer>, from = 0): number {
     const held = this.#to - this.#from;
@@ -99,13 +95,13 @@ export class ReceiveBuffer {
   }
 
   /**
-   * Stops using the current network chunk. Normally, copies the chunk's unhandled bytes to the connection's reusable
-   * buffer and returns false. The caller may then free the chunk.
+   * Stops using the current network chunk, by copying its unhandled bytes to the connection's reusable buffer. Returns
+   * false if the caller may free the chunk, which is the normal case.
    *
-   * `isHeldBack` means that reading from the socket is paused. It has two effects:
+   * Set `isHeldBack` if reading from the socket is paused. This has two effects:
    * - No space is allocated for the missing part of an incomplete frame.
-   * - If more than half of the chunk is unhandled, nothing is copied. The chunk becomes the reusable buffer, and the
-   *   method returns true. The caller must not free the chunk.
+   * - If more than half of the chunk is unhandled, the chunk itself becomes the reusable buffer. The method then
+   *   returns true, and the caller must not free the chunk.
    */
   leaveChunk(isHeldBack = false): boolean {
     if (this.#own === null) return false;
@@ -128,8 +124,8 @@ export class ReceiveBuffer {
   }
 
   /**
-   * Returns the buffer to keep for later reuse. That is normally the current buffer. An oversized buffer goes back to
-   * the pool instead, and the result is empty.
+   * Returns the current buffer, to be kept for later reuse. If the buffer is too large to keep, releases it to the pool
+   * and returns an empty array.
    */
   #spare(): Uint8Array<ArrayBuffer> {
     if (this.bytes.length <= NORMAL_BYTES) return this.bytes;

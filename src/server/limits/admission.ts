@@ -1,9 +1,9 @@
 /**
  * Decides which connections a server accepts after it has reached its connection limits.
  *
- * Other brokers must still be able to connect, or their replicas would fall out of sync. But the server learns only
- * from the first request whether a connection comes from a broker. So it accepts a few extra connections, and closes
- * each one that turns out not to be from a broker.
+ * Other brokers must still be able to connect, or their replicas would fall out of sync. But only the first request
+ * shows whether a connection comes from a broker. So the server accepts a few extra connections, and closes those that
+ * turn out to be from clients.
  */
 
 import type { ByteReader } from "../../core/bytes/bytes.ts";

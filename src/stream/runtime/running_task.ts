@@ -10,8 +10,8 @@ import type { LocalState } from "./state/local_state.ts";
 import type { TableFill } from "./state/table_fill.ts";
 
 /**
- * How long a task waits for a source that has records on the broker but none fetched yet (`max.task.idle.ms`). After
- * this time, the task continues with its other sources.
+ * If a source has records that are not fetched yet, a task waits this long for them (`max.task.idle.ms`). Then the task
+ * continues with its other sources.
  */
 const MAX_WAIT_MS = 500;
 /**
@@ -41,8 +41,8 @@ export interface Stall {
   /** A human-readable description of the records that the program was busy with. */
   readonly records: string;
   /**
-   * Identifies the stalled records. It stays the same when the records are retried, so that repeated stalls can be
-   * counted.
+   * Identifies the records that the program was busy with. A retry of the same records gives the same id, so the caller
+   * can count how often they block the task.
    */
   readonly id: string;
 }
@@ -111,7 +111,7 @@ export class RunningTask {
         last = input;
         count++;
         busy = this.#busy();
-        // Leaves the loop to check the clock, because the asynchronous step may have taken long.
+        // This record was processed asynchronously, which may have taken a long time. So the clock is checked now.
         if (pending !== undefined) break;
       }
       nowMs = this.#clock.monotonicMs();
@@ -161,8 +161,9 @@ export class RunningTask {
   }
 
   /**
-   * Returns the offsets to commit. They may be committed only after all of the task's output is stored. Each offset's
-   * metadata holds the task's saved timestamps (`marks`), such as the stream time.
+   * Returns the offsets to commit. Commit them only after all of the task's output is stored.
+   *
+   * The metadata of each offset holds timestamps that the task needs after a restart, such as its stream time.
    */
   offsets(): OffsetToCommit[] {
     const { marks: metadata } = this.task;

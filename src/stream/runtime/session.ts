@@ -84,8 +84,8 @@ export interface SessionParts {
 
 export class Session {
   /**
-   * Set when the session fails, if the user's program had blocked a task for so long that this may have caused a
-   * timeout. Otherwise null.
+   * If the session has failed, and the likely cause is a timeout while the user's program blocked a task, this
+   * describes the blocking. Otherwise null.
    */
   stall: Stall | null = null;
   readonly #parts: SessionParts;
@@ -301,9 +301,10 @@ export class Session {
   }
 
   /**
-   * Handles a failed record of a global table. Throws if no dead-letter topic is configured. Otherwise, logs and skips
-   * the record. The record is not written to the dead-letter topic, because every instance would write it again at
-   * every start.
+   * Handles a record of a global table that could not be processed. If a dead-letter topic is configured, logs the
+   * error and skips the record. Otherwise throws.
+   *
+   * The record is not written to the dead-letter topic, because every instance would write it again at every start.
    */
   #onGlobalFailure(failure: RecordFailure): void {
     if (this.#options.deadLetterTopic === null) throw failure;
@@ -376,8 +377,9 @@ export class Session {
   }
 
   /**
-   * Commits before tasks are revoked, and returns whether the commit succeeded. While the session is closing, a failed
-   * commit is only logged, because another instance will repeat the uncommitted work.
+   * Commits before tasks are revoked, and returns whether the commit succeeded.
+   *
+   * During shutdown, a failed commit is logged instead of thrown. Another instance will repeat the uncommitted work.
    */
   async #commitLast(): Promise<boolean> {
     try {
@@ -422,8 +424,8 @@ export class Session {
   }
 
   /**
-   * Periodically reads the committed progress of tasks from the cluster, so that stream time can advance. While these
-   * requests fail, stream time does not advance.
+   * Periodically asks the cluster how far the tasks have committed. Stream time depends on this progress, so it does
+   * not advance while these requests fail.
    */
   #followTime(): void {
     if (this.#isOver) return;

@@ -87,8 +87,8 @@ export class Tasks {
         this.#checkNew(subtopology, partition);
         const inputs = await this.#inputsOf(ofTask);
         for (const input of inputs) input.leaderEpoch = committed.get(keyOf(input))?.leaderEpoch ?? -1;
-        // Takes the task's saved timestamps from the metadata of its committed offsets. All source partitions have the
-        // same metadata, except that a newly added source has none.
+        // The task's saved timestamps are in the metadata of its committed offsets. Any source partition will do,
+        // because all have the same metadata. Only a newly added source has none.
         const marks = inputs.map((input) => committed.get(keyOf(input))?.metadata).find((text) => text);
         this.#start({ subtopology, partition, inputs, marks: marks ?? "" });
       }
@@ -111,8 +111,8 @@ export class Tasks {
     const gone = this.#readersOf(revoked);
     for (const { name, inputs } of gone) {
       const isWhole = inputs.every(({ topic, partition }) => revoked.get(topic)?.includes(partition));
-      // A task must be removed with all its partitions. Otherwise nothing would process the records of its remaining
-      // topics.
+      // Throws if only some of a task's partitions are revoked. The task must be closed, and nothing would then process
+      // the records of its other partitions.
       if (!isWhole) throw changedTask(name, "one of its topics was deleted");
     }
     for (const running of gone) {
@@ -125,8 +125,8 @@ export class Tasks {
         standbys.keep(running.name, running.local);
       }
     }
-    // Calls `onTasks` only if tasks were removed. Any call marks the program as running, which would be wrong if it
-    // never started a task.
+    // `onTasks` is called only if tasks were removed, because it also marks the program as running. That would be wrong
+    // for a program that has never started a task.
     if (gone.length > 0) this.#tell();
   }
 

@@ -15,16 +15,17 @@ export function asJson(key: unknown): unknown {
 
 export class KeyForm {
   /**
-   * Whether the properties of a key object are sorted by name. This must stay false for an application that has already
-   * run without sorting. Sorting would change the bytes of its keys, and existing rows would then be in the wrong
-   * partitions.
+   * Whether the properties of a key object are sorted by name.
+   *
+   * An application that has already run without sorting must keep it off. Sorting would change the bytes of the keys,
+   * so they would map to other partitions than their existing rows.
    */
   isSorted = true;
   /** Called once, when sorting is off and the properties of a key have appeared in two different orders. */
   onTwoOrders: (key: string) => void = () => {};
   /**
-   * For each set of property names, the order in which they first appeared in a key. The map's keys are the sorted
-   * names. Null once a different order was found, because the check then stops.
+   * Maps a sorted list of property names to the order in which they were first seen in a key. Becomes null when a
+   * second order is detected, which ends the check.
    */
   #orders: Map<string, string> | null = new Map();
 

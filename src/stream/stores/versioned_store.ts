@@ -1,6 +1,6 @@
 /**
- * A table that keeps the earlier values of its rows (KIP-889). A late change is inserted into the row's history at its
- * timestamp. A change that is older than the retained history is not stored.
+ * A table that keeps the earlier values of its rows (KIP-889). An out-of-order change is inserted into the row's
+ * history according to its timestamp. A change that is older than the retained history is dropped.
  */
 
 import { bytesOfHeld, type Held, type Timed, ValueCodec } from "./rows/cell.ts";
@@ -32,8 +32,8 @@ interface Version {
 }
 
 /**
- * A special value of a cell's `timestamp` that marks the version as a removal. The field is otherwise unused here,
- * because the version's time is part of its row id.
+ * Marks a version as a removal, when it is stored in the `timestamp` field of the version's entry. That field is free
+ * for this purpose, because the real timestamp is part of the entry's id.
  */
 const REMOVAL = -1;
 
@@ -71,8 +71,7 @@ export class VersionedStore<K, V> implements Store {
   get(key: K, asOfMs = Infinity): Timed<V> | null {
     const keyId = this.keys.idOf(key);
     let [version] = this.#until(keyId, Infinity);
-    // `asOfMs` is checked against the history retention only if the latest version is too new. The latest version
-    // itself never expires.
+    // The latest version never expires. The history retention applies only when `asOfMs` asks for an older version.
     if (version !== undefined && version.timestamp > asOfMs) {
       if (asOfMs < Math.max(0, this.#earliestMs)) return null;
       [version] = this.#until(keyId, asOfMs);
@@ -90,8 +89,8 @@ export class VersionedStore<K, V> implements Store {
     if (!this.#set(keyId, held, timestamp)) return "expired";
     this.#log(keyId, { held, timestamp });
     if (last === undefined || last.timestamp <= timestamp) return "latest";
-    // The value just written is older than the key's latest value. Compaction keeps only the last record of each key in
-    // the changelog, so the latest value is written again to be that last record.
+    // The value just logged is older than the key's latest value. Compaction keeps only the last changelog record of
+    // each key, so the latest value must be logged again.
     this.#log(keyId, last);
     return "late";
   }
@@ -105,8 +104,8 @@ export class VersionedStore<K, V> implements Store {
   }
 
   /**
-   * Writes a version to the changelog immediately. Other stores write only the last change of a key before each commit,
-   * but this changelog needs every version.
+   * Writes a version to the changelog immediately, because the changelog must contain every version. Other stores wait
+   * for the commit, and write only the last change of each key.
    */
   #log(keyId: string, { held, timestamp }: Omit<Version, "id">): void {
     this.#parts.changed(bytesOfId(keyId), held === null ? null : bytesOfHeld(held), timestamp);

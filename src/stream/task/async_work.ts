@@ -6,9 +6,7 @@ export class AsyncWork {
   #openCount = 0;
   #wake = Promise.withResolvers<void>();
   #finishedCount = 0;
-  /**
-   * The value of `#finishedCount` at the last call of {@link isStuck}; -1 if no record was in progress at that call.
-   */
+  /** The value that `#finishedCount` had when {@link isStuck} was last called; -1 if no record was in progress then. */
   #finishedBefore = -1;
 
   /** The timers that enforce the timeouts of the running asynchronous steps. */

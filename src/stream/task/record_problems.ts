@@ -36,8 +36,9 @@ export function lossCheckOf(serde: AnySerde): LossCheck | null {
 const isDigit = (byte: number | undefined) => byte !== undefined && byte >= 0x30 && byte <= 0x39;
 
 /**
- * Whether `bytes` contain an integer of at least 16 digits. Fractions and quoted digits do not count. For speed, the
- * search looks only at every 16th byte, which cannot miss a run of 16 digits.
+ * Whether `bytes` contain an integer of at least 16 digits. Fractions and quoted digits do not count.
+ *
+ * For speed, the search tests only every 16th byte. Any 16 consecutive digits include one of these bytes.
  */
 function hasLongDigits(bytes: Uint8Array): boolean {
   for (let at = LONG_DIGITS - 1; at < bytes.length; at += LONG_DIGITS) {

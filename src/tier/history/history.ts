@@ -3,11 +3,11 @@
  * restored copy have the same id.
  *
  * Each time a controller becomes active, it begins a "term" with a random id. A cluster's "history" is the list of its
- * terms. A cluster owns the objects that were stored during these terms.
+ * terms. The cluster owns an object if the object was stored during one of these terms.
  *
- * Each object's name contains a version 8 UUID with these fields:
+ * The object's name shows its term. The name contains a version 8 UUID with these fields:
  * - the term (6 bytes)
- * - a fixed mark (2 bytes)
+ * - a constant marker (2 bytes)
  * - the CRC of the segment's last batch (4 bytes)
  * - random data (4 bytes)
  *

@@ -1,9 +1,11 @@
 /**
  * Compares the segments in remote storage with a local log.
- * - For a segment that was stored in the current controller term (see `store_terms.ts`), it is enough to compare
- *   offsets and leader epochs.
- * - For an older segment, the CRC of one batch is compared too. The cluster may have been restored since that segment
- *   was stored, and a restored cluster reuses leader epochs for different records.
+ *
+ * If a segment was stored under the currently active controller (see `store_terms.ts`), its offsets and leader epochs
+ * are compared.
+ *
+ * For an older segment, the CRC of one batch is compared too. The cluster may have been restored from a backup since
+ * then, and may have reused the leader epochs for different records.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -31,8 +33,10 @@ export interface Divergence {
 }
 
 /**
- * Returns the remote segments that diverge from the leader's log: their records differ, or they extend beyond the log's
- * end. `isCut` must return true for a segment whose last records were already discarded. Throws StoreError.
+ * Returns the remote segments that diverge from the leader's log. A segment diverges if its records differ, or if it
+ * extends beyond the log's end. Throws StoreError.
+ *
+ * `isCut` tells whether the last records of a segment have already been discarded.
  */
 export async function divergingSegments(
   segments: readonly SegmentEntry[],
@@ -45,16 +49,15 @@ export async function divergingSegments(
   const { log } = comparison;
   const found: Divergence[] = [];
   /**
-   * The controller terms whose remote records are known to match the log. Segments are checked newest first. Once one
-   * batch of a term has a matching CRC, the older segments of that term need no CRC check.
+   * The controller terms whose segments need no more CRC checks. Segments are checked from newest to oldest. If one
+   * batch has a matching CRC, the older segments of the same term match too.
    */
   const matching = new Set([currentTerm]);
   const overlapping = segments.filter(({ endOffset }) => endOffset > log.logStartOffset);
   for (const segment of overlapping.sort((a, b) => b.endOffset - a.endOffset)) {
     const fields = fieldsOfId(segment.id);
     const term = fields?.term ?? NO_TERM;
-    // Skips a segment that a later leader has stored. In that case this broker is no longer the leader, but does not
-    // know it yet.
+    // Skips a segment that a newer leader has stored. This broker has then lost the leadership without knowing it yet.
     if (term === currentTerm && lastEpoch(segment) > log.epochs.latestEpoch) continue;
     const from = Math.max(startOf(segment), log.logStartOffset);
     let offset = endOfSameEpochs(segment, log, from);
@@ -95,7 +98,7 @@ export async function hasSameBatch(
   segment: SegmentEntry,
   { offset, crc }: { readonly offset: number; readonly crc?: number | undefined },
 ): Promise<boolean | null> {
-  // Returns null if this part of the local log is unreadable. Waiting for its repair would deadlock, because the repair
+  // Returns null if this part of the local log is damaged. This code must not wait for the repair, because the repair
   // waits for this comparison.
   if ((log.integrity.unreadableFrom(offset)?.from ?? Infinity) <= offset) return null;
   const localCrc = crcAt(await readLocal(log, offset), offset);

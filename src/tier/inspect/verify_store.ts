@@ -1,7 +1,11 @@
 /**
- * Verifies remote storage. Each segment must match its manifest, and all batch checksums and indexes must be valid. No
- * offsets may be missing between segments, and no object may be unused. The verification only reads, so a cluster may
- * use the store meanwhile.
+ * Verifies remote storage:
+ * - Each segment must match its manifest.
+ * - All batch checksums and indexes must be valid.
+ * - No offsets may be missing between segments.
+ * - No object may be unused.
+ *
+ * The verification only reads, so it can run while a cluster uses the store.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -57,9 +61,9 @@ async function verifyPartition(partition: StoredPartition, options: VerifyStoreO
   const folder = `${topic}-${topicId}/${index}`;
   report.counts.partitions++;
   for (const [key, reason] of faults) report.damage(key, reason);
-  // Reports offset gaps, with two exceptions. Offsets of a segment whose batches are missing are skipped, because that
-  // segment is reported separately. And if any manifest is unreadable, all gaps are skipped, because that manifest's
-  // segment could fill them.
+  // Reports offset gaps, with two exceptions:
+  // - A segment whose batches are missing does not count as a gap, because it is reported separately.
+  // - If a manifest is unreadable, no gaps are reported, because its segment might fill them.
   const described = segmentsInForce(partition.withoutBatches.map((key) => segments.get(key)!), ANY_LINEAGE);
   for (
     const { from, to } of faults.size > 0 ? [] : missingIn(partition).flatMap((gap) => gapsIn(described, gap))

@@ -22,8 +22,8 @@ export const STRETCH_BYTES = 2 * 1024 * 1024;
  * The read size for a sequential reader. It is larger than the default, because a bucket has the same latency for small
  * and large reads.
  *
- * It is not larger still, because each read would then allocate a new buffer, which blocks other work. Measured:
- * copying 8 MiB took 5 ms, and copying 2 MiB took 0.15 ms.
+ * With an even larger size, each read would allocate a new buffer, which blocks other work. In a measurement, copying 8
+ * MiB took 5 ms, but copying 2 MiB took only 0.15 ms.
  */
 export const LONG_STRETCH_BYTES = 2 * STRETCH_BYTES;
 
@@ -53,8 +53,9 @@ export class StretchLoader {
   }
 
   /**
-   * Loads about `byteLength` bytes of batches, including the batch that holds `offset`. `before` is the previously
-   * loaded range that ends at `offset`, if known. Passing it saves an index look-up. Throws StoreError.
+   * Loads about `byteLength` bytes of batches, including the batch that holds `offset`. Throws StoreError.
+   *
+   * If the previous load ended at `offset`, pass its range as `before`. This saves an index look-up.
    */
   async load(offset: number, before: StretchPlace | undefined, byteLength = STRETCH_BYTES): Promise<Stretch> {
     const inForce = await this.#parts.inForce();
@@ -79,13 +80,13 @@ export class StretchLoader {
         return { bytes, ...await this.#checked(bytes, found, { position, offset }) };
       });
       position += length;
-      // A read that includes the segment's last batch covers all remaining offsets of the segment, even offsets without
-      // records.
+      // If the read includes the segment's last batch, the returned range extends to the segment's end offset. The
+      // offsets after that batch have no records.
       const isLast = position >= found.segment.sizeBytes;
       if (to <= offset && !isLast) continue;
       const place = {
-        // Starts no earlier than `found.from`. Lower offsets must be read from another, overlapping segment, which may
-        // have different records.
+        // This segment serves only the offsets from `found.from` on. Lower offsets are served by an overlapping
+        // segment, which may have different records.
         from: Math.max(found.from, Math.min(from, offset)),
         to: isLast ? found.to : to,
         segmentKey,
@@ -138,8 +139,8 @@ export class StretchLoader {
       if (batch.baseOffset >= to) break;
       const isLast = position + length + batch.sizeBytes === segment.sizeBytes;
       const fault = verifyBatch(bytes, length) ?? strangeness(batch, { segment, isLast });
-      // A corrupt batch fails the read only if it holds the requested offset. The valid batches before and after it
-      // stay readable.
+      // A corrupt batch causes an error only if it holds the requested offset. Otherwise the read stops before the
+      // batch or skips it, so that the valid batches around it stay readable.
       if (fault !== null && length > 0 && nextOffset > offset) break;
       if (fault !== null && batch.lastOffset < offset && !isLast) {
         return { from: offset, to: offset, length: length + batch.sizeBytes };
@@ -156,20 +157,20 @@ export class StretchLoader {
   /**
    * Returns the aborted transactions that have records in a loaded range, ordered by their last offset.
    *
-   * Also searches the indexes of later segments. This is needed for segments that Kafka uploaded: Kafka lists a
-   * transaction only in the segment with the abort marker. (Sluice lists a transaction in every segment that has its
-   * records.)
+   * Sluice lists a transaction in the index of every segment that has its records. Kafka lists it only in the segment
+   * that has the abort marker. Because Kafka may have uploaded the segments, the indexes of later segments are searched
+   * too.
    */
   async #abortedIn(parts: readonly SegmentInForce[], place: StretchPlace): Promise<TxnIndexEntry[]> {
     /**
-     * The transactions, keyed by the offset of their abort marker. If several segments list a transaction, the earliest
-     * segment wins, because it has the most accurate start offset.
+     * The transactions, keyed by the offset of their abort marker. If several segments list a transaction, the entry of
+     * the earliest segment is kept, because its start offset is the most accurate.
      */
     const found = new Map<number, TxnIndexEntry>();
     for await (const entry of this.#abortedFrom(parts, place)) {
       if (entry.firstOffset < place.to && !found.has(entry.lastOffset)) found.set(entry.lastOffset, entry);
-      // No later entry can matter. At this abort, the last stable offset was already past the range, so all
-      // transactions that end later also began after the range.
+      // When this transaction was aborted, the last stable offset was already past the loaded range. So all later
+      // entries describe transactions that began after the range, and the search can stop.
       if (entry.lastStableOffset >= place.to) break;
     }
     return [...found.values()].sort((one, two) => one.lastOffset - two.lastOffset);
@@ -183,8 +184,8 @@ export class StretchLoader {
     parts: readonly SegmentInForce[],
     { from, to }: StretchPlace,
   ): AsyncGenerator<TxnIndexEntry> {
-    // Reads the local log's aborted transactions now, and yields them at the end. Reading them later could miss some,
-    // because the log may delete segments during the requests to remote storage.
+    // Takes the local log's aborted transactions first, although they are yielded last. The log may delete segments
+    // while this method waits for remote storage, and their transactions would then be missed.
     const log = this.#parts.log();
     const local = abortedTransactions(log, Math.max(parts.at(-1)!.to, log.logStartOffset), { endOffset: to });
     for (const [index, part] of parts.entries()) {
@@ -210,8 +211,8 @@ function endOfRead(position: number, byteLength: number): number {
 }
 
 /**
- * Detects a batch that is valid in itself but belongs to another segment, using its offset and CRC. Returns an error
- * text for such a batch, otherwise null.
+ * Returns an error text if a batch belongs to another segment, otherwise null. Such a batch is recognized by its offset
+ * or by its CRC.
  */
 function strangeness(
   { lastOffset, crc }: BatchView,

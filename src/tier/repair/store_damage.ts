@@ -24,7 +24,7 @@ export interface StoreDamageParts extends Omit<RepairParts, "log"> {
 export interface TierState {
   readonly log: RepairParts["log"];
   readonly inForce: readonly SegmentInForce[];
-  /** The offsets that neither the store nor the disk has, although nobody has deleted them. */
+  /** The offsets that should still exist, but are neither in remote storage nor on the local disk. */
   readonly missing: readonly OffsetRange[];
 }
 
@@ -56,8 +56,9 @@ export class StoreDamage {
   }
 
   /**
-   * Chooses the segments that serve reads. `select` resolves the overlaps in a list of segments, and returns the offset
-   * range that each segment serves. A corrupt segment is left out if other segments have all its records.
+   * Chooses the segments that serve reads. A corrupt segment is left out if other segments have all its records.
+   *
+   * `select` takes segments that may overlap, and returns the offset range that each of them serves.
    */
   choose(
     segments: readonly SegmentEntry[],
@@ -135,7 +136,7 @@ export class StoreDamage {
 
   /**
    * Whether an incomplete segment is worth repairing. A segment without a manifest is usually left over from a failed
-   * upload. It is repaired only if it may contain records that are missing elsewhere.
+   * upload, so it is repaired only if it may contain records that the partition lacks.
    */
   #isNeeded(key: string, { inForce, missing }: Omit<TierState, "log">): boolean {
     const { stored } = this.#parts;

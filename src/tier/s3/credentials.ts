@@ -1,7 +1,9 @@
 /**
- * Chooses the source of the credentials for S3 and MSK, in this order: the configs, a web identity, the profile, the
- * container and the instance. The AWS provider for that source then gets the credentials. AWS's own provider chain is
- * not used. After a failure, the chain tries the next source, which may hold somebody else's credentials.
+ * Finds the credentials for S3 and MSK. The sources are, in order of precedence: the configs, a web identity, the
+ * profile, the container and the instance. Only the AWS provider of the chosen source is called.
+ *
+ * AWS's own provider chain is not used, because it tries the next source after a failure. That source may hold somebody
+ * else's credentials.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -129,8 +131,8 @@ export class CredentialFinder {
     const what = `credentials of the profile "${name}"`;
     const { tokenService, instanceEndpoint } = this.#sources;
     const usesInstance = credentialSource === "Ec2InstanceMetadata";
-    // Rejects a profile that uses the instance metadata service if that service is disabled. AWS's provider would call
-    // the service anyway, because it ignores AWS_EC2_METADATA_DISABLED for a profile's `credential_source`.
+    // Rejects a profile whose `credential_source` is the instance metadata service, if AWS_EC2_METADATA_DISABLED is
+    // set. AWS's own provider would ignore that variable and call the service.
     if (usesInstance && instanceEndpoint === null) {
       throw new StoreError(
         `${what}: credential_source=${credentialSource} cannot be used, because the EC2 instance ` +

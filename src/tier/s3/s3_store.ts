@@ -50,8 +50,8 @@ export class S3Store implements ObjectStore {
   }
 
   async #putInParts(key: string, content: ObjectContent): Promise<void> {
-    // Sends a zero-length body to force a Content-Length header, which Google Cloud Storage requires. A request without
-    // a body may lack that header.
+    // Google Cloud Storage requires a Content-Length header. Sending an empty body, instead of no body, ensures that
+    // the header is set.
     const begun = await this.#client.text({
       method: "POST",
       key,
@@ -88,9 +88,8 @@ export class S3Store implements ObjectStore {
       }
     } catch (error) {
       await this.#uploads?.abort({ key, uploadId });
-      // Turns an "unknown upload id" error into a retriable error, because a new upload can succeed. MinIO and R2
-      // forget the id as soon as the upload completes. They therefore return this error if the completion request is
-      // retried after a lost response.
+      // Makes an "unknown upload id" error retriable, because a new upload can succeed. MinIO and R2 return this error
+      // if the request that completes an upload is repeated after a lost response.
       throw error instanceof StoreError && error.isMissing ? new StoreError(error.message) : error;
     }
   }
@@ -164,7 +163,8 @@ export class S3Store implements ObjectStore {
       const [token] = elementsIn(page, "NextContinuationToken");
       const following = token ?? elementsIn(page, "NextMarker")[0];
       position = { [token === undefined ? "marker" : "continuation-token"]: following };
-      // An incomplete listing must fail, because objects that are missing from a listing count as deleted.
+      // An incomplete listing must cause an error. Otherwise the caller would assume that the unlisted objects were
+      // deleted.
       const isLast = elementsIn(page, "IsTruncated")[0] !== "true";
       if (
         !isAnswer(page, "ListBucketResult") || (!isLast && (following === undefined || following === next))

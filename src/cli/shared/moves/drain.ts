@@ -55,8 +55,8 @@ async function runningMoves(cluster: Cluster, { node, givenUp }: DrainOptions): 
 }
 
 /**
- * The maximum number of rounds in a drain. Each round moves the replicas that arrived on the broker during the previous
- * round. If replicas still arrive after the last round, something else must be assigning them to the broker.
+ * The maximum number of rounds in a drain. New replicas may be assigned to the broker during a round, and the next
+ * round moves them away. The limit ends the drain if something keeps assigning replicas to the broker.
  */
 const MAX_ROUNDS = 10;
 

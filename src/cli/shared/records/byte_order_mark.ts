@@ -8,7 +8,8 @@ import type { ByteSource } from "./lines.ts";
 
 /**
  * Wraps `source` so that it yields UTF-8 without a byte order mark. Input without a mark is passed through unchanged.
- * With `isJson`, UTF-16 is detected and converted even without a mark, because such JSON has a zero in its first two
+ *
+ * With `isJson`, UTF-16 is also converted if it has no mark. JSON in UTF-16 is recognized by a zero among its first two
  * bytes.
  */
 export function withoutMark(source: ByteSource, { isJson = false } = {}): ByteSource {

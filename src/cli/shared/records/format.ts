@@ -139,11 +139,10 @@ function jsonPrinter(show: ShowBytes): RecordPrinter {
 }
 
 /**
- * Embeds a record's value as JSON if the value is a JSON object, array, number or boolean. Any other value is printed
- * as text.
+ * Embeds a record's value as JSON if it is a JSON object, array, number or boolean. Other values are printed as text.
  *
- * JSON strings and `null` are not embedded, because `sluice produce` would read them back as different values: `"abc"`
- * would lose its quotes, and `null` would become a tombstone.
+ * JSON strings and `null` count as text, so that `sluice produce` can restore them from the output. If they were
+ * embedded, `"abc"` would lose its quotes and `null` would become a tombstone.
  */
 function embeddedJson(name: string, bytes: Uint8Array | null): object {
   const fields = jsonBytes(name, bytes);

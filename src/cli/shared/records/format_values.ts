@@ -1,6 +1,7 @@
 /**
- * Parses the values of `--format` and `-o`. `-o` normally sets the format. It also accepts a position, because that is
- * its meaning in kcat and rpk.
+ * Parses the values of `--format` and `-o`.
+ *
+ * `-o` accepts either a format or a position in the log, because kcat and rpk use `-o` for the position.
  */
 
 import { UsageError } from "../../../core/errors.ts";
@@ -31,8 +32,8 @@ function parseShort(text: string): Short {
   if (text.startsWith("e@")) return { until: parsePosition(text.slice(1)) };
   const from = positionOf(text);
   if (from !== null) return { from };
-  // A single word other than "json" or "raw" is probably a mistyped position, so it is rejected. If it were accepted as
-  // a template, the word itself would be printed for each record.
+  // Rejects a single word other than "json" or "raw", because it is probably a mistyped position. As a template, it
+  // would only print that word for each record.
   if (!/^[a-z]{2,}$/i.test(text) || text === "json" || text === "raw") return { format: text };
   throw new UsageError(
     `"${text}" is neither a format nor a position. Formats: json, raw, or a template such as %k=%v. ` +

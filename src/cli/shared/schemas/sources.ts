@@ -44,8 +44,8 @@ export async function openSchemas(
 }
 
 /**
- * Finds schemas by reading the whole topic `_schemas`. The cluster's HTTP registry is used in two cases: to register a
- * schema, and if the user may not read that topic.
+ * Finds schemas by reading the whole topic `_schemas`. If the user may not read that topic, the cluster's HTTP registry
+ * is used instead. New schemas are always registered over HTTP.
  */
 function topicSchemas(
   cluster: Cluster,
@@ -107,8 +107,8 @@ function registrySchemas(registry: RegistryClient, schemas: ParsedSchemas): Sche
       const query = `subject=${encodeURIComponent(usual)}`;
       const entry = await get<SchemaEntry>(`${path}?${query}`) ?? await get<SchemaEntry>(path);
       if (entry === null) return null;
-      // A numeric id needs a lookup of its subjects, because a record without a schema may begin with bytes that look
-      // like an id. A GUID (a string `name`) cannot match by accident, so it skips that lookup.
+      // A record without a schema may begin with bytes that look like a numeric schema id. To detect this, the subjects
+      // of a numeric id are looked up. A GUID (`name` is a string) cannot match by accident, so it needs no lookup.
       if (typeof name === "string") return await found(entry, entry.id ?? -1, [usual]);
       const subjects = await get<string[]>(`${path}/subjects?deleted=true&${query}`);
       return await found(entry, name, Array.isArray(subjects) ? subjects : []);

@@ -26,8 +26,8 @@ export interface MemberProtocol {
 }
 
 /**
- * Each protocol of a member has its own metadata. Returns the size of the smallest metadata, in bytes. This is the
- * minimum that the group must store for the member.
+ * Returns the minimum number of bytes that the group must store for a member. Each of the member's protocols has its
+ * own metadata, and the result is the size of the smallest.
  */
 export function leastBytesOf(protocols: readonly MemberProtocol[]): number {
   let least = Infinity;
@@ -91,7 +91,7 @@ export function newMember(
 
 /** The state of the initial delay of a group's first rebalance. More members may join during this delay. */
 export interface InitialRebalance {
-  /** The initial delay consists of one or more waits. This is the length of the current wait, in milliseconds. */
+  /** The length of the current wait, in milliseconds. If new members join during a wait, another wait follows. */
   delayMs: number;
   /** How much longer the initial delay may be extended for new members, in milliseconds. */
   remainingMs: number;
@@ -155,8 +155,8 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * True if all members have sent their JoinGroup request and wait for the response. A client that got a member id with
-   * MEMBER_ID_REQUIRED must also have joined with that id.
+   * True if every member has sent its JoinGroup request and is waiting for the response. False while a client has
+   * received a member id with MEMBER_ID_REQUIRED but has not joined with it yet.
    */
   get hasAllMembersJoined(): boolean {
     return this.awaitingJoinCount === this.members.size && this.pendingJoin.size === 0;

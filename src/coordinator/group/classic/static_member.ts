@@ -1,9 +1,9 @@
 /**
- * Handles a static member that has restarted and rejoins without a member id (KIP-345). The member gets a new id and
- * replaces its old entry in the group.
+ * Handles a static member that restarts and rejoins without a member id (KIP-345). The member gets a new id, which
+ * replaces its old id in the group.
  *
- * There is no rebalance if nothing changes for the other members. If the member is the leader, it is then told to skip
- * the assignment (KIP-814).
+ * If nothing changes for the other members, there is no rebalance. A restarted leader is then told not to compute an
+ * assignment (KIP-814).
  */
 
 import { assert } from "../../../core/assert.ts";
@@ -51,8 +51,8 @@ export function replaceStaticMember(shard: GroupShardState, group: ClassicGroup,
       } else persistReplacement(shard, group, change, leaderBefore);
       return;
     case "CompletingRebalance":
-      // Starts a rebalance. The leader may already be computing assignments for the old id, and the new id would get no
-      // partitions.
+      // Starts a rebalance, because the leader may already be computing assignments with the old member id. The new id
+      // would then get no partitions.
       prepareRebalance(shard, group, `static member ${replacement.memberId} rejoined`);
       return;
     case "PreparingRebalance":
@@ -65,8 +65,9 @@ export function replaceStaticMember(shard: GroupShardState, group: ClassicGroup,
 }
 
 /**
- * Whether the new member subscribes to different topics than the old member. Kafka does not compare the topics. So in
- * Kafka, an added topic is not read until the group rebalances for another reason (KAFKA-12759).
+ * Whether the member has changed its subscribed topics during its restart.
+ *
+ * Kafka lacks this check, so there an added topic is not read until the next rebalance (KAFKA-12759).
  */
 function hasOtherTopics(group: ClassicGroup, { current, replacement }: Replacement): boolean {
   if (!group.usesConsumerProtocol) return false;
@@ -108,9 +109,9 @@ function persistReplacement(
     group,
     records: [groupMetadataRecord(group, assignments)],
     onSettled: (errorCode) => {
-      // The JoinGroup request needs no response from here in two cases:
-      // - A rebalance has begun during the append. The rebalance sends the response.
-      // - The member was replaced again during the append. It has already received a fencing error.
+      // This callback must not respond to the JoinGroup request if one of these happened during the append:
+      // - A rebalance began. The rebalance will send the response.
+      // - The member was replaced again. It has already received a fencing error.
       if (group.state !== "Stable" || replacement.awaitingJoin !== waiting) return;
       if (errorCode === ErrorCode.NONE) {
         answerJoin(shard, group, replacement, () => replacedResponse(group, change, leaderBefore));
@@ -132,8 +133,9 @@ function replacedResponse(
   if (waiting.apiVersion >= SKIP_ASSIGNMENT_FROM) {
     return { ...response, skipAssignment: leads, members: leads ? joinedMembers(group) : [] };
   }
-  // This client is too old for `skipAssignment`. If it learned that it is the leader, it would compute a new
-  // assignment, which the group would ignore. So the response names the leader by its id from before the restart. A
-  // restarted leader has a new id, and therefore acts as a follower.
+  // This client is too old for `skipAssignment`, so it must not learn that it is the leader. It would compute a new
+  // assignment, which the group would ignore.
+  // The response therefore has the leader's member id from before the restart. A restarted leader does not recognize
+  // that id as its own, and acts as a follower.
   return { ...response, leader: leaderBefore, members: [] };
 }

@@ -1,7 +1,10 @@
 /**
- * Removes offsets in three cases: on request (OffsetDelete, KIP-496), when their group is deleted (DeleteGroups,
- * KIP-229), and when their topic is deleted. An offset that is still in flight is removed as if it were already in the
- * log.
+ * Removes committed offsets in three cases:
+ * - on request (OffsetDelete, KIP-496)
+ * - when their group is deleted (DeleteGroups, KIP-229)
+ * - when their topic is deleted
+ *
+ * Offsets whose commit is still in flight are removed too.
  */
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";
@@ -80,8 +83,8 @@ function deleteGroup(shard: GroupShardState, groupId: string, onDone: OnDeleted)
   const group = shard.groups.get(groupId);
   if (group === undefined || group.state === "Dead") return onDone(ErrorCode.GROUP_ID_NOT_FOUND);
   if (group.state !== "Empty") return onDone(ErrorCode.NON_EMPTY_GROUP);
-  // The caller has just deleted this share group's partition state. If there is state again, a member has joined and
-  // left since then. Returns a retriable error, so that the client repeats the whole deletion.
+  // The caller has just deleted the state of this share group's partitions. If state exists again, a member has joined
+  // and left in the meantime. The retriable error makes the client repeat the whole deletion.
   if (isOfType(group, "share") && group.stateTopics(shard.topics).length > 0) {
     return onDone(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   }
@@ -134,7 +137,8 @@ export function stepTopicsDeleted(
   const isGone = (topic: string, value: OffsetCommitValue) => {
     const goneId = topicIds.get(topic);
     if (goneId === undefined) return false;
-    // Compares topic ids, because the name may now belong to a new topic. Older commits have no topic id.
+    // Compares topic ids, because a new topic may have the deleted topic's name. If either id is missing, as in offsets
+    // of an older format, the name alone decides.
     return value.topicId === ZERO_UUID || goneId === ZERO_UUID || value.topicId === goneId;
   };
   const inFlight = recordsInFlight(shard);

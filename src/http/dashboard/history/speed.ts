@@ -14,8 +14,8 @@ export class Speed {
   #rates: ReadonlyMap<string, number> = new Map();
 
   /**
-   * Rates are averaged over the last `intervals` sampling intervals. A counter can contribute to several chart series;
-   * `totalsOf` returns their names for a counter's name.
+   * `intervals` is the number of recent sampling intervals over which rates are averaged. `totalsOf` maps a counter's
+   * name to the names of all chart series that include the counter.
    */
   constructor(intervals: number, totalsOf: (position: string) => readonly string[]) {
     this.#intervals = intervals;

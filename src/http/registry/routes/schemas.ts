@@ -21,10 +21,10 @@ import { contentOf, newerFieldsOf, tagsJson, textOf, versionJson } from "../sche
 import { matchingSubjects, pageOf } from "./subjects.ts";
 
 /**
- * Returns the schema versions that have this `id`. `subject` selects the context to search:
- * - If `subject` has no name part, its context is used.
- * - Otherwise, the id must be registered under that name. If `subject` is in the default context, all contexts are
- *   searched for the name.
+ * Returns the schema versions that have this `id`. `subject` may consist of a context, a name, or both:
+ * - Without a name, the id is looked up in the context.
+ * - With a name, the id must also be registered under that name.
+ * - With a name in the default context, all contexts are searched.
  */
 function versionsWith(state: RegistryState, id: number, subject: string): readonly StoredSchema[] {
   const { context, name } = parseSubject(subject);
@@ -56,7 +56,7 @@ async function byId(
   const { state } = await request.registry.newest();
   const found = seenIn(state);
   if (found.length > 0) return found;
-  // The id is not registered under the given subject, so look for it under any subject. Some clients send a subject
+  // The id is not registered under the given subject, so other subjects are searched too. Some clients send a subject
   // name that differs slightly from the registered name.
   const others = contextOf(subject) === DEFAULT_CONTEXT ? seen(state.byId(id)) : [];
   if (others.length === 0) throw refusals.noSchema(id);

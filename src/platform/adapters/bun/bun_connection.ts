@@ -122,7 +122,7 @@ export class BunConnection implements Connection {
   }
 
   /**
-   * Whether the caller has consumed all data that Bun has delivered. The next data can then be read directly from the
+   * True if the connection is open and has no buffered data from Bun. The next data can then be read directly from the
    * operating system.
    */
   protected get isReadUp(): boolean {

@@ -1,11 +1,11 @@
 /**
  * Runs callbacks after Deno has polled the network.
  *
- * While its event loop is busy, Deno polls only every 61 iterations. The loop is busy during long computations, and
- * while I/O results keep arriving, for example when thousands of small files are written.
+ * A busy Deno event loop polls only once in 61 iterations. The loop is busy during long computations, and while I/O
+ * results keep arriving, for example when thousands of small files are written.
  *
- * This module forces a poll by running 61 empty iterations, which takes half a millisecond. A timer is not used: it
- * would take four times as long, and arriving I/O results could still keep the loop busy.
+ * This module forces a poll by running 61 empty iterations, which takes half a millisecond. A timer would take four
+ * times as long, and would not guarantee a poll while I/O results keep arriving.
  */
 
 /** After this many iterations of the event loop, Deno has certainly polled the network. */

@@ -61,16 +61,16 @@ class ServedConnection {
       await this.#connection.secured;
       while (await this.#answerNext() && !this.#serving.isStopping());
     } catch {
-      // Either the client closed the connection or a response failed. Closing the connection is the only way to signal
-      // such a failure.
+      // The client has closed the connection, or sending a response has failed. The only way to report a failed
+      // response is to close the connection.
     } finally {
       this.close();
     }
   }
 
   close(): void {
-    // A closed connection stays in the server's list until its pending read fails. If it still looked idle, the server
-    // could close it and count it a second time.
+    // A closed connection stays in the server's list until its pending read fails. It must not look idle meanwhile, or
+    // the server could choose it again when it closes idle connections.
     this.isIdle = false;
     this.#onLeft();
     this.#connection.close();

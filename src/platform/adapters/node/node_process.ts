@@ -126,19 +126,19 @@ export function nodeProcess(): Process {
 }
 
 /**
- * Returns whether the process ignores SIGHUP, as it does under nohup(1). Call this before adding any SIGHUP listener,
- * because a listener replaces the inherited signal setting.
+ * Returns whether the process ignores SIGHUP, as it does under nohup(1). Call this before adding a SIGHUP listener,
+ * because the listener overwrites the setting that this function reads.
  */
 function ignoresHangup(): boolean {
-  // Node resets the signal settings that it inherits, so they may not reveal nohup. The environment variable `_` does:
-  // the shell sets it to the program that the shell started.
+  // Node resets inherited signal settings, so they may not show that nohup was used. But the shell sets the environment
+  // variable `_` to the program that it started, which is then nohup.
   if (/(^|\/)nohup$/.test(process.env["_"] ?? "")) return true;
   try {
     const [, mask] = /^SigIgn:\s*([0-9a-f]+)$/m.exec(fs.readFileSync("/proc/self/status", "utf8"))!;
     return (BigInt(`0x${mask}`) & 1n) === 1n;
   } catch {
-    // This system has no /proc/self/status, which exists only on Linux. So guess: nohup redirects standard output and
-    // standard error. If neither is a terminal, assume that the process runs under nohup.
+    // Only Linux has /proc/self/status. Elsewhere, this assumes nohup if neither standard output nor standard error is
+    // a terminal, because nohup redirects both.
     return !isatty(1) && !isatty(2);
   }
 }

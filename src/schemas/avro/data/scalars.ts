@@ -21,8 +21,8 @@ export function describe(type: AvroType): string {
 }
 
 /**
- * Converts a JSON value to the value that Avro stores. Returns undefined if it does not match `type`. With `isDefault`,
- * the readable forms of logical types are not accepted, because schema defaults never use them.
+ * Converts a JSON value to the value that Avro stores; undefined if it does not match `type`. A field default
+ * (`isDefault`) must give a logical type in its stored form: a date must be a number, for example, and not a text.
  */
 export function storedOf(type: ScalarType, value: unknown, isDefault = false) {
   switch (type.kind) {
@@ -61,8 +61,8 @@ export function storedOf(type: ScalarType, value: unknown, isDefault = false) {
 }
 
 /**
- * A JSON string for a decimal can be read as digits, or as one byte per character (Avro's JSON encoding). Returns both
- * values if both readings are valid and differ. Otherwise returns null.
+ * Detects an ambiguous decimal. Its JSON string can mean digits, or one byte per character (Avro's JSON encoding).
+ * Returns both values if both are valid and they differ; otherwise null.
  */
 export function bothReadings(type: ScalarType, value: unknown): readonly [string, string] | null {
   if (typeof value !== "string" || (type.kind !== "bytes" && type.kind !== "fixed")) return null;
@@ -76,7 +76,7 @@ export function bothReadings(type: ScalarType, value: unknown): readonly [string
 /** Returns the number with the fewest digits that rounds to the same 32-bit float. */
 export function shortestFloat(float: number): number {
   if (float === 0) return float;
-  // Starts at 6 digits. Shorter results are still found, because `Number` drops trailing zeros.
+  // Trying fewer than 6 digits is normally needless: `Number` drops trailing zeros, so 1.50000 becomes 1.5.
   for (let digits = Math.abs(float) < 2 ** -126 ? 1 : 6; digits < 9; digits++) {
     const short = Number(float.toPrecision(digits));
     if (Math.fround(short) === float) return short;

@@ -20,8 +20,8 @@ export interface ScramAccount {
   /** The expiry time of the credential, in Unix milliseconds. Null if it never expires. */
   readonly expiresAtMs: number | null;
   /**
-   * True for a dummy account, which is returned for an unknown user. Its own credential never allows a login. Only the
-   * {@link peer} credential can, if there is one.
+   * True for the dummy account of an unknown user. A login to this account can succeed only with the {@link peer}
+   * credential, never with `credential`.
    */
   readonly isMadeUp: boolean;
   /**

@@ -78,10 +78,11 @@ export class StateDirectory {
   }
 
   /**
-   * Opens the database of a task. If the database is still open, first waits until it is closed.
+   * Opens the database of a task. If an earlier user still has it open, waits until it is closed.
    *
-   * `problemOf` returns the reason why the content is unusable, or null if it is usable. An unusable or corrupt
-   * database is replaced by an empty one. The `close` method of the returned database never rejects.
+   * The database is replaced by an empty one if it is corrupt, or if `problemOf` returns a reason instead of null.
+   *
+   * The `close` method of the returned database never rejects.
    */
   async open(name: string, problemOf: (database: Database) => Promise<string | null>): Promise<Database> {
     const before = this.#inUse.get(name);

@@ -1,8 +1,8 @@
 /**
- * Fills a table's store from the source topic, up to the task's position in that topic.
+ * Fills a table's store by reading the source topic up to the task's current offset.
  *
- * This is needed when the changelog lacks rows that the task has already read. There are two causes:
- * - A new version of the program needs a store for a table that had no store.
+ * This is needed when the task has already read rows that are not in the store's changelog. That happens in two cases:
+ * - A new version of the program adds a store to a table that had none.
  * - An earlier release of Sluice kept the store without a changelog.
  */
 
@@ -19,9 +19,8 @@ interface FilledTable {
   readonly name: string;
   readonly input: Input;
   /**
-   * An offset in the source topic. The changelog has all table rows that come from records below this offset.
-   *
-   * The type `Mark` normally holds a time. Here its field `ms` holds the offset.
+   * `logged.ms` is an offset in the source topic, although the type `Mark` normally holds a time. The changelog
+   * contains the table rows of all records below this offset.
    */
   readonly logged: Mark;
 }
@@ -70,8 +69,8 @@ export class TableFill {
   }
 
   /**
-   * Called before a commit. Records that the changelogs are complete up to the task's current offsets. Does nothing
-   * while the stores are still being filled from their source topics.
+   * Called before a commit. Marks the changelogs as complete up to the task's current offsets, unless the stores are
+   * still being filled from their source topics.
    */
   onFlush(): void {
     if (this.#isDone) { for (const { input, logged } of this.#tables) logged.ms = input.offset; }

@@ -23,14 +23,14 @@ export interface WindowState {
 
 interface WindowForm {
   /**
-   * A window's last timestamp minus the timestamp in its store key, in milliseconds. For a fixed-size window, this is
-   * its size minus 1.
+   * The time from the timestamp in a window's store key to the last millisecond of the window. For a fixed-size window,
+   * this is the size minus 1 ms.
    */
   readonly spanMs: number;
   readonly windowOf: (key: unknown, row: TimeRow<unknown>) => Windowed<unknown>;
   /**
-   * Whether a result gets the window's end as its timestamp, as sessions do. If false, it gets the timestamp of the
-   * window's last record.
+   * If true, a result's timestamp is the end of its window, as for session windows. If false, it is the timestamp of
+   * the window's last record.
    */
   readonly isTimedByEnd: boolean;
 }

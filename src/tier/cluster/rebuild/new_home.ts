@@ -18,15 +18,16 @@ export interface NewHome {
 }
 
 /**
- * The number of producer ids that a rebuilt cluster skips. A cluster assigns fewer ids than this between two backups,
- * so no id is assigned twice.
+ * The number of producer ids that a rebuilt cluster skips. The lost cluster may have assigned ids after its last
+ * backup, but fewer than this many. So no id is assigned twice.
  */
 const SPARE_PRODUCER_IDS = 1_000_000;
 
 /**
- * Yields the metadata records of the rebuilt cluster. The nodes of the lost cluster are unregistered, but their ids
- * stay in the replica lists. A new, empty node that joins with such an id therefore takes over the old node's
- * partitions.
+ * Yields the metadata records of the rebuilt cluster.
+ *
+ * The nodes of the lost cluster are unregistered, but their ids stay in the replica lists. So a new node that joins
+ * with the id of an old node takes over that node's partitions.
  */
 export function* recordsAt(
   home: NewHome,
@@ -51,9 +52,10 @@ export function* recordsAt(
 }
 
 /**
- * Returns a partition's state in the rebuilt cluster: no leader, and this node as the only in-sync replica. This is the
- * normal state after the last replica has stopped. So the node becomes the leader, in a new epoch, as soon as it
- * starts.
+ * Returns a partition's state in the rebuilt cluster: there is no leader, and this node is the only in-sync replica.
+ *
+ * A partition has the same state after its last replica has stopped. So the normal election makes this node the leader,
+ * in a new epoch, as soon as the node starts.
  */
 function placeAt(
   { nodeId, directoryId, isAlone = false }: NewHome,

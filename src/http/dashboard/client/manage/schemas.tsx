@@ -45,8 +45,8 @@ function linesOf({ schema }: Version): string {
 }
 
 /**
- * The dialog that registers a schema. Without `latest`, the schema starts a new subject. With `latest`, the schema
- * becomes the next version of that subject, and keeps the references of `latest`.
+ * The dialog that registers a schema. If `latest` (the newest version of a subject) is given, the schema becomes the
+ * next version and keeps the same references. Otherwise it starts a new subject.
  */
 function RegisterDialog(
   { latest, onDone, onClose }: { latest?: Version; onDone: (subject: string) => void; onClose: () => void },

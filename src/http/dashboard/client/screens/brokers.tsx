@@ -85,8 +85,8 @@ function BrokerCard({ broker }: { broker: BrokerView }) {
 export function Brokers() {
   const brokers = brokerViews.value;
   const machines = new Set(brokers.map(({ host }) => host)).size;
-  // A broker without a rack is shown under its host name, but only if that grouping is useful: there must be several
-  // hosts, and at least one host with several brokers.
+  // Brokers without a rack are grouped by host name. This is done only if there are several hosts, and at least one of
+  // them has several brokers.
   const isRack = machines > 1 && machines < brokers.length;
   const racks = Map.groupBy(brokers, ({ rack, host }) => rack ?? (isRack ? host : NO_RACK));
   return (

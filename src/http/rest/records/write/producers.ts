@@ -5,8 +5,7 @@
  * of the event loop, so a thousand single-record requests cause only a few appends.
  *
  * Records with a schema id use a separate pool of producers, called lanes. A broker may need seconds to validate such a
- * record, and it responds to the requests of a connection in order. On the shared producer, one slow record would
- * therefore delay all later records.
+ * record, and all later requests on the same connection would have to wait.
  */
 
 import type { Cluster } from "../../../../client/cluster.ts";
@@ -33,7 +32,7 @@ export const MAX_RECORD_BYTES = 104_857_600;
 
 const options: Partial<ProducerOptions> = {
   lingerMs: 0,
-  // The producer collects records for the next batch while earlier batches are in flight.
+  // While two requests are in flight, the producer collects new records into the next batch.
   maxInFlight: 2,
   isShared: true,
   batchBytes: 262_144,
@@ -60,10 +59,7 @@ const MAX_LANES_OF_TOPIC = 2;
 /** A producer, and the number of HTTP requests that are using it. */
 interface Lane {
   producer: Producer | null;
-  /**
-   * The topic that this producer is currently used for. The request that takes the producer out of the idle state sets
-   * it.
-   */
+  /** The topic that this producer is currently used for. It is set when a request starts to use an idle producer. */
   topic: string;
   requests: number;
 }
@@ -74,7 +70,8 @@ export class Producers {
   readonly #open: () => Cluster;
   readonly #createsTopics: boolean;
   /**
-   * The producers for each acks setting. `plain` sends records without a schema id, and `lanes` send records with one.
+   * The producers for each acks setting: one (`plain`) for records without a schema id, and a pool (`lanes`) for
+   * records with a schema id.
    */
   readonly #byAcks = new Map(
     acksNames.map((acks) => [acks, { plain: newLane(), lanes: Array.from({ length: MAX_LANES }, newLane) }]),
@@ -127,10 +124,10 @@ function namesSchema({ key, value, headers = [] }: ProducerRecord): boolean {
 }
 
 /**
- * Chooses the producer (lane) for records with a schema id. In order of preference:
- * - an idle lane, if the topic uses fewer than `MAX_LANES_OF_TOPIC` lanes
- * - the least busy lane that the topic already uses
- * - the least busy of all lanes
+ * Chooses a producer from the pool (a "lane") for records with a schema id. In order of preference:
+ * - an idle producer, if the topic uses fewer than `MAX_LANES_OF_TOPIC` producers
+ * - the least busy producer that the topic already uses
+ * - the least busy of all producers
  */
 function laneFor(topic: string, lanes: readonly Lane[]): Lane {
   const own = lanes.filter((lane) => lane.requests > 0 && lane.topic === topic);

@@ -141,8 +141,8 @@ function* partsOf(
       const writer = writers[part].get(choice)!;
       const original = originalOf(record, part);
       if (writer instanceof Problem) {
-        // The schema cannot be used, for example because this cluster does not have it. If the client sends back a
-        // record that it has read, the record includes its original bytes, and those are stored instead.
+        // The schema is unusable, for example because this cluster does not have it. But a record that the client has
+        // read earlier may include its original bytes. These bytes can be stored without the schema.
         if (original === null) throw writer;
         continue;
       }
