@@ -49,8 +49,9 @@ const programState = struct({
 });
 
 /**
- * Combines a program's states on the live brokers (`alive`) into one state. The result is "failing" if the program
- * fails on any broker. If it fails nowhere and at least one broker runs it, the result is "running".
+ * Combines a program's states on the live brokers (`alive`) into one state:
+ * - "failing" if the program fails on any broker,
+ * - otherwise "running" if at least one broker runs the program.
  */
 export function stateOfProgram(program: Program, alive: ReadonlySet<number>): Infer<typeof programState> {
   const brokers = [...program.instances].filter(([id]) => alive.has(id)).sort(([a], [b]) => a - b)

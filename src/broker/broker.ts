@@ -76,8 +76,8 @@ export interface BrokerOptions {
   readonly features: readonly SupportedFeature[];
   readonly advertised: BrokerContext["advertised"];
   /**
-   * Validates a change of broker configs, as far as that needs access to this machine. Returns an error message, or
-   * null if the change is valid.
+   * Runs the checks on a broker config change that need access to this machine. Returns an error message, or null if
+   * the change is valid.
    */
   readonly checkConfigs?: BrokerContext["checkConfigs"];
   /** Creates the component that moves segments to remote storage; omitted without remote storage. */
@@ -114,9 +114,10 @@ export interface BrokerPresence {
 /** The timeout for connecting to another broker. */
 const CONNECT_TIMEOUT_MS = 3_000;
 /**
- * The number of attempts to connect to the controller within one broker session timeout. Several short attempts are
- * better than a long one, because the kernel retransmits a SYN with exponential back-off. A long attempt could take
- * most of the session to notice that the network has recovered.
+ * The number of attempts to connect to the controller within one broker session timeout.
+ *
+ * Several short attempts are better than one long attempt. Within one attempt, the kernel retransmits the SYN with
+ * exponential back-off, so it could take most of the session to notice that the network has recovered.
  */
 const CONNECTS_PER_SESSION = 3;
 /**
@@ -133,8 +134,8 @@ export class Broker {
   readonly #replication: Replication;
   readonly #parts = new Parts();
   /**
-   * A separate controller connection for heartbeats, because a heartbeat timeout closes the connection. On a shared
-   * connection, other requests would then be retried, and the controller might execute them twice.
+   * A separate controller connection for heartbeats. A heartbeat timeout closes the connection. If other requests
+   * shared the connection, they would be retried, and the controller might execute them twice.
    */
   readonly #heartbeats: ControllerChannel;
   #lifecycle: BrokerLifecycle | undefined;
@@ -228,8 +229,8 @@ export class Broker {
       shares.coordinator.shards,
       shares.coordinator,
       autoTopics,
-      // The order of this list matters: the components above must apply a metadata image before this entry makes it
-      // visible to requests.
+      // The order of this list matters. This entry makes a metadata image visible to requests, so it must come after
+      // the components that apply the image.
       { onMetadata: (_, image) => metadata.publish(image), stop: () => metadata.close() },
       shares,
       {
@@ -256,8 +257,8 @@ export class Broker {
         stop: () => this.#damaged.wake(),
       },
       tiering ?? {},
-      // Some logs are opened late. Such a log may have been in the middle of a move to another log directory, so
-      // opening it resumes the moves.
+      // Some logs are opened only after startup. Such a log may have an unfinished move to another log directory, so
+      // the moves are restarted whenever one of these logs is opened.
       { onLate: () => logMoves.start(), stop: () => logMoves.stop() },
       {
         // Sends a heartbeat at once if topics change while a disk is full. The heartbeat reports the full disk, so that
@@ -515,10 +516,9 @@ export class Broker {
   }
 
   /**
-   * Flushes every log that has `flush.messages=1`, so that the end offset that clients see does not move backwards
+   * Flushes every log that has `flush.messages=1`. Clients can read only the flushed records of such a log, and a
+   * killed process may have left unflushed records. Without this flush, clients could see the end offset move backwards
    * after a restart.
-   *
-   * Clients can read only the flushed records of such a log, and a killed process may have left unflushed records.
    */
   async #untilReadable(): Promise<void> {
     const flushed = [...this.#context.replicas.partitions()]

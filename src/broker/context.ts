@@ -59,13 +59,13 @@ export interface BrokerContext {
    */
   readonly isInTouch: () => boolean;
   /**
-   * The configured advertised address of each listener. If a listener has no such address, its clients get the address
-   * that they connected to. This lets containers and forwarded ports work without configuration.
+   * The advertised address that is configured for each listener. A listener without one advertises the address that the
+   * client used to connect. So containers and forwarded ports work without configuration.
    */
   readonly advertised: ReadonlyMap<string, Address>;
   /**
-   * Validates a change of broker configs, as far as that needs access to this machine. Returns an error message, or
-   * null if the change is valid.
+   * Runs the checks on a broker config change that need access to this machine. Returns an error message, or null if
+   * the change is valid.
    */
   readonly checkConfigs: (settings: ReadonlyMap<string, string>) => Promise<string | null>;
 }

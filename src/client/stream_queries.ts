@@ -132,8 +132,10 @@ function* messagesIn(fetched: FetchedRecords, prefix: string): Generator<[string
 }
 
 /**
- * Queries the instances of a stream application for committed rows. Throws {@link QueryError} on failure. The result is
- * never partial: the call also throws if a task that may have matching rows does not respond within `timeoutMs`.
+ * Queries the instances of a stream application for committed rows. Throws {@link QueryError} on failure.
+ *
+ * The result is never partial. Every task that may have matching rows must respond within `timeoutMs`, or the call
+ * throws.
  */
 export async function queryStore(
   cluster: Cluster,

@@ -40,7 +40,7 @@ export interface RowOptions {
   readonly min?: number;
   /** The largest number allowed. */
   readonly max?: number;
-  /** A number that is allowed outside of `min` and `max`, such as -1 for "unchanged". */
+  /** One extra value that is valid although it is not between `min` and `max`, such as -1 for "unchanged". */
   readonly orElse?: number;
   /** The allowed values. For a list, these are the allowed elements. */
   readonly choices?: readonly string[];
@@ -65,7 +65,7 @@ export interface RowOptions {
   readonly singleNode?: ConfigValue;
   /** How and why Sluice differs from Kafka here, in one sentence. */
   readonly differs?: string;
-  /** Kafka's default as text, set only if it differs from Sluice's default. Null means that Kafka has no default. */
+  /** Kafka's default, as text. Omitted if Kafka and Sluice have the same default. Null if Kafka has no default. */
   readonly kafkaDefault?: string | null;
   /** For a topic or group config: the name of the broker config whose value is used as the default. */
   readonly broker?: string;

@@ -202,8 +202,8 @@ function settingsProblem(
     "group": () => validateGroupSettings(after, bound),
     "client-metrics": () => validateClientMetricsSettings(after),
   }[kind]();
-  // Invalid broker configs get INVALID_REQUEST instead of INVALID_CONFIG, to match Kafka. A Kafka broker returns that
-  // code itself, before it forwards the request to the controller.
+  // An invalid broker config gets INVALID_REQUEST instead of INVALID_CONFIG, as in Kafka. In Kafka, the broker
+  // validates such a config and returns INVALID_REQUEST before the request reaches the controller.
   const isInvalidRequest = kind === "broker" || (kind === "client-metrics" && isInvalidSubscription(after));
   const errorCode = isInvalidRequest ? ErrorCode.INVALID_REQUEST : ErrorCode.INVALID_CONFIG;
   if (complaint !== null) return refuse(errorCode, complaint);
@@ -298,9 +298,10 @@ export function eligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
 }
 
 /**
- * Returns the records needed to disable eligible leader replicas (KIP-966). In a partition without a leader, the
- * eligible replicas move back into the ISR, so that one of them can still be elected. Kafka forgets these replicas
- * instead, so in Kafka such a partition never gets a leader again.
+ * Returns the records that disable eligible leader replicas (KIP-966).
+ *
+ * If a partition has no leader, its eligible replicas move back into the ISR, so that one of them can still be elected.
+ * Kafka drops these replicas instead, and the partition then never gets a leader again.
  */
 export function ineligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
   return view.changes(({ leader, isr, elr, lastKnownElr }, { id: topicId }, partitionId) => {
@@ -316,9 +317,9 @@ export function ineligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
  * Clears the eligible leader replicas (KIP-966) after min.insync.replicas has changed, because they were chosen under
  * the old value.
  *
- * Partitions without a leader are skipped. Their eligible replicas still have all committed records, and are the only
- * candidates for leader. Kafka does not skip these partitions (ClearElrRecord), so in Kafka they never get a leader
- * again.
+ * Skips partitions without a leader. In these partitions, the eligible replicas still have all committed records and
+ * are the only candidates for leader. Kafka clears these partitions too (ClearElrRecord), and they then never get a
+ * leader again.
  */
 function forgetEligible(
   { image: { topics } }: ClusterView,

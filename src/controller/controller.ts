@@ -120,8 +120,8 @@ export class Controller {
   }
 
   /**
-   * Stores the set of unreachable nodes. A node is in this set if a majority of the other nodes currently report it as
-   * unreachable.
+   * Stores the ids of the unreachable nodes. A node counts as unreachable while a majority of the other nodes report
+   * that they cannot reach it.
    */
   setUnreachable(ids: ReadonlySet<NodeId>): void {
     this.#vanished.setUnreachable(ids);

@@ -1,6 +1,8 @@
 /**
- * A seeded source of randomness that gives the same numbers on every runtime: sfc32, Chris Doty-Humphrey's small
- * fast counting generator (PractRand), which needs only 32-bit additions, shifts and exclusive ors. Not for secrets.
+ * A seeded random number generator that gives the same numbers on every runtime. Do not use it for secrets.
+ *
+ * The algorithm is sfc32, Chris Doty-Humphrey's "small fast counting" generator from PractRand. It needs only 32-bit
+ * additions, shifts and XORs.
  */
 
 import { assert } from "./assert.ts";

@@ -1,30 +1,29 @@
 /**
- * Terms tell a cluster apart from a restored copy of it. Both have the same cluster id and use the same remote storage.
+ * Controller terms distinguish a cluster from a restored copy of that cluster. Both have the same cluster id and use
+ * the same remote storage.
  *
- * Whenever a controller becomes active, it begins a new term with a random id. The list of all terms is kept in the
- * metadata, and is called the cluster's history. After a restore, the copy and the original add different terms, so
+ * Whenever a controller becomes active, it begins a new term with a random id. The metadata keeps the list of all
+ * terms, which is called the cluster's history. After a restore, the copy and the original add different terms, so
  * their histories differ.
  *
- * A term is 12 hexadecimal digits: a 5-digit sequence number and 7 random digits.
+ * A term id has 12 hexadecimal digits: a 5-digit sequence number and 7 random digits.
  */
 
 import { toHex } from "./bytes/hex.ts";
 
-/**
- * The placeholder term for a cluster whose controller does not create terms. Every cluster accepts this term as one of
- * its own.
- */
+/** The term id that is used if a cluster's controller does not create terms. This id is valid in every cluster. */
 export const NO_TERM = "000000000000";
 /**
- * The maximum number of controller terms that the metadata keeps. A cluster cannot check terms that are older than
- * these, so it assumes that they belong to its own history.
+ * The maximum number of controller terms that the metadata keeps. Older terms are dropped. A cluster cannot verify a
+ * term that old, so it assumes that the term was one of its own.
  */
 export const MAX_TERMS = 1_000;
 
 const NUMBER_DIGITS = 5;
 const MAX_NUMBER = 16 ** NUMBER_DIGITS - 1;
 /**
- * A term ends in these digits, instead of random digits, if the cluster was rebuilt from remote storage in that term.
+ * A term id normally ends in random digits. It ends in these digits if the cluster was rebuilt from remote storage
+ * during the term.
  */
 const RECOVERY = "0000000";
 

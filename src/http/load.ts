@@ -112,8 +112,8 @@ export class HttpLoad {
     };
     return new ReadableStream({
       pull: (controller) => {
-        // Reserves the memory at the first read, not when the stream is created. The response to a HEAD request is
-        // never read, so its reservation would never be released.
+        // Reserves the memory at the first read, not when the stream is created. Otherwise a HEAD request would leak
+        // its reservation, because its response is never read.
         holding ??= this.#hold(total, () => {
           drop();
           controller.error(new Error("the client did not read its response"));
@@ -150,8 +150,10 @@ export class HttpLoad {
   }
 
   /**
-   * Throws a {@link Problem} if the memory in use has reached the limit, even after stalled responses are aborted. The
-   * size of the new body or response is not counted, so it may exceed the limit.
+   * Checks the memory limit. If the limit is reached, aborts stalled responses to free memory. Throws a {@link Problem}
+   * if that is not enough.
+   *
+   * Only memory that is already in use is counted, so the next body or response may take the total above the limit.
    */
   checkMemory(): void {
     if (this.#bytes < this.#maxBytes) return;

@@ -8,11 +8,12 @@ import type { EpochEnd, KnownEpochs } from "./files/leader_epoch_cache.ts";
 /**
  * Returns the offset to which a follower must truncate its log.
  *
- * `leader` is the leader's response to the follower's last epoch. It holds the newest epoch that the leader has, up to
- * the follower's last epoch, and the end offset of that epoch.
+ * The follower has sent its last epoch to the leader, and `leader` is the response. `leader.epoch` is the leader's
+ * newest epoch that is not above the follower's epoch. `leader.endOffset` is where `leader.epoch` ends in the leader's
+ * log.
  *
- * The follower may not have `leader.epoch` in its own log. It then keeps only the records of older epochs, and fetches
- * again from there.
+ * If the follower's log lacks `leader.epoch`, the follower keeps only the records of older epochs, and fetches again
+ * from there.
  */
 export function cutOffset(
   leader: EpochEnd,

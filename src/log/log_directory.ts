@@ -49,8 +49,8 @@ const kinds = Object.keys(checkpoints) as CheckpointKind[];
 /** The label under which metrics report the time spent on checkpoint files. */
 const CHECKPOINTS = "log: checkpoint files";
 /**
- * The number of attempts to remove the marker file `.sluice_running`. The removal may follow a disk error, so the first
- * attempts may fail too.
+ * The number of attempts to remove the marker file `.sluice_running`. Several attempts are needed because the file is
+ * sometimes removed right after a disk error, when the disk may still be failing.
  */
 const REMOVAL_ATTEMPTS = 5;
 
@@ -133,8 +133,8 @@ export class LogDirectory {
   }
 
   /**
-   * Writes a checkpoint file if its content has changed. Resolves when the state at the time of the call is durable.
-   * All calls made before a write begins share that write. Throws DiskError.
+   * Writes a checkpoint file if its content has changed. Resolves when the offsets that were current at the time of the
+   * call are on disk. Calls that are waiting for the next write share that write. Throws DiskError.
    */
   writeCheckpoint(kind: CheckpointKind): Promise<void> {
     return this.#writes.get(kind)!.run();
@@ -190,8 +190,8 @@ export class LogDirectory {
    * Removes the deleted logs from the high watermark checkpoint. Call it before removing their directories. Otherwise
    * the broker would report these logs as lost after a restart.
    *
-   * If the disk is too full to rewrite the checkpoint file, the file is deleted instead. The caller can then still
-   * remove the directories to free space. Throws DiskError for other disk errors.
+   * If the disk is too full to rewrite the checkpoint file, deletes the file instead, so that the caller can still free
+   * space. Throws DiskError for other disk errors.
    */
   async forgetRemoved(): Promise<void> {
     try {
@@ -203,8 +203,8 @@ export class LogDirectory {
   }
 
   /**
-   * Marks a new log if the checkpoint files may still have entries of an earlier log with the same name. The marker is
-   * a file in the new log's directory. After a restart, it tells the broker to ignore those entries.
+   * Writes a marker file into a new log's directory if an earlier log had the same name. The checkpoint files may still
+   * hold the offsets of that earlier log. After a restart, the marker tells the broker to ignore those offsets.
    *
    * Returns true if a marker was written. Throws DiskError.
    */
@@ -222,8 +222,8 @@ export class LogDirectory {
   }
 
   /**
-   * Replaces the checkpoint entries of an earlier log that had the same name as `log`, by rewriting the checkpoint
-   * files. Throws DiskError.
+   * Rewrites the checkpoint files, so that they no longer hold the offsets of an earlier log with the same name as
+   * `log`. Throws DiskError.
    *
    * Concurrent calls share one rewrite, because thousands of logs may be created together.
    */
@@ -291,9 +291,9 @@ export class LogDirectory {
   }
 
   /**
-   * Copies the broker epoch from the clean-shutdown marker to the marker file `.sluice_running`. This process may be
-   * killed before it gets its own epoch. The copy then proves to the next process that no data was lost since the clean
-   * shutdown.
+   * Copies the broker epoch from the clean-shutdown marker to the marker file `.sluice_running`. The copy is needed if
+   * this process is killed before it gets a new epoch. It proves to the next process that no data was lost since the
+   * clean shutdown.
    */
   #handOver(epoch: number): void {
     try {

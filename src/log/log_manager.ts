@@ -31,7 +31,10 @@ import { RetentionRunner } from "./retention/retention_runner.ts";
 export interface LogManagerOptions extends LogContextOptions, StartupOptions, UpkeepIntervals {
   /** `log.dirs`; created when absent. */
   readonly directories: readonly string[];
-  /** The configured directories whose disk is missing. They are not created, and are treated as failed directories. */
+  /**
+   * The configured directories that are on a missing disk. These directories are not created, and are treated as
+   * failed.
+   */
   readonly missing?: ReadonlySet<string>;
   /** Returns true for a cordoned directory, which takes no new logs (KIP-1066). By default no directory is cordoned. */
   readonly isCordoned?: (directory: string) => boolean;
@@ -147,11 +150,11 @@ export class LogManager {
   }
 
   /**
-   * Saves the broker epoch in each directory. If this process is killed, the next process reads it as {@link
-   * previousBrokerEpoch}.
+   * Saves the broker epoch in each data directory. If this process is killed, the next process reads the epoch as
+   * {@link previousBrokerEpoch}.
    *
-   * A saved epoch also means that the directory's logs are complete, so directories whose logs still need recovery are
-   * skipped.
+   * Skips directories whose logs still need recovery. The next process takes a saved epoch as proof that the
+   * directory's logs are complete.
    */
   noteBrokerEpoch(brokerEpoch: number): void {
     this.#brokerEpoch = brokerEpoch;
@@ -172,8 +175,8 @@ export class LogManager {
         directory.writeRunningMarker(brokerEpoch);
       } catch (error) {
         if (!(error instanceof DiskError)) throw error;
-        // This error is not fatal. Without the marker file, the next process just assumes that this process may have
-        // lost data.
+        // This error is not fatal. If the marker file is missing, the next start only assumes that data may have been
+        // lost.
         this.context.report({ kind: "offline", log: error.path, message: error.message });
       }
     }
@@ -215,8 +218,8 @@ export class LogManager {
   /**
    * Returns the log of a partition, and creates the log if it is missing. Throws DiskError.
    *
-   * If the log has no topic id file yet, or lost it in a crash, the file is written in the background. The id
-   * distinguishes the log from that of a later topic with the same name.
+   * Also writes the log's topic id file in the background, if the file does not exist yet or was lost in a crash. The
+   * id distinguishes this topic from a later topic with the same name.
    */
   getOrCreate(topic: string, partition: number, options: { topicId: Uuid; config: LogConfig }): PartitionLog {
     const existing = this.get(topic, partition);
@@ -245,8 +248,8 @@ export class LogManager {
       isRepairable: true,
     });
     this.#logs.adopt(log, directory, disk);
-    // A log that is created during startup does not count as complete, because it may replace a lost log. The loss
-    // cannot always be detected: the old directory may have vanished before any checkpoint file listed it.
+    // A log that is created during startup may replace a lost log, so it is not marked as complete. Such a loss may go
+    // unnoticed, because the old directory may have vanished before any checkpoint file listed it.
     log.integrity.isEndProven = this.#hasStarted;
     if (vanished !== undefined) {
       for (const each of this.directories) each.vanished.delete(name);
@@ -255,8 +258,8 @@ export class LogManager {
       void scheduler.forLog(log, () => log.saveInventory());
     }
     this.#newTopicIds.get(directory)!.save(log);
-    // The checkpoint files may still have entries of an earlier log with this name, so they are rewritten. The yield
-    // lets logs that are created together share one write.
+    // The checkpoint files may still have entries for an earlier log with the same name, so the files are rewritten.
+    // The write waits for the next event loop iteration, so that logs created at the same time share one write.
     if (isNamesake) {
       void scheduler.forLog(log, () => this.context.timers.yield().then(() => directory.endNamesake(log)));
     }
@@ -282,8 +285,8 @@ export class LogManager {
   }
 
   /**
-   * Called at the end of startup, when every replica of this node has a log. Forgets the logs that a checkpoint file
-   * lists but that were not found on disk: this node no longer hosts those partitions.
+   * Called at the end of startup, when every replica of this node has a log. Drops the checkpoint entries of logs that
+   * were not found on disk, because this node no longer hosts those partitions.
    */
   onStarted(): void {
     this.#hasStarted = true;

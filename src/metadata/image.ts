@@ -27,7 +27,10 @@ export interface EndpointImage {
 /** A registered broker (KIP-631). */
 export interface BrokerImage {
   readonly id: NodeId;
-  /** The offset of the broker's registration record, so each registration has a different epoch. */
+  /**
+   * The broker epoch. It is the offset of the broker's registration record in the metadata log. Every registration
+   * writes a new record, and therefore gets a new epoch.
+   */
   readonly epoch: number;
   /** A random id of the broker's process. */
   readonly incarnationId: Uuid;
@@ -42,16 +45,16 @@ export interface BrokerImage {
   /** Directories that get no new replicas (KIP-1066). */
   readonly cordonedLogDirs: readonly Uuid[];
   /**
-   * The directories whose disk is nearly full. A replica in such a directory is a leader or ISR member only if no other
-   * replica is available.
+   * The directories whose disk is nearly full. The controller avoids making a replica in such a directory the leader or
+   * an ISR member, unless no other replica is available.
    */
   readonly fullLogDirs: readonly Uuid[];
   /**
-   * The epoch of the broker's previous process, if the current process proved at registration that it still has all of
-   * that process's records. Otherwise -1. Reset to -1 when the broker is unfenced.
+   * The epoch of the broker's previous process. It is set if the current process proved at registration that no records
+   * were lost in the restart. It is -1 otherwise, and after the broker is unfenced.
    *
-   * The current process may exit before it learns its own epoch. The next process then registers with this older epoch
-   * as its previous epoch, and the controller uses this field to accept it.
+   * The field is needed if the current process exits before it learns its own epoch. The next process then reports the
+   * older epoch as its previous epoch, and the controller can still recognize that epoch.
    */
   readonly inheritedEpoch: number;
   /**

@@ -23,7 +23,7 @@ export interface Neighbourhood {
 
 /**
  * Returns the highest replication factor that an internal topic can have on `brokers`. Normally this is the number of
- * brokers. If a machine runs one broker per core, the limit is the number of machines, because the brokers of one
+ * brokers. When a machine runs one broker per core, machines are counted instead of brokers, because all brokers on a
  * machine fail together.
  */
 export function replicaPlaces(brokers: readonly BrokerImage[], configs: Neighbourhood): number {

@@ -27,9 +27,11 @@ export class RemoteStorage {
   }
 
   /**
-   * The controller terms that this node has saved but the cluster metadata lacks. A term is the random id of one period
-   * in which a controller was active. It marks the objects uploaded to remote storage during that period. The broker
-   * reports these terms in its heartbeats. See {@link ClusterStore.reportedTerms}.
+   * The controller terms that this node has saved but that are missing from the cluster metadata. The broker reports
+   * them in its heartbeats. See {@link ClusterStore.reportedTerms}.
+   *
+   * A term is a random id for one period in which a controller was active. Objects uploaded to remote storage in that
+   * period carry the id.
    */
   get reportedTerms(): string[] | null {
     return this.#cluster?.reportedTerms ?? null;

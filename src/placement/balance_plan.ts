@@ -31,8 +31,8 @@ export interface BalancePartition {
   readonly topic: string;
   readonly index: number;
   /**
-   * The broker ids of the replicas, with the preferred leader first. A broker that is not in the broker list is
-   * permanently gone, so the plan replaces its replicas.
+   * The broker ids of the replicas, with the preferred leader first. If an id is missing from the list of brokers, the
+   * plan treats that broker as permanently gone and replaces the replica.
    */
   readonly replicas: readonly number[];
   /**
@@ -97,8 +97,8 @@ export function* balanceSteps(
     evacuate(state, partition, (id) => state.isLeaving(id));
     yield;
   }
-  // Alternates between two steps: spreading replicas over racks, and balancing the replica counts. Each step can make
-  // further progress possible for the other.
+  // Alternates between spreading replicas over racks and balancing the replica counts. Each of the two steps can make
+  // new moves possible for the other step.
   yield* spreadAllOut(state);
   do yield* evenReplicas(state); while ((yield* spreadAllOut(state)) || evenVolume(state));
   if (options.balanceLeaders !== false) {
@@ -200,8 +200,8 @@ function candidates(state: BalanceState, partition: PlannedPartition, from: numb
 }
 
 /**
- * Picks the best candidate. The criteria, in order, are the best spread, the emptiest broker, the fewest replicas of
- * the topic, and the broker id.
+ * Picks the best broker for a replica. The criteria, in order, are the best spread over racks and hosts, the lowest
+ * load, the fewest replicas of the topic, and the broker id.
  */
 function bestOf(all: readonly Candidate[]): Candidate | null {
   let best: Candidate | null = null;
@@ -217,7 +217,10 @@ function isBetter(one: Candidate, other: Candidate): boolean {
 
 /** Moves replicas from fuller brokers to emptier ones as long as that improves the balance. */
 function* evenReplicas(state: BalanceState): Generator<void, void> {
-  /** The pairs of brokers for which no move was found. Other moves may change that, so each pass tries them again. */
+  /**
+   * The pairs of brokers between which no replica could be moved. Later moves may make a move possible, so each pass
+   * starts with an empty set.
+   */
   const stuck = new Set<number>();
   for (let hasMoved = true; hasMoved;) {
     hasMoved = false;
@@ -239,8 +242,8 @@ function moveOne(state: BalanceState, stuck: Set<number>): boolean {
     const to = byLoad[low]!;
     for (let high = count - 1; high > low; high--) {
       const from = byLoad[high]!;
-      // Stops if a move from this broker would not improve the balance. The remaining source brokers have even less
-      // load, so they need not be tried.
+      // Stops if a move from this broker would not improve the balance. The source brokers are sorted by load, so a
+      // move from a later one would not help either.
       if (loadOf(from, from.replicas) <= loadOf(to, to.replicas + 1)) break;
       const pair = from.slot * count + to.slot;
       if (stuck.has(pair)) continue;

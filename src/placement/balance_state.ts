@@ -230,10 +230,7 @@ function hashOf({ topic, index }: BalancePartition): number {
   return Math.imul(hash ^ (hash >>> 15), 0x85ebca6b) >>> 0;
 }
 
-/**
- * The failure domains, which are racks or hosts. A broker without a rack is in the same domain as the other brokers on
- * its host.
- */
+/** Maps brokers to failure domains, which are racks or hosts. For a broker without a rack, the host is the domain. */
 class Domains {
   readonly #byName = new Map<string, number>();
   readonly #byBroker = new Map<number, number>();
@@ -261,11 +258,10 @@ class Domains {
   }
 
   /**
-   * Rates the move of one replica from the broker `from` to the broker `to`. The result says how the move changes the
-   * partition's spread over failure domains (racks or hosts): positive is worse, 0 is the same, and negative is better.
+   * Rates how moving one replica from the broker `from` to the broker `to` changes the partition's spread over failure
+   * domains (racks or hosts). Positive is worse, 0 is the same, and negative is better.
    *
-   * To be exact, take the number of replicas in each domain, and sum the squares. The result is half the change of that
-   * sum.
+   * The result is `(after - before) / 2`, where both terms are the sum of the squared replica counts of all domains.
    */
   crowding(replicas: readonly number[], from: number, to: number): number {
     const left = this.#of(from);

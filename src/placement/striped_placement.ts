@@ -102,9 +102,10 @@ function place(
   for (const kind of ["unfenced", "fenced"] as const) {
     const left = racks.map((rack) => rotated(rack[kind], Math.floor(turn / racks.length)));
     for (let round = 0; chosen.length < replicationFactor && left.some((ids) => ids.length > 0); round++) {
-      // Decides whether two replicas may share a machine. Each round takes one replica from each rack. The first round
-      // allows sharing, because using every rack is more important. Later rounds allow sharing only if no rack has an
-      // unused machine left.
+      // Each round takes one replica from each rack. `mayShare` says whether this round may put a second replica on a
+      // machine:
+      // - The first round may, because using every rack is more important.
+      // - A later round may do so only if no rack has an unused machine left.
       const mayShare = round === 0 || !left.some((ids) => ids.some(isApart));
       for (const ids of left) {
         if (ids.length === 0 || chosen.length === replicationFactor) continue;

@@ -25,7 +25,10 @@ export interface MountedFile {
 
 export interface Mount {
   exists(path: string): Promise<boolean>;
-  /** Lists the entries of a directory. Each entry needs its own request, so filtering with `isWanted` saves time. */
+  /**
+   * Lists the entries of a directory. `isWanted` filters them by name. This saves time, because each returned entry
+   * costs a separate file system call.
+   */
   list(path: string, isWanted?: (name: string) => boolean): Promise<MountEntry[]>;
   readFile(path: string): Promise<Uint8Array>;
   /**

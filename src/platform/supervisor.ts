@@ -134,8 +134,8 @@ export class Supervisor {
 }
 
 /**
- * Forwards the lines that a process prints. The returned process counts as ended only after it has exited and all its
- * lines were forwarded.
+ * Forwards the lines that a process prints, and returns a wrapper of the process. The wrapper reports the exit only
+ * after all lines have been forwarded.
  */
 export function withOutput(
   child: ChildProcess,

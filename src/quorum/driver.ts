@@ -63,8 +63,8 @@ export interface DriverListener {
   onHighWatermark(offset: Offset): void;
   onLeader(leaderId: NodeId, leaderEpoch: LeaderEpoch): void;
   /**
-   * Called when this leader has committed a record of its epoch. The node may act as the active controller once it has
-   * applied all records committed so far.
+   * Called when this leader has committed a record of its own epoch. The node must then apply all records committed so
+   * far, before it acts as the active controller.
    */
   onLeaderReady(leaderEpoch: LeaderEpoch): void;
   /** Called before the log is truncated to `endOffset`. If it throws, the log stays unchanged and the replica stops. */

@@ -83,12 +83,12 @@ export class MetadataQuorum {
   /** The callers that wait for an offset to be committed, in ascending order of offset. */
   readonly #waiters = new Deque<Waiter>();
   #leadership: Leadership = { leaderId: NO_NODE, leaderEpoch: 0 as LeaderEpoch, isActive: false };
-  /** The offset up to which this node must apply the log before it is active. */
+  /** A new leader becomes active when it has applied the log up to this offset. */
   #readyAt: { readonly leaderEpoch: LeaderEpoch; readonly offset: Offset } | null = null;
   readonly #appends: Appends;
   /**
-   * The latest committed metadata image, ignoring control batches. A control batch does not change the metadata; it
-   * only advances the image's log position.
+   * The metadata image after the last committed batch of metadata records. Control batches do not update this field,
+   * because they change only an image's log position.
    */
   #applied: MetadataImage;
   #highWatermark: Offset;
@@ -122,8 +122,8 @@ export class MetadataQuorum {
   }
 
   /**
-   * Opens the metadata log and the newest snapshot. Until {@link start} is called, the node sends nothing, and treats
-   * all records after the snapshot as uncommitted.
+   * Opens the metadata log and the newest snapshot. Until {@link start} is called, the node sends no requests, and
+   * treats all records after the snapshot as uncommitted.
    *
    * Throws:
    * - `DiskError` if the disk fails.
@@ -301,10 +301,10 @@ export class MetadataQuorum {
   }
 
   /**
-   * Sends a request to a peer. A fetch request first waits briefly until this node has applied the committed records.
+   * Sends a request to a peer. Before a fetch request, waits briefly until this node has applied the committed records.
    *
-   * The wait is needed because the fetch reports this node's high watermark. The controller takes that as proof that
-   * this node has applied the changes, and says so to the clients that made them.
+   * The wait is needed because a fetch request reports this node's high watermark. The controller assumes that this
+   * node has applied all records below that offset, and tells clients that their changes have taken effect.
    */
   #ask(effect: EffectOf<"send">): Promise<PeerResponse | null> {
     const applied = effect.request.type === "fetch" ? this.#commits.whenDelivered() : null;

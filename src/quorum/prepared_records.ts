@@ -44,8 +44,8 @@ function* prepare(
   const metadataVersion = metadataVersionOf(base);
   const delta = new MetadataDelta(base);
   const builder = new BatchBuilder({ partitionLeaderEpoch: at.epoch });
-  // Decodes the encoded records again, to get exactly the records that a replay of the log would read. The image must
-  // not depend on data that the encoding leaves out.
+  // Decodes the records that were just encoded, to get exactly what a replay of the log would read. The image must not
+  // depend on data that the encoding leaves out.
   const records: MetadataRecord[] = [];
   for (const draft of drafts) {
     const value = encodeMetadataRecord(draft, metadataVersion);

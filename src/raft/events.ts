@@ -35,8 +35,8 @@ export type RaftEvent =
   /** The last append effect failed and left nothing in the log: full disk, invalid records. */
   | { readonly type: "appendFailed" }
   /**
-   * A flush has finished. `logEnd` is the value that `Raft.logEnd` had when the flush began. The event is ignored if a
-   * truncation has removed the flushed records since then.
+   * A flush has finished. `logEnd` is the value that `Raft.logEnd` had when the flush began. Raft ignores the event if
+   * the flushed records were truncated in the meantime.
    */
   | { readonly type: "flushed"; readonly logEnd: OffsetAndEpoch }
   /** The state machine wants to append `recordCount` records as one batch. */

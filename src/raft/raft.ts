@@ -188,8 +188,8 @@ export class Raft {
       ? replica.leaderHeardMs
       : -Infinity;
     if (heardMs === Infinity) return true;
-    // When this process resumes after a pause, the messages that it reads first may be old. So the replica counts as
-    // disconnected for `#touchMs` after the pause.
+    // After this process was paused, the first messages that it reads may be old and do not prove a live connection. So
+    // the replica counts as disconnected for `#touchMs` after a pause.
     return nowMs < heardMs + this.#touchMs && nowMs >= replica.resumedMs + this.#touchMs;
   }
 
@@ -317,7 +317,8 @@ export class Raft {
     const replica = this.#replica;
     const sent = replica.peers.failed(requestId, replica.nowMs);
     if (sent === null || refused !== true) return;
-    // The leader's process seems to be gone. A pre-vote checks that the other voters agree before an election starts.
+    // If the leader refused the connection, its process has probably exited. Before an election starts, a pre-vote
+    // checks that the other voters have lost the leader too.
     const { state } = replica;
     if (state.role === "follower" && sent.to === replica.leaderId) doubtLeader(replica, state);
     if (state.role === "candidate" && sent.request.type === "vote") state.tally.recordGone(sent.to);

@@ -1,8 +1,8 @@
 /**
  * Reads and changes the header of a record batch (magic 2, KIP-98) in place, without copying the batch.
  *
- * A batch begins with its offset and length, like every Kafka log entry. The CRC covers only the bytes from the
- * attributes field on. So a leader can set the base offset and the leader epoch without computing a new CRC.
+ * A batch begins with its offset and length, like every Kafka log entry. The CRC covers only the attributes field and
+ * the bytes after it. So a leader can set the base offset and the leader epoch without computing a new CRC.
  *
  * Logs may still contain messages of magic 0 and 1, from before Kafka 0.11. This module treats such a message as a
  * batch: {@link BatchView} and {@link verifyBatch} handle it, and RecordCursor reads its records.
@@ -96,7 +96,8 @@ export interface VerifyOptions {
    * Set it for a batch from a producer, to enable additional checks. The batch must then have magic 2, offsets without
    * gaps, at least one record and a known compression type.
    *
-   * Leave it unset for a batch that is already in a log. Kafka serves any stored batch that has a correct checksum.
+   * Leave it unset for a batch that is already in a log, because Kafka serves any stored batch that has a correct
+   * checksum.
    */
   readonly fromProducer?: boolean;
   /** Set it to false to skip the checksum, for bytes that were already verified. */
@@ -140,8 +141,8 @@ function setInt64(bytes: Uint8Array, at: number, value: number): void {
 }
 
 /**
- * How many bytes to read for a batch header when `remaining` bytes are left. It may be less than a full header, because
- * an old-format message can be smaller.
+ * Returns how many bytes to read for a batch header when `remaining` bytes are left. The result may be less than a full
+ * header, because a whole old-format message can be smaller than a batch header.
  */
 export function headerBytes(remaining: number): number {
   return Math.min(BATCH_HEADER_BYTES, remaining);
@@ -290,8 +291,8 @@ export class BatchView {
   }
 
   /**
-   * The offset of the first record. For a compressed old-format message (see {@link isWrapper}), it is the offset of
-   * the last record instead.
+   * The offset of the first record. Exception: for a compressed old-format message (see {@link isWrapper}), this is the
+   * offset of the last record.
    */
   get baseOffset(): number {
     return int64(this.bytes, this.at + BASE_OFFSET_AT);
@@ -343,7 +344,7 @@ export class BatchView {
   get isTransactional(): boolean {
     return (this.attributes & TRANSACTIONAL_BIT) !== 0;
   }
-  /** True for a batch of transaction markers or KRaft control records, never given to applications. */
+  /** True for a batch of transaction markers or KRaft control records. Applications never see such a batch. */
   get isControl(): boolean {
     return (this.attributes & CONTROL_BIT) !== 0;
   }
@@ -401,8 +402,12 @@ export class BatchView {
     return this.isMessage ? 1 : int32(this.bytes, this.at + RECORDS_COUNT_AT);
   }
   /**
-   * A view of the records, compressed as the attributes specify. For an old-format wrapper, this is the compressed
-   * inner messages. For any other old-format message, it is the whole message. RecordCursor reads both.
+   * A view of the batch's records, still compressed if the batch is compressed. For an old-format message, the view
+   * holds:
+   * - the compressed inner messages, if the message is a wrapper,
+   * - otherwise the whole message.
+   *
+   * RecordCursor reads all of these forms.
    */
   get payload(): Uint8Array {
     if (this.isMessage) return this.isWrapper ? wrappedMessages(this.view) : this.view;

@@ -103,8 +103,8 @@ export type RegistryRecord =
   | { readonly type: "CLEAR_SUBJECT"; readonly subject: string | null; readonly value: object | null }
   | { readonly type: "CONTEXT"; readonly context: string; readonly value: object | null }
   /**
-   * Sluice uses a NOOP record, which Confluent's registry ignores, to store the highest schema id ever assigned in each
-   * context. This prevents the reuse of a deleted schema's id, which existing data may still refer to.
+   * A NOOP record stores the highest schema id ever assigned in each context. Confluent's registry ignores this record.
+   * Sluice uses it to avoid reusing the id of a deleted schema, because existing data may still refer to that id.
    */
   | { readonly type: "NOOP"; readonly value: { readonly maxIds: Readonly<Record<string, number>> } | null };
 
@@ -132,8 +132,8 @@ const json = (value: unknown) => encodeUtf8(JSON.stringify(value));
 export function encodeRecord(record: RegistryRecord): EncodedRecord[] {
   const encoded = { key: json(keyOf(record)), value: record.value === null ? null : json(valueOf(record)) };
   if (record.type !== "MODE") return [encoded];
-  // MODE keys once had no `prefix` field. Compaction treats the old and the new key as different keys, so a tombstone
-  // for the old key is written too.
+  // An older format of the MODE key has no `prefix` field. Compaction treats the two formats as different keys, so a
+  // tombstone for the older key is written too.
   const former = json({ keytype: record.type, subject: record.subject, magic: 0 });
   return [{ key: former, value: null }, encoded];
 }

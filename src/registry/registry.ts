@@ -60,8 +60,8 @@ const CHANGE_TIMEOUT_MS = 30_000;
  */
 const BACKOFF = { firstMs: 10, maxMs: 1_000 };
 /**
- * Limits the extra random wait of a node whose write was fenced by another node. The wait is at most this factor times
- * the duration of the failed write. It gives the other node time to finish its own write.
+ * When another node fences this node's write, this node waits for an extra random time, so that the other node can
+ * finish. The maximum wait is this factor times the duration of the failed write.
  */
 const TURNS_TO_WAIT = 4;
 
@@ -121,8 +121,8 @@ export class Registry {
 
   /** Applies a change exactly once, after all earlier changes by other nodes. Throws {@link RegistryError}. */
   async change<T>(decide: Decide<T>): Promise<T> {
-    // First evaluates the change without fencing the other nodes. Most clients register a schema that already exists,
-    // and then nothing needs to be written.
+    // A write fences the other nodes, so the change is first evaluated without writing. Usually a client registers a
+    // schema that already exists, and no write is needed.
     const { records, result } = await decide(await this.newest());
     if (records.length === 0) return result;
     const changing = this.#changes.then(() => this.#change(decide));

@@ -101,8 +101,8 @@ function callHandler(body: unknown, called: Called): unknown {
   try {
     let result = handle(body, context);
     if (isSteps(result)) {
-      // With `overlap` "same", the connection's next request waits until this generator has finished. If the generator
-      // returns a promise, the next request does not wait for that promise.
+      // With `overlap: "same"`, the connection starts its next request only after this generator has finished. The
+      // generator's result may be a promise, which can still be pending at that time.
       result = overlap === "same"
         ? runWithRequest(result, called)
         : runSteps(result, { loop, what: api.name });
@@ -116,8 +116,8 @@ function callHandler(body: unknown, called: Called): unknown {
 }
 
 /**
- * Runs steps that read the request's bytes from the receive buffer. The connection starts no other request until the
- * steps end.
+ * Runs a generator that still reads the request from the connection's receive buffer. The connection does not start its
+ * next request until the generator has finished.
  */
 function runWithRequest(steps: Steps<unknown>, { handler, context: { connection }, loop }: Called): unknown {
   return runSteps(steps, { loop, what: handler.api.name, hold: () => connection.keepRequest?.() });

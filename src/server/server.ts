@@ -271,8 +271,8 @@ export class Server {
   }
 
   /**
-   * Handles a connection that exceeds the connection limits. The connection stays open only if its first request
-   * arrives soon and comes from a broker.
+   * Handles a connection that exceeds the connection limits. Such a connection is allowed only for a broker. It is
+   * closed unless its first request arrives soon and comes from a broker.
    */
   #onlyBroker(
     stream: Connection,

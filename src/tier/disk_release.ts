@@ -1,7 +1,8 @@
 /**
- * Deletes local segments that have exceeded the local retention. First checks that remote storage still has each
- * segment. The remote copy may have disappeared since the last listing, and the local segment would then be the only
- * copy.
+ * Deletes local segments that have exceeded the local retention.
+ *
+ * Before a segment is deleted, a request confirms that remote storage still has it. The remote copy may have
+ * disappeared since the last listing, and the local segment would then be the only copy.
  */
 
 import type { Logger } from "../core/logger.ts";

@@ -41,8 +41,7 @@ import type { TierTimes } from "./tier_times.ts";
 import { TieredReads } from "./read/tiered_reads.ts";
 
 /**
- * While a partition uploads a backlog of segments, the object that summarizes its manifests is updated at this
- * interval.
+ * How often a partition's summary object (its list of segments) is rewritten while a backlog of segments is uploaded.
  */
 const SUMMARY_INTERVAL_MS = 5_000;
 
@@ -72,8 +71,10 @@ export interface TierOwner {
   /** Whether this broker is certain that it still leads the partition. */
   readonly isLeader: () => boolean;
   /**
-   * Whether remote storage was turned on while this broker led the partition. If so, the partition begins at the local
-   * log start offset. Earlier records in the store are ignored, and earlier offsets do not count as lost.
+   * Whether remote storage was enabled while this broker was the leader. If true:
+   * - The partition begins at the local log start offset.
+   * - Earlier records in remote storage are ignored.
+   * - Missing earlier offsets do not count as lost.
    */
   readonly isNew: boolean;
   /**
@@ -106,8 +107,8 @@ export class PartitionTier {
   readonly #schedule: ListingSchedule;
   readonly #release: DiskRelease;
   /**
-   * The log end offset at the time when this broker became leader. Set to Infinity once {@link #reconcile} has compared
-   * the log with the store.
+   * The log end offset when this broker became the leader. It changes to Infinity after {@link #reconcile} has compared
+   * the log with remote storage.
    */
   #ledFrom: number;
   /**
@@ -192,8 +193,8 @@ export class PartitionTier {
   }
 
   /**
-   * Whether the store has been compared with the local log, and the differences have been resolved. Until then, the
-   * log's `copiedTo` does not show which records are uploaded.
+   * Whether remote storage has been compared with the local log, and the differences have been resolved. Before that,
+   * the log's `copiedTo` offset is unreliable.
    */
   get isReconciled(): boolean {
     return this.#isReconciled;
@@ -268,13 +269,13 @@ export class PartitionTier {
   }
 
   /**
-   * The lost offset ranges. A range is lost if it is neither in the store nor on the disk, and no deletion was
-   * recorded. This includes ranges before the first stored record.
+   * The offset ranges that are lost: they are neither in remote storage nor on the disk, and were not deleted on
+   * purpose. A lost range may lie before the first record in remote storage.
    */
   get missing(): OffsetRange[] {
     const [first] = this.#inForce;
-    // If Apache Kafka uploaded the first segment, the offsets before it do not count as lost. Kafka leaves no marker in
-    // the store when it deletes records, so a deletion looks the same as a loss.
+    // If Apache Kafka uploaded the first segment, earlier offsets do not count as lost. Kafka does not record deletions
+    // in remote storage, so deleted records cannot be told apart from lost records.
     const isOfKafka = first !== undefined && fieldsOfId(first.segment.id) === null;
     if (!this.#isLoaded || isOfKafka || this.#context.isFollowing) return this.#gaps;
     return gapsIn(this.#inForce, { from: this.#start, to: this.#owner.log.logStartOffset });
@@ -285,8 +286,8 @@ export class PartitionTier {
   }
 
   /**
-   * The end offset of the stored records, as this leader last saw it. It is -1 if this leader has seen no stored
-   * records. The value is kept even after all segments are removed.
+   * The end offset of the records in remote storage, as last seen by this leader; -1 if this leader has seen none.
+   * Removing all segments does not reset the value.
    */
   get endOffset(): number {
     return this.#endOffset;
@@ -337,14 +338,14 @@ export class PartitionTier {
     const { log, isLeader } = this.#owner;
     if (!isLeader()) return;
     await this.#whenReconciled();
-    // Uploads only up to the current log end offset. Newer records wait for the next round, so that a busy partition
-    // does not starve the others.
+    // Uploads only the records that exist now. Newer records wait for the next run, so that a busy partition does not
+    // starve other partitions.
     const { logEndOffset } = log;
     try {
       await this.expire();
       await this.#repair();
-      // Orphans are objects that belong to no complete segment. They are kept while any records are missing or not
-      // uploaded yet, because an orphan may hold the only remote copy of those records.
+      // An orphan is an object that is not part of a complete segment. Orphans are kept as long as any records are
+      // missing or not yet uploaded, because an orphan may be the only remote copy of these records.
       const keepsOrphans = this.missing.length > 0 || uncopiedSegments(log).length > 0;
       await this.#stored.removeNeedless({ keepsOrphans });
     } finally {
@@ -424,8 +425,8 @@ export class PartitionTier {
       throw new StoreError(`this broker may no longer be the leader of ${this.#name}`);
     }
     await discardDiverging(this.#parts);
-    // After an unclean election, the start offset in the store may be beyond this leader's log end. It must then be
-    // lowered. Otherwise new records would lie below the start offset and count as deleted.
+    // Lowers the start offset in remote storage if it is beyond this leader's log end, which can happen after an
+    // unclean election. Otherwise new records would lie below the start offset and count as deleted.
     if (this.#stored.start > this.#ledFrom) await this.#stored.lowerStart(this.#ledFrom);
     this.#ledFrom = Infinity;
     await this.#stored.raiseStart(this.#givenUpTo);
@@ -435,8 +436,8 @@ export class PartitionTier {
   }
 
   /**
-   * Throws if the partition's oldest segments may exist in the store without being listed yet. A store may list new
-   * segments with a delay. Until that delay has passed, a read must fail instead of reporting those records as deleted.
+   * Throws if the last listing of remote storage may have missed the partition's oldest segments. New objects can
+   * appear in listings with a delay. During that delay, a read must fail instead of reporting the records as deleted.
    */
   #requireWhole(): void {
     const { firstOffset, isFirstOffsetCertain } = this.#stored;
@@ -474,8 +475,8 @@ export class PartitionTier {
   async copyNext(): Promise<boolean> {
     const { log } = this.#owner;
     if (!this.#isReconciled) return false;
-    // First updates which offsets count as uploaded. Since the last update, the log may have moved to another
-    // directory, or its start offset may have advanced.
+    // Recomputes which offsets are already uploaded. The previous result may be stale, because the log may have moved
+    // to another directory, or its start offset may have advanced.
     this.#use();
     const copied = await copyNextSegment(log, this.#parts);
     if (copied === null || this.#isClosed) return false;
@@ -483,7 +484,8 @@ export class PartitionTier {
     this.#copies.copiedBytes += copied.sizeBytes;
     this.#stored.add(copied);
     this.#use();
-    // Throws unless the upload has advanced `copiedTo`. Otherwise the same segment would be uploaded endlessly.
+    // The upload must have advanced `copiedTo`. If it has not, this method throws, so that the same segment is not
+    // uploaded again and again.
     if (log.copiedTo >= copied.endOffset || log.isBusy || !this.#isReconciled) return true;
     throw new StoreError(
       `${this.#name}: ignored the uploaded segment that ends at offset ${copied.endOffset}, because its ` +
@@ -502,8 +504,8 @@ export class PartitionTier {
   }
 
   /**
-   * Raises the local log start offset to `offset`, but only while this broker is the leader. On a former leader, the
-   * log may have unreplicated records below `offset`. Raising the start offset would make them count as replicated.
+   * Raises the local log start offset to `offset`. Does nothing if this broker is no longer the leader: its log may
+   * then have unreplicated records below `offset`, and the new start offset would make them look replicated.
    */
   #beginLog(offset: number): void {
     const { log, isLeader } = this.#owner;
@@ -528,7 +530,8 @@ export class PartitionTier {
     if (this.missing.length === 0) return;
     await this.#whenReconciled();
     for (const range of this.missing) {
-      // Refuses to accept the loss if the batches may still exist and only their manifest has to be rebuilt.
+      // Throws if the records may still be repairable. Their batches may still exist, with only the segment's manifest
+      // missing.
       if (this.#damage.mayRepair({ inForce: this.#inForce, missing: [range] })) {
         throw new StoreError(
           `${this.#name}: the records that start at offset ${range.from} are being repaired`,
@@ -565,8 +568,8 @@ export class PartitionTier {
         const stretch = await this.reads.stretchAt(offset);
         const wanted = { timestampMs, startOffset: offset };
         const found = await recordInBatches(stretch.bytes, wanted, this.#context.platform);
-        // Returns an error if the records just before the match are lost. One of the lost records may have been the
-        // first match.
+        // Returns an error if lost records directly precede the record that was found. One of the lost records may have
+        // been the correct result.
         if (typeof found === "object" && this.#gaps.some((gap) => gap.to === found?.offset)) {
           return "storage-error";
         }
@@ -594,8 +597,8 @@ export class PartitionTier {
     // log now.
     if (this.#isClosed) return;
     const { log } = this.#owner;
-    // A read-only node skips the check that the segments' leader epochs match its own log. The segments come from
-    // another cluster, whose epochs are newer than those in this log.
+    // Normally the segments' leader epochs must match the local log. A read-only node skips this check, because its
+    // segments come from another cluster and have newer epochs than the local log.
     const lineage = this.#context.isFollowing ? ANY_LINEAGE : log;
     const select = (segments: readonly SegmentEntry[]) => segmentsInForce(segments, lineage);
     const parts = this.#damage.choose(this.#stored.all, select);

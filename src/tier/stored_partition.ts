@@ -39,7 +39,7 @@ export interface StoredPartition extends Manifests {
   /** The offset below which records were deleted on purpose, according to the `.log-start` marker objects. */
   readonly deletedTo: number;
   readonly startOffset: number;
-  /** The highest end offset that the partition is known to have reached in remote storage. The offset is exclusive. */
+  /** The highest end offset (exclusive) that this partition has had in remote storage, as far as is known. */
   readonly endOffset: number;
 }
 

@@ -28,8 +28,8 @@ export async function retainedFrom(
 /** The partition's segments: those in the store, then those that are only on the disk. */
 function* piecesOf(log: PartitionLog, stored: readonly SegmentInForce[]) {
   for (const part of stored) {
-    // Skips a stored segment if there is a gap in the store before it (`copiedTo` is where the gap begins). Its records
-    // are still on the disk, and must not be counted twice.
+    // Skips a remote segment that lies after a gap in remote storage. The gap begins at `copiedTo`. All records after
+    // that offset are still on the local disk, and the next loop counts them.
     if (part.from > log.copiedTo) continue;
     const newest = part.segment.maxTimestampMs;
     yield { to: part.to, sizeBytes: sizeOf(part), mayGo: true, newestMs: () => Promise.resolve(newest) };
@@ -43,8 +43,8 @@ function* piecesOf(log: PartitionLog, stored: readonly SegmentInForce[]) {
 }
 
 /**
- * Estimates the size in bytes of the offsets `from` to `to` in a segment. The estimate assumes that the bytes are
- * spread evenly over the segment's offsets.
+ * Estimates how many bytes the records from offset `from` to offset `to` use in a segment. Assumes that every offset of
+ * the segment uses the same number of bytes.
  */
 export function sizeOf({ segment, from, to }: SegmentInForce): number {
   return segment.sizeBytes * (to - from) / (segment.endOffset - segment.baseOffset);

@@ -156,8 +156,8 @@ export function aclsOf({ user, operations, resources, deny, host = WILDCARD }: {
       'invalid operation "any" for an ACL: it is valid only in filters; use "all" instead',
     );
   }
-  // Rejects an empty user name or an invalid host. Like Kafka, the brokers would store such an ACL, but it would never
-  // match a client.
+  // Rejects an empty user name or an invalid host. The brokers would accept such an ACL, as Kafka does, but the ACL
+  // would never match a client.
   const principal = withType(user);
   if (principal === withType("")) {
     throw new UsageError(`invalid user "${user}"; expected a name, or "*" for everybody`);

@@ -77,8 +77,8 @@ function* decisionSteps(
   const byText = new Map(resources.map((one) => [resourceText(one), one]));
   for (const text of [...byText.keys()].sort()) {
     const { resourceType, resourceName, patternType } = byText.get(text)!;
-    // The index can find ACLs only for a full resource name. So a prefix is turned into a sample name by appending
-    // `\0`. This name matches the ACLs for the prefix, but almost certainly no literal ACL.
+    // The index looks up ACLs by a full resource name, not by a prefix. So `\0` is appended to a prefix to make up a
+    // resource name. The ACLs that cover the prefix match this name, and a literal ACL almost certainly does not.
     const acls = index.about(
       resourceType,
       patternType === PatternType.PREFIXED ? `${resourceName}\0` : resourceName,
@@ -106,7 +106,7 @@ function* decisionSteps(
 
 /**
  * Maps each client host to the ACL that allows or denies `operation` from that host. The key `*` holds the default for
- * all hosts. A specific host gets its own entry only if a host-specific ACL decides its access.
+ * all hosts. Another host appears in the map only if the deciding ACL names that host.
  */
 function decisionsByHost(acls: readonly IndexedAcl[], operation: number): Map<string, Acl> {
   const general = decidingAcl(acls.filter(({ host }) => host === WILDCARD), operation);

@@ -56,8 +56,9 @@ export function parseResource(text: string): ResourceWord {
 }
 
 /**
- * Returns the resources that an ACL filter must search for. A user's name can be stored in two forms ({@link
- * storedNames}), so a user gives one resource per form. Any other resource is returned unchanged.
+ * Returns the resources that an ACL filter must search for. A user name can be stored in two forms
+ * ({@link storedNames}), so the result for a user has one resource for each form. Any other resource is returned
+ * unchanged.
  */
 export function storedResources(resource: ResourceWord): ResourceWord[] {
   const { resourceType, resourceName } = resource;

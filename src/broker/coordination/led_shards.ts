@@ -65,8 +65,8 @@ export class LedShards<Runner extends Led> implements Iterable<Runner> {
   }
 
   /**
-   * Loads or unloads a partition's shard after a role change that no metadata change announces. For example, this
-   * broker may start acting as the leader only after a log repair.
+   * Loads or unloads a partition's shard when this broker's role changes without a metadata update. For example, a
+   * broker that was already elected may start to act as the leader only after its log is repaired.
    */
   onLateRole(partition: Partition): void {
     if (partition.topic === this.topic) this.#refresh(partition.index);

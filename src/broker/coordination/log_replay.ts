@@ -11,8 +11,8 @@ import { RecordCursor } from "../../records/record.ts";
 /**
  * Calls `visit` for every batch of a log, including transaction markers. Throws if the log cannot be read.
  *
- * The replay also covers the records above the high watermark, because a new leader may not know the true high
- * watermark yet. This is safe: either these records get committed, or this broker soon stops being the leader.
+ * Records above the high watermark are replayed too, because a new leader may not know the true high watermark yet.
+ * This is safe: either these records get committed, or this broker soon stops being the leader.
  */
 export function* replayLog(log: PartitionLog, visit: (batch: BatchCursor) => void): Steps<void> {
   const endOffset = log.logEndOffset;

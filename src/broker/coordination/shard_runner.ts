@@ -101,8 +101,8 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
       // them.
       const isCommitted = this.#unloaded || await partition.replicated(endOffset);
       if (this.#unloaded) return;
-      // The loaded records were not committed, so loading is retried later. There are two possible causes: the disk has
-      // failed, or another broker has become the leader and this broker does not know it yet.
+      // Retries loading later if the loaded records could not be committed. Either the disk has failed, or this broker
+      // has lost the leadership and does not know it yet.
       if (!isCommitted) return await this.#loadLater();
       this.#loaded = true;
       this.notice({ type: "loaded" });
@@ -152,8 +152,10 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
   }
 
   /**
-   * Delivers an event to the shard. An event that arrives while another one is being processed is queued, so that
-   * appends keep their order. If the shard is unloaded, a request gets an error that redirects the client.
+   * Delivers an event to the shard. If the shard is still processing another event, the new event is queued, so that
+   * appends keep their order.
+   *
+   * If the shard is unloaded, a request gets an error that makes the client look for the new coordinator.
    */
   protected notice(event: Event | ShardNotice | Request): void {
     this.#events.push(event);
@@ -214,7 +216,7 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
   }
 
   /**
-   * Sets the shard's only timer to `deadlineMs`. Does nothing if the timer is already set to an earlier time, because
+   * Sets the shard's timer to `deadlineMs`. If the timer is already set to an earlier time, it stays unchanged, because
    * waking the shard too early is harmless.
    */
   #arm(deadlineMs: number): void {

@@ -56,8 +56,8 @@ export class DirectoryAssignments {
     for (const { after, partitions } of change.topics.values()) {
       if (after !== null) this.#addWrong(after, partitions);
     }
-    // Checks all existing replicas when a feature level changes. The new metadata version may be the first that stores
-    // each replica's log directory.
+    // Checks all existing replicas when a feature level changes. Old metadata versions do not store the log directory
+    // of a replica, so after an upgrade the directories may have to be reported for the first time.
     if (change.features) {
       for (const topic of this.#parts.image().topics.byId.values()) {
         this.#addWrong(topic, topic.partitions.keys());

@@ -1,4 +1,7 @@
-/** One round of a Fetch: reads each partition of the request once, within the request's byte limits. */
+/**
+ * Reads the partitions of a Fetch request, within the request's byte limits. One pass over all partitions is called a
+ * round.
+ */
 
 import { type Steps, waitFor } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -12,8 +15,8 @@ import { type PartitionRead, readPartition, refusedRead } from "./partition_read
 import { COPIED_BYTES, type FetchReader, readerOf } from "./readers.ts";
 
 /**
- * A request with more partitions than this counts as large, because reading them may take a millisecond. When a large
- * request wakes up from its wait, it yields to the event loop before it reads its partitions again.
+ * A request with more partitions than this counts as large, because reading them may take a millisecond. After a large
+ * request has waited for records, it yields to the event loop before it reads its partitions again.
  */
 const MANY_PARTITIONS = 32;
 
@@ -42,7 +45,7 @@ export function fetchOf(
   return { request, context, plan, reader, maxBytes, minBytes };
 }
 
-/** The result of one pass over a Fetch request, in which each partition is read once. */
+/** The result of reading all partitions of a Fetch request one time. A request that waits reads them again later. */
 export interface Round {
   readonly partitions: readonly FetchedPartition[];
   /** The result for each entry of `partitions`, in the same order. */
@@ -57,11 +60,11 @@ export interface Round {
 }
 
 /**
- * Reads the partitions of a fetch request one after another, because they share the response's byte limit. `isFirst` is
- * false if the request has waited and now reads its partitions again.
+ * Reads the partitions of a fetch request. They are read one after another, because they share the response's byte
+ * limit. `isFirst` is false when a request that has waited reads its partitions again.
  *
- * Returns the result directly if there is only one partition and its records need no loading. Otherwise returns steps
- * for the caller to run.
+ * Returns the result directly if there is only one partition and its records are available without waiting. Otherwise
+ * returns a generator that the caller must run.
  */
 export function readRound(
   broker: BrokerContext,
@@ -87,8 +90,8 @@ function* readAll(
   what: { readonly partitions: readonly FetchedPartition[]; readonly isFirst: boolean },
 ): Steps<Round> {
   const count = what.partitions.length;
-  // A waiting request reads its partitions again when an append wakes it. One append may wake many requests. So a large
-  // request yields first, and the requests do not all run in the same event loop iteration.
+  // A large request yields before it reads its partitions again after a wait. One append may wake many waiting
+  // requests, and they must not all run in the same event loop iteration.
   if (!what.isFirst && count > MANY_PARTITIONS) yield broker.platform.timers.yield();
   for (let index = 0; index < count; index++) {
     if (index > 0) yield;
@@ -123,7 +126,7 @@ function hasMore(partition: Partition | undefined, { fetchOffset }: FetchedParti
 
 /**
  * Returns whether the next fetch must read a partition again, even without new records. This is the case if `read` was
- * throttled, or if `read` contains records, an error or other news for the client.
+ * throttled, or if `read` has something to report to the client, such as records or an error.
  */
 export function isLeftOver(wanted: FetchedPartition, read: PartitionRead): boolean {
   return read.isThrottled || hasNews(wanted, read);
@@ -192,7 +195,8 @@ class RoundBuilder implements Round {
     const { plan, reader } = this.#fetch;
     const wanted = this.partitions[index]!;
     const replica = findPartition(this.#broker, plan, wanted);
-    // The topic name is empty if the fetch session stored a topic id that this broker did not know at that time.
+    // The topic name is empty if this broker did not know the topic id when the partition was added to the fetch
+    // session.
     const topic = wanted.topic === "" ? replica?.topic ?? "" : wanted.topic;
     const mayRead = !this.#broker.access.isRestricted || topic === "" || reader.mayRead(topic);
     if (!mayRead) return refusedRead(ErrorCode.TOPIC_AUTHORIZATION_FAILED, replica);
@@ -230,12 +234,13 @@ class RoundBuilder implements Round {
   }
 
   /**
-   * Tells the fetch session whether the next fetch must read this partition again. In general it must, if the partition
-   * has records beyond the fetch offset.
+   * Tells the fetch session whether the next fetch must read this partition again. Normally that is needed if the
+   * partition has records beyond the fetch offset.
    *
-   * - If a follower has received records, the partition is skipped until the follower lists it in a request again.
-   * - If a consumer has received records, the partition is read again. If the next request does not list the partition,
-   *   the consumer gets the same records again.
+   * If this response returns records, the rule depends on the client:
+   * - For a follower, the partition is skipped until the follower lists it in a request again.
+   * - For a consumer, the partition is read again. So the consumer gets the same records again, unless its next request
+   *   lists the partition.
    */
   #keepInMind(wanted: FetchedPartition, read: PartitionRead): void {
     const links = this.#fetch.plan.session?.links;

@@ -34,8 +34,8 @@ export class WaitingFetches {
   }
 
   /**
-   * Called when this replica becomes leader. If the log has records above the high watermark, their size is unknown.
-   * The size of the whole log is then used as an upper bound.
+   * Called when this replica becomes the leader. The size of the records above the high watermark is unknown at that
+   * point, so the size of the whole log is used as an upper bound.
    */
   onLeader(log: PartitionLog): void {
     if (log.highWatermark < log.logEndOffset) this.#unreadableBytes = log.sizeBytes;

@@ -1,6 +1,8 @@
 /**
- * OffsetFetch (9): returns the committed offsets of groups. Up to v7 a request has one group, from v8 several
- * (KIP-709). v7+: `requireStable` withholds the offsets of open transactions (KIP-447). v10: topics by id.
+ * OffsetFetch (9): returns the committed offsets of groups.
+ * - v7+: `requireStable` withholds the offsets of open transactions (KIP-447).
+ * - v8+: a request can name several groups instead of one (KIP-709).
+ * - v10: topics are identified by id.
  */
 
 import type { OffsetFetchGroup, OffsetFetchGroupResult } from "../../coordinator/group/types.ts";

@@ -1,6 +1,8 @@
 /**
- * EndTxn (26): commits or aborts a transaction (KIP-98). The response is sent when the decision is final; the markers
- * for the partitions follow. v5+: the next transaction has a new epoch, which the response contains (KIP-890).
+ * EndTxn (26): commits or aborts a transaction (KIP-98). The response is sent when the decision is final. The markers
+ * are written to the partitions afterwards.
+ *
+ * From v5, the response contains a new producer epoch for the next transaction (KIP-890).
  */
 
 import { EPOCH_PER_TRANSACTION } from "../../coordinator/transaction/transitions.ts";

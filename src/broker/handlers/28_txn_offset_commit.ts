@@ -1,7 +1,9 @@
 /**
- * TxnOffsetCommit (28): stores offsets of a group, which take effect when the transaction commits (KIP-98). v3+: the
- * client commits as a member of the group (KIP-447). v5+: the broker adds the group's partition to the transaction
- * (KIP-890). In earlier versions, the partition must already be in the transaction. v6+: topics by id (KIP-1319).
+ * TxnOffsetCommit (28): stores a group's offsets. They take effect when the transaction commits (KIP-98).
+ * - v3+: the client commits as a member of the group (KIP-447).
+ * - v5+: the broker adds the group's `__consumer_offsets` partition to the transaction (KIP-890). In earlier versions,
+ *   the partition must already be in the transaction.
+ * - v6+: topics are identified by id (KIP-1319).
  */
 
 import { appendErrorToResponse } from "../../coordinator/append_error.ts";
@@ -68,8 +70,9 @@ async function commit(
 
 /**
  * Verifies that the group's `__consumer_offsets` partition belongs to the transaction. Otherwise the partition would
- * never get the transaction's commit or abort marker. On success, returns the verification guard for the append, or
- * null if no guard is needed. On failure, returns an error code.
+ * never get the transaction's commit or abort marker.
+ *
+ * Returns the verification guard for the append, null if the append needs no guard, or an error code.
  */
 async function admit(
   broker: BrokerContext,

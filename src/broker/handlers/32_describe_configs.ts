@@ -1,6 +1,8 @@
 /**
- * DescribeConfigs (32): every config of a resource with its value, source, type, synonyms and documentation.
- * Resources: topics, brokers (this one by id, or "" for the cluster-wide defaults), groups and client metrics.
+ * DescribeConfigs (32): returns every config of a resource with its value, source, type, synonyms and documentation.
+ *
+ * A resource is a topic, a broker, a group or a client metrics subscription. A broker resource is either this broker's
+ * id, or "" for the cluster-wide defaults.
  */
 
 import { brokerConfigs, configsOf } from "../../metadata/image.ts";

@@ -1,6 +1,7 @@
 /**
- * DescribeShareGroupOffsets (90): the start offsets of share groups (KIP-932). v1: with the lag, which is the number of
- * unfinished offsets (KIP-1226). Both are -1 until a member has fetched from the partition.
+ * DescribeShareGroupOffsets (90): returns the start offsets of share groups (KIP-932). v1 adds the lag, which is the
+ * number of unfinished offsets (KIP-1226). The start offset and the lag are -1 until a member has fetched from the
+ * partition.
  */
 
 import type { Uuid } from "../../core/ids.ts";

@@ -24,8 +24,8 @@ export interface RemoteEnd {
   readonly startOffset: number;
   readonly highWatermark: number;
   /**
-   * The time when the record at `offset` became readable, in Unix milliseconds. For a record that already existed at the
-   * first query, returns the time of that query.
+   * The time when the record at `offset` became readable, in Unix milliseconds. If the record already existed when this
+   * broker first queried the leader, returns the time of that query.
    */
   readableSince(offset: number): number | null;
 }
@@ -135,8 +135,10 @@ export class BrokerMetrics {
   }
 
   /**
-   * Returns the local replica if its start and end offsets are the same as the leader's. A follower that is out of sync
-   * has an old end offset, and a follower of a tiered topic knows only the start of its local log.
+   * Returns the local replica if its start and end offsets can be used in place of the leader's offsets. Otherwise
+   * returns undefined, for example for:
+   * - a follower that is out of sync, because its end offset is old,
+   * - a follower of a tiered topic, because it knows only the start of its local log.
    */
   #replicaWithOffsets(topic: string, index: number): Partition | undefined {
     const { replicas, nodeId } = this.broker;
@@ -154,9 +156,9 @@ export class BrokerMetrics {
   }
 
   /**
-   * Returns the time at which a producer's transaction began in a partition. If known, this is the time when the
-   * transaction's first record became readable. Otherwise it is the producer's last record timestamp, which is less
-   * reliable.
+   * Returns the time at which a producer's transaction began in a partition. This is the time when the transaction's
+   * first record became readable. If that time is unknown, the timestamp of the producer's last record is used as an
+   * estimate.
    */
   #openSince(partition: Partition, { currentTxnFirstOffset, lastTimestampMs }: ProducerEntry): number {
     return this.#history.readableSince(partition, currentTxnFirstOffset) ?? lastTimestampMs;

@@ -37,9 +37,8 @@ export function schemaRulesOf(config: TopicConfig): SchemaRules | null {
 }
 
 /**
- * Returns the subject name strategy. `names` holds two config values: one from Confluent's config and one from
- * Redpanda's. Returns the first value that is not the default, `TopicNameStrategy`. If there is no such value, returns
- * the default.
+ * Returns the subject name strategy. `names` holds the values of two equivalent configs, Confluent's and Redpanda's.
+ * The first value other than `TopicNameStrategy` wins. The default is `TopicNameStrategy`.
  */
 function strategyOf(names: readonly string[]): SubjectNameStrategy {
   const chosen = names.map((name) => name.slice(name.lastIndexOf(".") + 1) as SubjectNameStrategy);

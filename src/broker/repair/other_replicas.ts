@@ -38,7 +38,10 @@ export interface ReplicaAnswer extends History {
   readonly id: NodeId;
   readonly logStartOffset: number;
   readonly highWatermark: number;
-  /** If the replica lacks the requested offset, this is the end of the missing range. Otherwise it is -1. */
+  /**
+   * The end of the offset range that the replica lacks, starting at the requested offset. -1 if the replica has the
+   * requested offset.
+   */
   readonly missingTo: number;
   /** Whole batches with valid checksums. */
   readonly batches: Uint8Array;
@@ -129,8 +132,8 @@ export function lastEpochOf({ epochs, logEndOffset }: History): number {
 }
 
 /**
- * Returns the offset up to which two logs are identical, or 0 if they share no record. If both logs have a record with
- * the same offset and leader epoch, they are identical up to and including that record (KIP-101).
+ * Returns the offset up to which two logs are identical, or 0 if they share no record. The rule is from KIP-101: two
+ * logs that have the same leader epoch at an offset are identical up to and including that offset.
  */
 export function commonEnd(one: History, other: History): number {
   const spans = ({ epochs, logEndOffset }: History) =>

@@ -70,8 +70,8 @@ export class Partition {
   #isPaused = false;
   #isEndCheckDue = false;
   /**
-   * An elected broker checks the other replicas for records that its own log lacks. These replicas need no further
-   * check. The list is reset when this broker is elected.
+   * The replicas whose logs were already compared with the local log. A newly elected leader makes this comparison to
+   * find records that its own log lacks. The list is reset each time this broker is elected.
    */
   #comparedWith: readonly NodeId[] = NOBODY;
   /**
@@ -142,8 +142,9 @@ export class Partition {
   }
 
   /**
-   * The log start offset that is reported to consumers. It is -1 (unknown) until the list of remote segments is loaded.
-   * It is also -1 on followers, which know only their local log.
+   * The log start offset that is reported to consumers. It is -1 (unknown) in two cases:
+   * - The list of remote segments is not loaded yet.
+   * - This broker is a follower, which knows only its local log.
    */
   get toldStartOffset(): number {
     const isKnown = this.tier?.isLoaded ?? (this.#isLeader || this.log.config.tier === null);
@@ -191,7 +192,7 @@ export class Partition {
   }
 
   /**
-   * Whether this leader is comparing its log end with the other replicas a second time. It does so when a follower
+   * Whether this leader is comparing its log with the other replicas again. The comparison is repeated when a follower
    * turns out to have records that the leader lacks.
    */
   get repeatsEndCheck(): boolean {
@@ -220,7 +221,8 @@ export class Partition {
    * controller.
    */
   update(state: PartitionImage): void {
-    // Ignores an older state. The controller's response may have delivered a newer state before the metadata log did.
+    // Ignores a state that is older than the current one. This happens when an AlterPartition response arrives before
+    // the metadata log has caught up.
     if (state.partitionEpoch < this.#state.partitionEpoch) return;
     const before = this.#state;
     this.#state = state;
@@ -286,8 +288,8 @@ export class Partition {
     this.#leading?.onAppend(this.log.logEndOffset);
     const result = this.log.append(records, options);
     if (result.error !== null || result.duplicate) return result;
-    // Marks the local log as complete, which stops the search for lost records on other replicas. Their records could
-    // no longer be added at the log end, because the new records now use those offsets.
+    // Marks the local log as complete, so that this broker stops looking for lost records on other replicas. Lost
+    // records could not be restored any more, because the new records now use their offsets.
     this.#log.integrity.isEndProven = true;
     this.fetches.onAppended(records.length);
     if (!this.log.mustFlushForAck) this.#advance();
@@ -315,7 +317,7 @@ export class Partition {
     return durable;
   }
 
-  /** Resolves with true when every replica in sync has everything below `endOffset`. */
+  /** Resolves with true when every in-sync replica has all records below `endOffset`. */
   replicated(endOffset: number): true | Promise<boolean> {
     if (this.highWatermark >= endOffset) return true;
     if (!this.#isLeader) return Promise.resolve(false);
@@ -363,8 +365,8 @@ export class Partition {
     const point = this.#point;
     if (leading.mayShrink(point) || leading.mayExpandToAny(point)) this.#context.onIsrWish(this);
     if (this.#deletions.size > 0) this.#deletions.onReached(this.lowWatermark);
-    // The high watermark also waits for followers that are about to join the ISR. Such a follower may have fallen
-    // behind again, so the high watermark may now advance.
+    // A follower that is about to join the ISR also holds back the high watermark. If that follower has fallen behind
+    // again, it no longer counts, and the high watermark can advance.
     this.#advance();
   }
 
@@ -495,8 +497,8 @@ export class Partition {
   /**
    * Handles a follower that has records beyond this leader's log end.
    *
-   * Returns true if the leader may have lost those records. The follower must then keep them for now, while the leader
-   * compares its log with the other replicas again.
+   * Returns true if this leader may have lost those records. The leader then compares its log with the other replicas
+   * again, and the follower must not truncate its log in the meantime.
    */
   onFollowerAhead(id: NodeId): boolean {
     if (this.log.integrity.isEndProven || this.#comparedWith.includes(id)) return false;
@@ -519,8 +521,8 @@ export class Partition {
     this.#alone = state.replicas.length === SINGLE_REPLICA;
     if (this.#isElected && before?.leader !== state.leader) {
       this.#isEndCheckDue = !this.#alone && !this.log.integrity.isEndProven;
-      // An unclean election accepts the loss of the records on replicas that are down. If such a replica returns with
-      // more records, the leader must not copy them. Marking all replicas as already compared prevents that.
+      // An unclean election gives up the records that exist only on offline replicas. The leader must not copy these
+      // records when such a replica comes back. So all replicas are marked as already compared with the local log.
       const isGivenUp = state.leaderRecoveryState !== 0 &&
         before?.lastKnownElr.includes(state.leader) === false;
       this.#comparedWith = isGivenUp ? state.replicas : NOBODY;
@@ -529,7 +531,7 @@ export class Partition {
     const at = { endOffset: this.log.logEndOffset, nowMs: this.#context.clock.monotonicMs() };
     if (!this.#isLeader) {
       // An elected broker may be unable to lead for a while, for example during a truncation. It keeps its
-      // `LeaderState` meanwhile, so that it does not forget a pending ISR request.
+      // `LeaderState` during that time, because the state may hold a pending ISR request.
       if (this.#isElected) this.#leading?.update(state, at);
       else this.#leading = null;
       if (!wasLeader) return;
@@ -546,8 +548,8 @@ export class Partition {
       this.#leading?.mayExpandToAny(this.#point) === true;
     if (wishes) this.#context.onIsrWish(this);
     this.#advance();
-    // Flushes the records that this new leader appended as a follower. With `flush.messages=1` they can be committed
-    // only after a flush, and there may be no later append to trigger one.
+    // A new leader flushes the records that it appended while it was a follower. With `flush.messages=1`, these records
+    // cannot be committed before a flush, and there may never be another append that triggers a flush.
     if (this.acksNeedFlush && this.log.flushedOffset < at.endOffset) void this.flushed(at.endOffset);
   }
 
@@ -591,8 +593,8 @@ export class Partition {
 
   #replicatedOffset(): number {
     if (this.#alone) return this.#localEndOffset();
-    // Does not advance the high watermark while the ISR is smaller than min.insync.replicas. If it advanced, an
-    // eligible leader replica (ELR, KIP-966) could lack committed records.
+    // The high watermark must not advance while the ISR is smaller than min.insync.replicas. Otherwise an eligible
+    // leader replica (ELR, KIP-966) could lack committed records.
     if (this.#leading === null || !this.hasEnoughInSync) return -1;
     const nowMs = this.#context.clock.monotonicMs();
     return this.#leading.replicatedOffset(this.#localEndOffset(), this.log.logEndOffset, nowMs);

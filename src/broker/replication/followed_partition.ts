@@ -100,8 +100,8 @@ export class FollowedPartition {
   }
 
   /**
-   * Applies only the leader's high watermark and log start offset from a response, and ignores its records. These two
-   * values must not be dropped, because an incremental fetch session sends each value only once.
+   * Applies the leader's high watermark and log start offset from a response whose records are ignored. An incremental
+   * fetch session sends each of these values only one time, so they must not be ignored too.
    *
    * Returns true if the local log start offset has advanced. The follower must then report the new offset to the
    * leader.
@@ -121,15 +121,16 @@ export class FollowedPartition {
   }
 
   /**
-   * Returns the base offset of the first fetched batch if the local log ends in the middle of that batch. Otherwise
+   * Returns the base offset of the first fetched batch if the local log end offset lies inside that batch. Otherwise
    * returns -1.
    *
-   * Such a batch is expected only after DeleteRecords on the leader has deleted all offsets that the local log holds.
+   * This case is expected only after DeleteRecords has moved the leader's log start offset past all records of the
+   * local log.
    */
   startOfSplitBatch({ records, logStartOffset }: FetchedData): number {
     const { log } = this.partition;
-    // The local log counts as empty if all its records are below the local or the leader's log start offset. It then
-    // does not matter whether these records match the leader's batches.
+    // Treats the local log as empty if all its records are deleted: they are below the local log start offset or below
+    // the leader's log start offset. Deleted records need not match the leader's batches.
     const isEmpty = log.logEndOffset <= Math.max(log.logStartOffset, logStartOffset);
     if (records === null || records.length === 0 || !isEmpty) return -1;
     const batch = new BatchView(records);

@@ -204,8 +204,8 @@ export class IsrManager {
       case ErrorCode.INVALID_UPDATE_VERSION:
       case ErrorCode.NEW_LEADER_ELECTED:
         // The controller has a newer partition state than this broker. The proposed ISR stays pending until that state
-        // arrives in the metadata. Until then, a replica counts as in sync if it is in the old ISR or in the proposed
-        // ISR.
+        // arrives in the metadata. Meanwhile, a replica counts as in sync if either the old ISR or the proposed ISR
+        // contains it.
         this.#parts.logger.info(
           "the ISR change is pending until this broker receives the controller's newer partition state",
           fields,
@@ -230,9 +230,9 @@ export class IsrManager {
     this.#changed.push(`${partition.topic}-${partition.index}`);
     // A smaller ISR is not applied from this response. It is applied later, when it arrives in the metadata log.
     //
-    // The reason is that the metadata log may first raise min.insync.replicas. If this broker used the smaller ISR with
-    // the old minimum, it could commit records that an eligible leader replica (KIP-966) does not have. Kafka has this
-    // bug.
+    // The metadata log may contain an increase of min.insync.replicas before the ISR change. If this broker combined
+    // the smaller ISR with the old minimum, it could commit records that an eligible leader replica (KIP-966) does not
+    // have. Kafka has this bug.
     if (!state.isr.every((id) => isr.includes(id))) return;
     partition.update({
       ...state,

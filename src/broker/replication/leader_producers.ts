@@ -1,7 +1,8 @@
 /**
- * Fetches the leader's producer state for the records before an offset (FetchSnapshot). A follower needs this state if
- * its log begins at that offset. Without it, the follower could not detect duplicate batches after becoming leader.
- * Kafka's followers get this state from remote storage.
+ * Fetches from the leader the producer state at a given offset (FetchSnapshot).
+ *
+ * A follower whose log begins at that offset cannot compute the state from its own records. It needs the state to
+ * detect duplicate batches if it later becomes the leader. Kafka's followers get this state from remote storage.
  */
 
 import type { ClientConnection } from "../../client/connection/connection.ts";

@@ -18,8 +18,8 @@ import { StateClient } from "./state_client.ts";
 import { StateCoordinator } from "./state_coordinator.ts";
 
 /**
- * The counters for all share partitions of a broker. `deadLetterFailures` counts failed attempts; all others count
- * records.
+ * The counters for all share partitions of a broker. `deadLetterFailures` counts failed attempts. The other fields
+ * count records.
  */
 class ShareCounters {
   acquired = 0;

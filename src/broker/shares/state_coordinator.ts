@@ -61,8 +61,8 @@ export class StateCoordinator {
     if (shard === undefined) return stateError(ErrorCode.NOT_COORDINATOR);
     const response = await shard.request({ ...operation, key });
     if (operation.type !== "initialize" || response.errorCode !== ErrorCode.NONE) return response;
-    // Flushes a newly initialized share state to disk before responding. After the response, the group coordinator
-    // marks the state as initialized, and never initializes it again. So a power failure must not lose the state.
+    // Flushes a newly initialized share state to disk before responding. The group coordinator never repeats an
+    // initialization that has succeeded, so the state must survive a power failure.
     const { partition } = shard;
     return await partition.flushed(partition.log.logEndOffset)
       ? response

@@ -19,20 +19,21 @@ import type { Partition } from "../replica/partition.ts";
 import { readChanges, type VersionOf } from "./store_changes.ts";
 import type { TieringServices } from "./tiering.ts";
 
-/** The state that a partition had at the last listing of its remote segments. */
+/** The state of a partition at the time when its remote segments were last listed. */
 interface Followed {
   readonly version: string | null;
   /** The monotonic time at which the remote segments are listed again, even if no change was announced. */
   readonly dueMs: number;
-  /** The id of the remote segment that held the local log's last record at the last listing. */
+  /** The id of the remote segment that contains the last record of the local log, as found by the previous listing. */
   readonly lastId: string | undefined;
 }
 
 /**
  * Copies another cluster's records from remote storage to a read-only node.
  *
- * It also implements the node's {@link StoreRights}. An object is valid if it belongs to a controller term of the other
- * cluster (see core/store_terms.ts). No object may be removed.
+ * The class also implements the node's {@link StoreRights}, with two rules:
+ * - A stored object is valid if it was written in a controller term of the other cluster (see core/store_terms.ts).
+ * - This node may not remove any object.
  */
 export class StoreFollower implements StoreRights {
   history = History.ANY;
@@ -74,8 +75,8 @@ export class StoreFollower implements StoreRights {
   async #read(): Promise<void> {
     const { store, platform, metadata: { image: { clusterId } } } = this.#parts;
     const beganMs = platform.clock.monotonicMs();
-    // The order matters. Reading the controller terms last ensures that they include the term in which each of the
-    // changes was made.
+    // The order matters. Each change belongs to a controller term. The terms are read after the changes, so that no
+    // change has an unknown term.
     const versionOf = await readChanges(store, clusterId);
     const history = await readHistory(store, clusterId);
     if (!history.continues(this.history)) this.#writer++;
@@ -102,8 +103,8 @@ export class StoreFollower implements StoreRights {
       await this.#restart(partition, tier);
     }
     await append(partition, tier, store);
-    // If the partition has changed, its segments are listed again soon. An object store may list new objects with a
-    // delay, so this listing may have missed one.
+    // If the partition has changed, the next listing of its segments is scheduled early. New objects may appear in
+    // listings with a delay, so the current listing may be incomplete.
     const dueMs = nowMs + (isSame || before === undefined ? TIER_TIMES.sweepMs : TIER_TIMES.listingMs);
     const { inForce } = tier;
     const lastId = inForce[indexOfOffset(inForce, partition.log.logEndOffset - 1)]?.segment.id;

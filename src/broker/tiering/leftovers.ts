@@ -1,9 +1,9 @@
 /**
  * Removes the objects of deleted topics from remote storage.
  *
- * Normally a partition's leader removes the objects at once. If the leader stops or the store fails, objects are left
- * over. So the broker with the lowest id also searches the store for leftovers:
- * - It removes a topic's folder if the topic is unknown in two consecutive searches.
+ * Normally a partition's leader removes the objects immediately. Objects are left over if the leader stops or remote
+ * storage fails. So the broker with the lowest id also searches for leftovers:
+ * - It removes a topic's folder if two consecutive searches find no such topic in the metadata.
  * - It skips locations that another cluster also uses.
  */
 
@@ -19,8 +19,8 @@ import type { Partition } from "../replica/partition.ts";
 import type { TieringParts } from "./tiering.ts";
 
 /**
- * The delay before the first search for objects of deleted topics. A short delay is safe, because the first search
- * removes nothing: a second search must confirm each result.
+ * The delay before the first search for objects of deleted topics. A short delay is safe, because an object is removed
+ * only after a second search has confirmed that its topic is deleted.
  */
 const FIRST_SEARCH_MS = 1_000;
 /** How often to check again whether this node may remove objects from remote storage. */
@@ -67,7 +67,7 @@ export class Leftovers {
     const { rights, platform } = this.#parts;
     this.#waitTimer?.cancel();
     if (this.#waiting.length === 0 || this.#isStopped) return;
-    // Checks only the first folder, because this node may remove either all of the folders or none.
+    // Checking the first folder is enough: the permission to remove objects is the same for all folders.
     if (!rights.mayRemove(this.#waiting[0]!)) {
       this.#waitTimer = platform.timers.after(WAIT_MS, () => this.#removeWaiting());
       return;

@@ -65,13 +65,13 @@ export class Tiering {
   readonly #limits: StoreLimits;
   readonly #tasks = new Map<Partition, Task>();
   /**
-   * The last leader epoch in which this broker led each partition with remote storage disabled. It is used to detect
-   * that remote storage was enabled within the same epoch.
+   * Maps a partition to the leader epoch in which its remote storage was last seen to be disabled. Only partitions that
+   * this broker leads are recorded. The map shows whether remote storage was enabled during the current leader epoch.
    */
   readonly #plain = new WeakMap<Partition, number>();
   /**
-   * Partitions for which remote storage seems to be disabled. The current metadata update may still enable it, so they
-   * are checked again after the update's config changes are applied.
+   * Partitions that appear to have remote storage disabled while a metadata update is being applied. A config change in
+   * the same update may enable remote storage, so these partitions are checked again after the config changes.
    */
   readonly #maybePlain = new Set<Partition>();
   /**
@@ -175,8 +175,8 @@ export class Tiering {
     this.#timer.cancel();
     for (const { tier, timer } of this.#tasks.values()) {
       timer?.cancel();
-      // Deliberately leaves `partition.tier` set. If it were null, fetches that wait for remote storage would report
-      // that the records no longer exist.
+      // `partition.tier` must stay set after the close. If it were null, fetches that wait for remote storage would
+      // report that the records no longer exist.
       tier.close();
     }
     this.#context.memory.close();
@@ -192,7 +192,10 @@ export class Tiering {
     this.#tasks.delete(partition);
   }
 
-  /** Runs a partition's task soon, because the store has changed. Failures are retried by the periodic task. */
+  /**
+   * Runs a partition's task without waiting for its timer, because remote storage has changed. A task whose last run
+   * failed keeps waiting for its timer.
+   */
   #runSoon(partition: Partition): void {
     const task = this.#tasks.get(partition);
     if (task === undefined || task.timer === null || task.failures > 0) return;
@@ -284,8 +287,8 @@ export class Tiering {
 }
 
 /**
- * Returns true if a log has no records: either the log is new, or it has lost all its records. A log that has lost its
- * records may still have an end offset, which comes from its last checkpoint.
+ * Returns true if a log has no records, because it is new or has lost all of them. In the second case, the log's
+ * offsets may suggest otherwise, because the end offset comes from the last checkpoint.
  */
 function hasNoRecords({ integrity, logStartOffset, logEndOffset }: Partition["log"]): boolean {
   const missing = integrity.unreadableFrom(logStartOffset);

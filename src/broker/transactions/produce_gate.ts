@@ -1,7 +1,8 @@
 /**
- * Checks transactional records before they are appended to a partition (KIP-890). The transaction must be open, and its
- * coordinator must know that the transaction includes the partition. Otherwise the coordinator would never write the
- * commit or abort marker to the partition.
+ * Checks transactional records before they are appended to a partition (KIP-890).
+ *
+ * The transaction must be open, and its coordinator must know that the transaction includes the partition. Otherwise
+ * the coordinator would never write the commit or abort marker to the partition.
  *
  * The broker asks the coordinator when a transaction sends its first batch to a partition. Later requests on the same
  * connection wait until the coordinator responds.
@@ -30,7 +31,7 @@ const FIRST_ADDING_VERSION = 12;
 /** The first version whose clients know TRANSACTION_ABORTABLE (KIP-1050). */
 const FIRST_ABORTABLE_VERSION = 11;
 
-/** A partition that must be verified with the coordinator, because the transaction is not known to be open in it. */
+/** A partition for which the broker must ask the coordinator whether it is part of the transaction. */
 interface Question {
   readonly topic: string;
   /** The verification guard that is passed to the append if the coordinator agrees. */
@@ -55,11 +56,11 @@ export function topicNameIn(
 }
 
 /**
- * Asks the coordinator to verify the partitions of a transactional Produce request. A partition needs no verification
- * if the transaction is already known to be open in it.
+ * Asks the coordinator to verify the partitions of a transactional Produce request. Skips partitions that are already
+ * known to be part of the transaction.
  *
- * A partition that this broker does not lead gets an error code at once. Otherwise the broker could become the leader
- * just before the append, and would then append unverified records.
+ * A partition that this broker does not lead gets an error code immediately. If that error were left to the append, the
+ * broker could become the leader in between and append unverified records.
  */
 export function* admitTransaction(
   broker: BrokerContext,
@@ -85,8 +86,8 @@ export function* admitTransaction(
 }
 
 /**
- * Returns the partitions that must be verified, because the transaction is not known to be open in them. For partitions
- * that this broker does not lead, it stores an error code in `admissions`.
+ * Returns the partitions for which the broker must ask the coordinator whether they are part of the transaction. For
+ * each partition that this broker does not lead, stores an error code in `admissions` instead.
  */
 function questionsOf(
   broker: BrokerContext,
@@ -131,8 +132,8 @@ function toProducer(errorCode: number, apiVersion: number): number {
       return apiVersion >= FIRST_ABORTABLE_VERSION ? errorCode : ErrorCode.INVALID_TXN_STATE;
     case ErrorCode.CONCURRENT_TRANSACTIONS:
       return apiVersion >= FIRST_ADDING_VERSION ? errorCode : ErrorCode.NOT_ENOUGH_REPLICAS;
-    // The coordinator returns OPERATION_NOT_ATTEMPTED when it rejects another partition of the same request. Here the
-    // cause is a topic that the coordinator does not know yet, so the error is temporary.
+    // OPERATION_NOT_ATTEMPTED means that the coordinator has rejected another partition of the same request. The
+    // rejected partition belongs to a topic that the coordinator does not know yet, so the error is temporary.
     case ErrorCode.OPERATION_NOT_ATTEMPTED:
     case ErrorCode.NETWORK_EXCEPTION:
     case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:

@@ -165,8 +165,8 @@ export class RecordOutput {
 
   async flush(): Promise<void> {
     if (this.#waiting.position === 0) return;
-    // New output goes to a spare buffer while the full buffer is written. This matters after Ctrl-C, when `take` may
-    // still be adding output during the flush.
+    // Switches to a spare buffer while the full buffer is being written. After Ctrl-C, `take` may still add output
+    // during this write.
     const full = this.#waiting;
     this.#waiting = this.#spare ?? new ByteWriter(OUTPUT_BYTES);
     this.#spare = null;

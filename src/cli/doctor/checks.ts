@@ -124,7 +124,7 @@ async function leaderless(cluster: Cluster, { totals }: ClusterOverview): Promis
   return found.slice(0, MAX_NAMED_PARTITIONS);
 }
 
-/** Returns one finding for each range of offsets that a replica is missing. */
+/** Returns one finding for each range of offsets that is missing from a replica. */
 function records(dirs: readonly LogDirDescription[]): Finding[] {
   return damagedReplicas(dirs).flatMap(({ topic, partition, brokerId, storage }) =>
     storage!.damage.map(({ startOffset: from, endOffset: to, isLost }): Finding => {

@@ -29,8 +29,8 @@ export async function runStreams(options: StreamRunOptions, context: CliContext)
   if (kept === null) return await runProgram(options, context, null);
   try {
     const platform = withLocalRoutes(context.platform, () => kept.routes);
-    // Copies the client configs from their temporary file into the options, and clears the file's path. The schema
-    // registry client needs the configs after startup, when the file is already deleted.
+    // Copies the client configs from their temporary file into the options, and removes the file's path from the
+    // options. The file is deleted during startup, but the schema registry client needs the configs later.
     const settled = { ...options, clientConfig: "", set: [...clientSettings(options, context)] };
     return await runProgram(settled, { ...context, platform, process: kept.process }, kept);
   } catch (error) {
@@ -63,8 +63,8 @@ async function runProgram(
     ...kept === null ? {} : { stateBytes: kept.stateBytes },
   };
   return await withInstance(parts, context, async (instance) => {
-    // The broker has written temporary files for a deployed program. The program deletes them itself, so that they do
-    // not stay on disk if the broker is killed.
+    // A deployed program deletes the temporary files that its broker has written for it. If the broker deleted them
+    // instead, they would stay on disk when the broker is killed.
     if (kept !== null) context.platform.disk.remove(dirname(options.file));
     const interrupts = listenForInterrupts(context, () => {
       isStopping = true;

@@ -30,11 +30,11 @@ export function registryOf(
 }
 
 /**
- * Parses a schema in this process. Other commands isolate schemas in a helper process, but that would be too slow for a
- * stream program.
+ * Parses a schema in this process. Other commands use a helper process to guard against malicious schemas, but that
+ * would be too slow for a stream program.
  *
- * A malicious schema can harm only this program, because each program has its own process. A deployed program also has
- * resource limits.
+ * The risk is small. Each program has its own process, so a malicious schema can harm only that program. A deployed
+ * program also has resource limits.
  */
 async function parsed(
   found: FoundSchema | null,

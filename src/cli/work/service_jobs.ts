@@ -56,7 +56,7 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
         signal: abort.signal,
       });
       const response = await (isLocal ? http!.fetchDirect(request) : http!.fetch(request));
-      // The status decides the outcome, even when the body is truncated or too long.
+      // Errors in reading the body are ignored, because the outcome depends only on the status.
       const body = await bodyOf(response, MAX_RESPONSE_BYTES).catch(() => new Uint8Array(0));
       if (response.ok) return ACCEPTED;
       const detail = (textOf(body) ?? "").replaceAll(/\s+/g, " ").slice(0, DETAIL_LENGTH);
@@ -69,8 +69,9 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
   }
 
   /**
-   * Posts a record to the service. While the service is down, retries without releasing the record. Each release would
-   * cost a delivery attempt, so a long outage would exhaust the attempts of all records in the queue.
+   * Posts a record to the service. While the service is down, keeps the record and retries. Releasing the record
+   * instead would use up one of its delivery attempts each time, and a long outage would exhaust the attempts of every
+   * record in the queue.
    */
   async function run(delivery: Delivery): Promise<Outcome> {
     const retries = new Retries(platform);

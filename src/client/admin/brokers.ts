@@ -22,9 +22,10 @@ export function cordonBroker(cluster: Cluster, brokerId: number, isCordoned: boo
 }
 
 /**
- * Checks whether the process at the address of `brokerId` really has that id. The check sends DescribeConfigs for that
- * broker id, which a broker with another id rejects. Returns null if the result is unknown, for example because the
- * client may not read configs.
+ * Checks whether the process at the address of `brokerId` really has that broker id. Sends DescribeConfigs for
+ * `brokerId`, which any other broker would reject.
+ *
+ * Returns null if the result is unknown, for example because the client may not read configs.
  */
 export async function isItself(cluster: Cluster, brokerId: number): Promise<boolean | null> {
   const resource = { resourceType: ResourceType.BROKER, resourceName: String(brokerId) };

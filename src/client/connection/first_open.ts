@@ -17,10 +17,10 @@ export interface FirstOpen<T> {
 }
 
 /**
- * Opens the first of `addresses` that works. The attempts start in order, a short delay apart, and may overlap.
+ * Tries to open each of `addresses`, and resolves with the first success, or with null if all attempts fail. The
+ * attempts start in order, a short delay apart, and may overlap. Rejects if `onFailure` throws.
  *
- * Resolves with the first success, or with null if all attempts fail. Rejects if `onFailure` throws. Attempts that are
- * still running at that point are not cancelled.
+ * Attempts that are still running when the promise settles are not cancelled.
  */
 export function firstOpen<T>(
   addresses: readonly Address[],

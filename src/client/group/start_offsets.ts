@@ -1,4 +1,7 @@
-/** The start offsets of share groups, which take the place of committed offsets. KIP-932, KIP-1226. */
+/**
+ * Reads and sets the start offsets of share groups (KIP-932, KIP-1226). A share group has start offsets where a
+ * consumer group has committed offsets.
+ */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { describeShareGroupOffsets } from "../../protocol/messages/90_describe_share_group_offsets.ts";
@@ -12,7 +15,7 @@ import type { CommitResult, CommittedOffset, OffsetToCommit } from "./group_offs
 export const SHARE_PROTOCOL = "share";
 
 /**
- * Fetches a share group's start offsets and their lags. Omits partitions from which no member has fetched yet.
+ * Fetches a share group's start offsets and lags. Omits partitions from which no member has fetched yet.
  *
  * If `places` is given, fetches only those partitions, and throws if any of them has an error.
  */

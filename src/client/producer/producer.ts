@@ -89,9 +89,10 @@ export class Producer {
   }
 
   /**
-   * Accepts a record. Returns a promise if the topic must be looked up or the buffer is full; await it before sending
-   * more. The promise rejects with `BrokerError` or `UnreachableError` if the topic is not available. The record's
-   * result goes to `callback` and to the delivery reports.
+   * Accepts a record. The record's result goes to `callback` and to the delivery reports.
+   *
+   * Returns a promise if the topic must be looked up or the buffer is full. Await the promise before sending more
+   * records. It rejects with `BrokerError` or `UnreachableError` if the topic is not available.
    */
   send(topic: string, record: ProducerRecord, callback?: RecordCallback): Promise<void> | undefined {
     assert(!this.#closed, "a record is sent before the producer is closed");

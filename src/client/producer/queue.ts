@@ -24,8 +24,8 @@ export interface QueueOptions {
   readonly lingerMs: number;
   readonly deliveryTimeoutMs: number;
   /**
-   * Whether brokers respond to Produce requests. This is true unless acks is 0. Without responses, there are no retries
-   * that could reorder batches.
+   * Whether brokers respond to Produce requests; false if acks is 0. With acks=0 a batch is never retried, so batches
+   * cannot be reordered.
    */
   readonly answered: boolean;
 }
@@ -79,8 +79,8 @@ export class PartitionQueue {
     const { inFlight } = this;
     if (inFlight.length === 0 || !this.#options.answered) return false;
     if (!this.#options.idempotent || this.#mustRestart || head.attempts > 0) return true;
-    // Limits the batches in flight to the number that a broker remembers. After a leader change they are all resent,
-    // and the new leader must recognise each duplicate.
+    // A broker can detect duplicates only among a producer's last few batches, so no more batches may be in flight.
+    // After a leader change, all batches in flight are resent, and the new leader must detect each duplicate.
     if (inFlight.length >= BATCHES_REMEMBERED) return true;
     return inFlight[0]!.attempts > 0;
   }
@@ -101,8 +101,8 @@ export class PartitionQueue {
    * gets one.
    */
   take(identity: ProducerIdentity | null): ProducerBatch {
-    // Does not restart the sequence numbers yet if the broker may already have the next batch from an earlier attempt.
-    // With a new sequence number, the broker would not detect the duplicate and would store the batch twice.
+    // The restart of the sequence numbers must wait if an earlier attempt may have delivered the next batch. If that
+    // batch got a new sequence number, the broker would not detect the duplicate and would store the batch twice.
     if (this.#mustRestart && !this.waiting.first()!.mayBeStored) this.#restart();
     const batch = this.waiting.takeFirst()!;
     if (identity !== null && batch.sequence === null) {
@@ -124,7 +124,7 @@ export class PartitionQueue {
   /**
    * Called when the broker has stored a batch. Removes the batch from the in-flight list.
    *
-   * A stored batch proves that the sequence numbers have no gap, so they no longer need to restart at 0.
+   * Also cancels a pending restart of the sequence numbers, because the broker has just accepted the current sequence.
    */
   stored(batch: ProducerBatch): void {
     this.answered(batch);
@@ -154,8 +154,8 @@ export class PartitionQueue {
   }
 
   /**
-   * Schedules a restart of the sequence numbers in the next epoch. Needed when they have a gap, or the broker has
-   * forgotten them.
+   * Schedules a restart of the sequence numbers at 0, in the next producer epoch. This is needed when the sequence has
+   * a gap, or when the broker has lost this producer's state.
    */
   restartSequences(): void {
     this.#mustRestart = this.#options.idempotent;

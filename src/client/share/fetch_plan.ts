@@ -2,8 +2,8 @@
  * Plans the fetches of a share group worker. The worker has a fixed number of job slots, and each fetched record needs
  * one slot. The free slots are divided among the fetches to the brokers.
  *
- * Only an idle worker sends fetches with a long wait time. A waiting fetch keeps its slots reserved, and delays the
- * acknowledgements on the same connection.
+ * A fetch may wait long for records only if the worker is idle. The reason is that a waiting fetch keeps its slots
+ * reserved, and delays acknowledgements on the same connection.
  */
 
 import type { FetchLimits, ShareSession } from "./session.ts";
@@ -22,14 +22,14 @@ const TURN_WAIT_MS = 50;
 /** How often to fetch from a broker that returned no records, while another broker has records. In milliseconds. */
 const PROBE_INTERVAL_MS = 100;
 /**
- * Limits the wait time of a fetch while a job is running, as a fraction of the job's running time so far. The limit is
- * needed because the job's acknowledgement must wait for the fetch on the same connection.
+ * While a job is running, a fetch may wait for at most this fraction of the time that the job has run so far. A waiting
+ * fetch delays the job's acknowledgement, because both use the same connection.
  */
 const ACKNOWLEDGEMENT_DELAY = 0.25;
 
 /**
- * Returns the time at which a session may fetch again, on the monotonic clock. `all` lists the sessions that have
- * partitions.
+ * Returns the time at which a share session may fetch again, on the monotonic clock. `all` lists the worker's share
+ * sessions that have partitions.
  */
 export function fetchDueMs(session: Planned, all: readonly Planned[]): number {
   const isProbe = session.isDry && all.some(({ isDry }) => !isDry);

@@ -32,7 +32,7 @@ export class Queue {
   readonly #topic: string;
   readonly #groupId: string;
   readonly #coordinator: CoordinatorClient;
-  /** Whether a partition without a stored start offset is read from its start. */
+  /** Whether the group reads a partition from the beginning if the group has no start offset for that partition. */
   #readsBacklog = false;
   /** The group's delivery count limit, as read by {@link prepare}; Infinity if the brokers do not report it. */
   deliveryLimit = Infinity;
@@ -81,8 +81,8 @@ export class Queue {
   }
 
   /**
-   * Waits until a broker has the new group configs. If a worker fetched from a broker with the old configs, the group
-   * would skip the existing records permanently.
+   * Waits until a broker has received the new group configs. With the old configs, a worker's first fetch would make
+   * the group skip the existing records permanently.
    */
   async #awaitConfigs(brokerId: number, changes: readonly ConfigChange[]): Promise<void> {
     const retries = new Retries(this.#cluster.options, { timeoutMs: CONFIG_WAIT_MS });
@@ -98,16 +98,18 @@ export class Queue {
       const reason = `broker ${brokerId} did not get the configs within ${CONFIG_WAIT_MS} ms`;
       throw new BrokerError(`configure group "${this.#groupId}"`, ErrorCode.REQUEST_TIMED_OUT, reason);
     } catch (error) {
-      // Connection errors are ignored, because a broker that is down reads the configs before it serves again.
+      // Connection errors are ignored. A broker that is down loads the new configs on restart, before it serves
+      // requests.
       if (!isConnectionError(error)) throw error;
     }
   }
 
   /**
-   * Makes the group read the existing records: each partition without a group start offset gets its log start offset.
+   * Makes the group read the existing records. If the group has no start offset for a partition, sets it to the
+   * partition's log start offset.
    *
-   * This is the fallback for a user who may not change the group's configs. It needs no more permissions than a worker
-   * has. However, it works only while the group has no members.
+   * This is the fallback for a user who may not change the group's configs. It needs only the permissions of a worker,
+   * but works only while the group has no members.
    */
   async #storeStartOffsets(): Promise<void> {
     const unstarted = async () => (await this.#partitions()).filter(({ startOffset }) => startOffset < 0);

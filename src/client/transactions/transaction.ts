@@ -1,10 +1,10 @@
 /**
- * The transactions of one producer, one after another (KIP-98). Before the first write to a partition, the client asks
- * the coordinator to add the partition to the transaction. After a commit or abort, the same object serves the next
- * transaction, until another producer takes over the transactional id.
+ * Runs the transactions of one producer, one after another (KIP-98). The same object is reused for each transaction,
+ * until another producer takes over the transactional id.
  *
- * In transaction protocol 2 (KIP-890), the brokers add the partitions. Each transaction then has its own epoch, so a
- * late batch cannot become part of the next transaction.
+ * - In transaction protocol 1, the client asks the coordinator to add each partition before the first write to it.
+ * - In protocol 2 (KIP-890), the brokers add the partitions. Each transaction also has its own producer epoch, so a
+ *   late batch cannot become part of the next transaction.
  */
 
 import { asError } from "../../core/errors.ts";
@@ -38,8 +38,8 @@ const END_VERSION = 5;
  */
 const MISSING_TOPIC_ERRORS: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]);
 /**
- * The AddPartitionsToTxn error codes that do not show the real cause of a failure, the least useful first. Such a code
- * is reported only if no partition in the response has a more useful one.
+ * AddPartitionsToTxn error codes that say little about the cause of a failure. The list starts with the least useful
+ * code. A code in this list is reported only if the response has no more useful code.
  */
 const WEAKER_REASONS = [
   ErrorCode.NONE,

@@ -61,8 +61,8 @@ export async function takeTransactionalId(
 }
 
 /**
- * Returns the longest transaction timeout that a broker allows. If this user may not read the broker's config, returns
- * half of the timeout that was rejected.
+ * Returns the longest transaction timeout that a broker allows. If the user may not read the broker's config, guesses
+ * instead: the result is half of the timeout that the broker has rejected.
  */
 async function shorterTimeoutMs(cluster: Cluster, brokerId: number, refusedMs: number): Promise<number> {
   const told = await brokerConfigValue(cluster, brokerId, "transaction.max.timeout.ms").catch(() => null);
@@ -70,7 +70,7 @@ async function shorterTimeoutMs(cluster: Cluster, brokerId: number, refusedMs: n
   return maxMs > 0 && maxMs < refusedMs ? maxMs : Math.floor(refusedMs / 2);
 }
 
-/** Sends a request to the coordinator, and repeats it while the last transaction is still being completed. */
+/** Sends a request to the coordinator. Retries while the coordinator is still completing the previous transaction. */
 export function askForTransaction<A extends Api>(
   coordinator: CoordinatorClient,
   api: A,

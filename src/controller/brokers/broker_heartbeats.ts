@@ -32,8 +32,8 @@ export interface HeartbeatState {
   readonly fenced: boolean;
   readonly metadataOffset: number;
   /**
-   * If this heartbeat made the controller write records for the broker's controlled shutdown, the offset of the last of
-   * these records. Otherwise -1.
+   * The offset of the last record that the controller wrote for the broker's controlled shutdown while handling this
+   * heartbeat. -1 if the controller wrote no such record.
    */
   readonly shutdownOffset: number;
 }
@@ -144,8 +144,8 @@ export class BrokerHeartbeats {
   }
 
   /**
-   * Whether every unfenced broker other than `id` has sent a request to this controller. Without a request, the
-   * controller cannot tell whether a broker is still alive.
+   * Whether every unfenced broker other than `id` has sent a request to this controller. Until a broker has sent a
+   * request, the controller does not know whether that broker is alive.
    */
   hasHeardOthers(id: NodeId): boolean {
     return this.#others(id).every(({ isSeen }) => isSeen);

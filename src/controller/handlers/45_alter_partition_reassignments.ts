@@ -1,6 +1,6 @@
 /**
- * AlterPartitionReassignments (45), versions 0 and 1: moves partitions to other replicas, or cancels that (KIP-455).
- * The new replicas are added first. When they are in sync, the old ones are removed.
+ * AlterPartitionReassignments (45), versions 0 and 1: starts or cancels moves of partitions to other brokers (KIP-455).
+ * A move first adds the new replicas. When the new replicas are in sync, it removes the old replicas.
  */
 
 import type { NodeId } from "../../core/ids.ts";

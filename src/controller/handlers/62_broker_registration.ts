@@ -1,10 +1,11 @@
 /**
- * BrokerRegistration (62), versions 0 to 4: registers a broker process (KIP-631). The process starts fenced and has a
- * random incarnation id. The broker epoch is the offset of the registration record.
+ * BrokerRegistration (62), versions 0 to 4: registers a broker process (KIP-631).
+ *
+ * The process starts fenced and has a random incarnation id. The broker epoch is the offset of the registration record.
  *
  * A second process with the same broker id is rejected while the first process is alive. Kafka assumes that the first
- * process is alive until its session times out. Sluice actively checks, so a node can register again right after kill
- * -9.
+ * process is alive until its session times out. Sluice checks whether it is really alive, so a node can register again
+ * right after kill -9.
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
@@ -76,8 +77,8 @@ async function register(
           "The process that sent the request has exited.",
         );
       }
-      // Repeats the check of `untilOthersAreKnown`. That function does not wait on an inactive controller, and this
-      // controller may have become active since then.
+      // Repeats the check of `untilOthersAreKnown`. That function returns immediately while this controller is
+      // inactive, and the controller may have become active since then.
       if (at.nowMs < untilMs && !areOthersKnown(controller, request)) return NOTHING;
       const records = registrationRecords(controller, at, request, predecessor);
       if (records === null) return NOTHING;
@@ -100,11 +101,11 @@ const DISCOVERY_TIMEOUT_MS = 2_000;
 const CHECK_INTERVAL_MS = 10;
 
 /**
- * Delays the registration of a cleanly restarted broker. A controller that has just become active must first find out
- * which other brokers are alive.
+ * Delays the registration of a cleanly restarted broker until a newly active controller knows which other brokers are
+ * alive.
  *
- * Registration briefly removes the restarted broker from each ISR. If the other ISR members have crashed and the
- * controller has not noticed, this would remove the only replica that has all records.
+ * Registration briefly removes the restarted broker from each ISR. That is unsafe if the other ISR members have crashed
+ * unnoticed, because the restarted broker is then the only replica that has all records.
  */
 async function untilOthersAreKnown(
   controller: ControllerContext,
@@ -151,14 +152,16 @@ function inherited({ config }: ControllerContext, before: BrokerImage, request: 
 }
 
 /**
- * Checks whether the old (registered) process of a broker has ended, when a new process tries to register.
+ * Checks whether a broker's old (registered) process has ended, when a new process tries to register.
  *
- * A running process locks its log directory and occupies its address. So if the old process still has a valid session,
- * it counts as ended in these cases:
+ * A running process locks its log directory and occupies its address. So the old process counts as ended in these
+ * cases, even if its session is still valid:
  * - Its heartbeat connection is closed, and the new process has the same directory or the same address.
- * - Its heartbeats stop, and the new process has the same directory and the same address. The match alone proves
- *   nothing, because the request may be a delayed one from a process that has already exited.
+ * - Its heartbeats stop, and the new process has the same directory and the same address.
  * - Its address refuses connections, and the new process has a different address.
+ *
+ * The same directory and address alone are no proof. The registration request may be a delayed request from a process
+ * that has already exited.
  */
 async function examinePredecessor(
   controller: ControllerContext,
@@ -207,8 +210,8 @@ function registrationRecords(
     );
   }
   const stoppedCleanly = before !== undefined && hasEverything(before, request.previousBrokerEpoch);
-  // Every new process causes an update of the partitions, even if its broker was unregistered. A partition may still
-  // list an unregistered broker as an eligible leader, and that broker may have lost records in the meantime.
+  // Updates the partitions for every new process, even if the broker is not currently registered. A partition may still
+  // list an unregistered broker as an eligible leader, although that broker may have lost records since.
   const replaced = isSameProcess ? [] : [
     ...letIn(image, request.brokerId),
     ...replaceIncarnation(view, request.brokerId as NodeId, { stoppedCleanly, logDirs: request.logDirs }),
@@ -237,10 +240,12 @@ function registrationRecords(
 
 /**
  * Returns whether a restarted broker still has all its records. `previousEpoch` is the broker epoch that the broker
- * saved at its last clean shutdown. The records are complete in two cases:
- * - `previousEpoch` is the epoch of the current registration.
- * - `previousEpoch` is `inheritedEpoch`. Here another process registered after the clean shutdown, but exited before it
- *   received its new epoch. That process never served a partition, so the logs are unchanged.
+ * saved at its last clean shutdown.
+ *
+ * The records are complete in two cases:
+ * - `previousEpoch` equals the epoch of the broker's current registration.
+ * - `previousEpoch` equals `inheritedEpoch`. This happens if the broker started after the clean shutdown, registered,
+ *   and exited before it received its new epoch. It served no partition in that run, so its logs are unchanged.
  */
 function hasEverything({ epoch, inheritedEpoch }: BrokerImage, previousEpoch: number): boolean {
   return previousEpoch >= 0 && (previousEpoch === epoch || previousEpoch === inheritedEpoch);

@@ -120,8 +120,9 @@ class PartitionChange {
   }
 
   /**
-   * Updates the eligible leader replicas (KIP-966). Nothing is committed while the ISR is smaller than
-   * min.insync.replicas. So a replica that leaves such an ISR still has every acknowledged record, and may still lead.
+   * Updates the eligible leader replicas (KIP-966). While the ISR is smaller than min.insync.replicas, no new records
+   * are committed. So a replica that leaves the ISR during that time still has every acknowledged record, and may still
+   * become the leader.
    */
   #trackElr(): void {
     if (!this.#context.isElrEnabled) return;
@@ -148,8 +149,8 @@ class PartitionChange {
       if (this.#before.leaderRecoveryState !== RECOVERING) record.leaderRecoveryState = RECOVERING;
     } else if (leader !== NO_NODE && !this.#isr.includes(leader)) {
       this.#isr = [leader];
-      // If the new leader alone satisfies min.insync.replicas, it can commit records that the other replicas lack.
-      // Those replicas then stop being eligible leaders.
+      // If an ISR with only the new leader satisfies min.insync.replicas, the leader can commit records that no other
+      // replica has. In that case the list of eligible leader replicas is cleared.
       this.#elr = this.#hasEnoughInSync ? [] : without(this.#elr, [leader]);
     }
   }
@@ -161,8 +162,8 @@ class PartitionChange {
   /**
    * Chooses a leader, preferring the current leader. The candidates are, in this order:
    * - The ISR.
-   * - The eligible leader replicas (ELR), but only if the ISR is empty. An ISR member that cannot lead now still blocks
-   *   the ELR, because that member has every record.
+   * - The eligible leader replicas (ELR), if the ISR is empty. They are not used while the ISR has a member, even one
+   *   that cannot lead now, because that member has every record.
    * - The last known leader.
    * - Any replica that can lead, if the election is unclean.
    */
@@ -183,8 +184,9 @@ class PartitionChange {
   }
 
   /**
-   * Returns the last known leader, if both the ISR and the ELR are empty and that broker may lead. In this situation no
-   * replica is certain to have all records, and the last leader is the best choice (KIP-966).
+   * Returns the last known leader as a candidate for the election. Returns undefined unless the ISR and the ELR are
+   * both empty and that broker may lead. With both sets empty, no replica is certain to have all records, and the last
+   * leader is the best choice (KIP-966).
    */
   #lastKnownLeader(): NodeId | undefined {
     const [only, ...more] = this.#before.lastKnownElr;
@@ -227,14 +229,13 @@ class PartitionChange {
   }
 
   /**
-   * Returns the new value of `lastKnownElr`. This list names the replica to elect when the ISR and the ELR are both
-   * empty.
+   * Returns the new value of `lastKnownElr`, which names the replica to elect when the ISR and the ELR are both empty.
    *
-   * - While the partition has a leader, the list is empty.
-   * - If the ISR becomes empty and the partition had a leader, the list holds that leader.
-   * - If the ISR becomes empty and the partition had no leader, the list holds the last in-sync replica.
+   * The list is empty while the partition has a leader. When the ISR becomes empty, the list gets one entry:
+   * - the previous leader, if the partition had a leader,
+   * - otherwise the last in-sync replica.
    *
-   * In the last case Kafka leaves the list empty. So after a power loss on all machines, Kafka needs an administrator
+   * In the second case Kafka leaves the list empty. So after a power loss on all machines, Kafka needs an administrator
    * to bring the partition back.
    */
   #lastKnownElr(record: ChangeFields): readonly NodeId[] {

@@ -1,9 +1,11 @@
 /**
- * Balances replicas across brokers (`rebalance.mode`), moving them to a new broker or away from an unregistered one.
+ * Balances replicas across brokers (`rebalance.mode`). Replicas move to a new broker, or away from an unregistered
+ * broker.
  *
- * The task waits until the set of brokers is stable, makes one plan, and runs a limited number of moves at a time. Each
- * move is an ordinary reassignment (KIP-455): ListPartitionReassignments shows it, and it can be cancelled. The plan
- * comes from `balanceSteps`, as in `sluice cluster balance --plan`.
+ * The task waits until the set of brokers is stable. It then makes one plan with `balanceSteps`, as `sluice cluster
+ * balance --plan` does, and runs a limited number of moves at a time.
+ *
+ * Each move is an ordinary reassignment (KIP-455): ListPartitionReassignments shows it, and it can be cancelled.
  */
 
 import { addedReplicas, balanceSteps, type PartitionMove } from "../../placement/balance_plan.ts";
@@ -24,8 +26,8 @@ const PAUSE_MS = 100;
 /** How long to wait for the partition loads: slightly more than one heartbeat interval. */
 const LOADS_TIMEOUT_MS = 3_000;
 /**
- * The maximum number of partition moves that one metadata write starts. This limit is for moves that only reorder a
- * partition's replicas. Such moves copy no data, so `rebalance.max.concurrent.moves` does not limit them.
+ * The maximum number of moves that one metadata write starts. This matters for moves that only reorder a partition's
+ * replicas: they copy no data, so `rebalance.max.concurrent.moves` does not apply to them.
  */
 const MAX_REORDERED = 1_000;
 
@@ -77,8 +79,8 @@ export class Rebalancer implements UpkeepTask {
       await this.#controller.write((at) => this.#planSteps(at), { what: "rebalancer" });
     }
     const plan = this.#plan;
-    // The plan is null if this controller is no longer active, or if the set of brokers changed during planning. In the
-    // second case, the change has already triggered a new run.
+    // There is no plan if this controller is no longer active, or if the set of brokers changed during planning. A
+    // change of the brokers schedules a new run by itself.
     if (plan === null) return null;
     if (plan.length > 0) {
       await this.#controller.write((at) => ({ records: this.#nextMoves(at, plan), result: null }));
@@ -132,8 +134,8 @@ export class Rebalancer implements UpkeepTask {
   }
 
   /**
-   * Whether a broker has joined or left the cluster. That may have happened before this controller became active, so
-   * the metadata is checked for two signs:
+   * Whether a broker has joined or left the cluster. This controller may have missed the event because it was not
+   * active yet. So it looks for two signs in the metadata:
    * - A broker without replicas has probably just joined.
    * - An unregistered broker that still has replicas has left.
    */

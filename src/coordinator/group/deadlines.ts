@@ -1,6 +1,8 @@
 /**
- * Keeps many deadlines in a heap. Most deadlines are session timeouts, which every heartbeat extends, so extending must
- * be cheap. It changes only the deadline's due time. The heap entry is moved later, when the old due time arrives.
+ * Keeps many deadlines in a heap.
+ *
+ * Extending a deadline must be cheap, because most deadlines are session timeouts, which every heartbeat extends. So an
+ * extension changes only the due time. The heap entry is moved later, when the old due time arrives.
  */
 
 import { Heap } from "../../core/collections/heap.ts";
@@ -11,8 +13,8 @@ export class Deadline<T> {
   /** The due time in milliseconds; Infinity while the deadline is disarmed. */
   dueMs = Infinity;
   /**
-   * The sort key of this deadline in the heap; Infinity if it is not in the heap. It may be earlier than `dueMs`,
-   * because extending a deadline does not reorder the heap. It is never later while the deadline is armed.
+   * The sort key of this deadline in the heap; Infinity if the deadline is not in the heap. For an armed deadline,
+   * `queuedMs <= dueMs`. The two can differ because extending a deadline does not reorder the heap.
    */
   queuedMs = Infinity;
 

@@ -150,8 +150,8 @@ export class GroupShard {
   }
 
   /**
-   * Returns the subscription patterns that must be matched against the topic names for this heartbeat: new patterns,
-   * and those whose last match is too old.
+   * Returns the subscription patterns that this heartbeat must match against the topic names. These are new patterns,
+   * and patterns whose cached result is too old.
    */
   patternsToMatch(request: ConsumerGroupHeartbeatRequest, topicsVersion: number, nowMs: number): string[] {
     return patternsToMatch(this.#state, request, { topicsVersion, nowMs });

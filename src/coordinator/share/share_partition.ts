@@ -39,13 +39,13 @@ import { isReady, newRun, NO_CHANGE, type Run, type Window } from "./window.ts";
 export type DeadLetters = Readonly<Pick<Run, "first" | "last" | "count" | "isRejected" | "reason">>;
 
 /**
- * The number of offset ranges that may be added to the share coordinator's state between two checkpoints. A checkpoint
- * replaces the stored ranges with a compact form of the whole state.
+ * A checkpoint is written after this many offset ranges have been added to the share coordinator's state. The
+ * checkpoint replaces all stored ranges with a compact form of the whole state.
  */
 const CHECKPOINT_RANGES = 8_000;
 /**
- * The limit on offset ranges that are ready for delivery. At this limit, delayed records stay in their heap even if
- * they are due, because they use less memory there.
+ * The maximum number of offset ranges that are ready for delivery. Once this limit is reached, delayed records that
+ * become due stay in the heap of delayed records, where they use less memory.
  */
 const READY_RUNS = 500;
 /**
@@ -59,11 +59,11 @@ export class SharePartition {
   settings: ShareSettings;
   readonly #window: Window;
   /**
-   * A copy of the offset ranges that the share coordinator stores. When there are too many ranges, a compact checkpoint
-   * replaces them.
+   * A local copy of the offset ranges that the share coordinator stores. It shows when there are so many ranges that a
+   * compact checkpoint should replace them.
    *
-   * The copy is updated only if the group uses delays, back-off or ordering by key. Other groups never have many
-   * ranges.
+   * The copy is maintained only for groups that use delays, back-off or ordering by key, because other groups never
+   * have many ranges.
    */
   #stored: StateBatches;
   #checkpointAt = CHECKPOINT_RANGES;
@@ -115,8 +115,8 @@ export class SharePartition {
 
   onAcquired({ count, hasSkipped }: Acquisition, now: Moment): void {
     if (count > 0) this.#nextDueMs = Math.min(this.#nextDueMs, now.monotonicMs + this.settings.lockMs);
-    // If the fetch only skipped offsets (for example, aborted records), the state must still be written. Otherwise the
-    // group's reported lag would include the skipped offsets.
+    // The state must also be written if the fetch acquired nothing but skipped offsets, such as aborted records.
+    // Otherwise the group's reported lag would include the skipped offsets.
     this.#mustWrite ||= hasSkipped && count === 0;
     this.#takeDue(now);
   }
@@ -125,8 +125,8 @@ export class SharePartition {
    * Applies a member's acknowledgements. Returns true if the response must wait until the share coordinator has stored
    * the new state.
    *
-   * Returns an error if an offset range is invalid. No record is acknowledged then, but locks that were renewed before
-   * that range stay renewed.
+   * Returns an error if an offset range is invalid. In that case no record is acknowledged. However, lock renewals that
+   * come before the invalid range in the request stay in effect.
    */
   acknowledge(member: string, batches: readonly AcknowledgementBatch[], now: Moment): Refusal | boolean {
     const window = this.#window;
@@ -164,8 +164,9 @@ export class SharePartition {
   /** Returns the time at which {@link tick} must be called next, on the monotonic clock. */
   nextDeadlineMs(now: Moment): number {
     const waitMs = this.#window.delayed.nextDueMs - now.wallMs;
-    // A record that is due but still delayed is held back by a limit on deliverable records. An immediate tick would
-    // not free it, so the normal check interval applies. Usually the next fetch or acknowledgement frees it sooner.
+    // If a record's delay has already ended (`waitMs <= 0`), the record is waiting because too many other records are
+    // ready for delivery. An immediate tick would not change that, so the timer uses the normal check interval. Usually
+    // the next fetch or acknowledgement makes room sooner.
     const delayedMs = waitMs === Infinity
       ? Infinity
       : waitMs <= 0
@@ -239,8 +240,8 @@ export class SharePartition {
   }
 
   /**
-   * Called when a write has ended. If the write failed, its records keep their previous state, and their locks may
-   * expire.
+   * Called when a state write to the share coordinator has succeeded or failed. After a failure, the affected records
+   * keep their previous state, and their locks may expire.
    */
   onWritten(write: StateWrite, isStored: boolean, now: Moment): void {
     this.#isWriting = false;
@@ -252,8 +253,8 @@ export class SharePartition {
       if (!run.isSent || (isStored && isFinal(run.next))) continue;
       run.isSent = false;
       if (isStored) this.#apply(run, now);
-      // Retries the failed state write, because these records are already in the dead-letter topic. Reverting their
-      // state would write them to that topic a second time.
+      // These records are already in the dead-letter topic, so the failed state write is retried. If their state were
+      // reverted instead, they would be sent to the dead-letter topic a second time.
       else if (run.state === RecordState.ARCHIVING) this.#mustWrite = true;
       else {
         run.next = NO_CHANGE;

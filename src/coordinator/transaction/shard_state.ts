@@ -229,7 +229,10 @@ export class TransactionShardState {
     }
   }
 
-  /** Removes and returns the waiting requests whose transactions are no longer busy. They may have to wait again. */
+  /**
+   * Removes and returns the requests that were waiting for a state change that has now finished. A retried request may
+   * have to wait again.
+   */
   takeSettled(): TransactionRequest[] {
     const requests: TransactionRequest[] = [];
     for (const transaction of this.#settled) {

@@ -16,7 +16,7 @@ export function abortOverdue(state: TransactionShardState): void {
   for (const transaction of state.ongoing) {
     const current = settledState(transaction);
     if (current === null || current.startMs + current.timeoutMs >= wallMs) continue;
-    // An abort fails only if it needs a new producer id and none is available. The next sweep then tries again.
+    // The abort can fail if it needs a new producer id and none is available. The next periodic check then tries again.
     if (abort(state, transaction, current) !== ErrorCode.NONE) return;
   }
 }

@@ -25,8 +25,8 @@ export function toNumber(value: Long): number {
 }
 
 /**
- * Converts an integer to an int64, clamped to the int64 range. JavaScript rounds the largest int64, 2^63-1, up to 2^63.
- * The clamping turns that number back into 2^63-1.
+ * Converts an integer to an int64, clamped to the int64 range. The clamping matters for the largest int64, 2^63-1,
+ * which JavaScript rounds up to 2^63.
  */
 export function nearestLong(value: number): Long {
   if (Number.isSafeInteger(value)) return value;

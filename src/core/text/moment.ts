@@ -8,9 +8,10 @@ export const MOMENT_PATTERN =
   "\\d{4}-\\d{2}-\\d{2}([Tt ]\\d{2}:\\d{2}(:\\d{2}([.,]\\d{1,9})?)?\\s?([Zz]|[+\\-]\\d{2}(:?\\d{2})?)?)?";
 
 /**
- * Parses a day or time such as `2026-01-31`, `2026-01-31 12:00` or `2026-01-31T12:00:00+01:00` into milliseconds since
- * 1970; null for everything else, including days and hours that do not exist. A day begins at midnight; a time without
- * a zone is in UTC, as in Kafka's tools.
+ * Parses a date or time, such as `2026-01-31`, `2026-01-31 12:00` or `2026-01-31T12:00:00+01:00`, into Unix
+ * milliseconds. Returns null for any other text, and for dates and hours that do not exist.
+ *
+ * A date without a time means midnight. The default time zone is UTC, as in Kafka's tools.
  */
 export function parseMoment(text: string): number | null {
   const parts = FORM.exec(text);

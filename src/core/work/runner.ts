@@ -9,8 +9,8 @@ import type { Turns } from "./turns.ts";
 /** How long work may run in one iteration of the event loop, in milliseconds. */
 const TURN_MS = 4;
 /**
- * A shorter time slice, in milliseconds. Work gets this slice if other work has already used up {@link TURN_MS} in the
- * current event loop iteration.
+ * A shorter time slice, in milliseconds. It replaces the normal slice if other work has already run for {@link TURN_MS}
+ * in the current event loop iteration.
  */
 const LATE_TURN_MS = 0.5;
 /**
@@ -45,8 +45,8 @@ export interface Loop {
 /**
  * Lets background work detect active clients. While clients are active, the work sleeps between its time slices.
  *
- * The sleep matters when the process shares a core. The operating system suspends a process that never sleeps, for many
- * milliseconds at a time, and its clients must then wait too.
+ * Sleeping matters when the process shares a CPU core with other processes. If the process never sleeps, the operating
+ * system suspends it for many milliseconds at a time, which also delays its clients.
  *
  * Measured on two busy cores:
  * - Without sleeping, the work did 300 MiB/s and raised the p99 produce latency from 1-5 ms to 8-60 ms.
@@ -88,8 +88,8 @@ export class RecentClients {
 }
 
 /**
- * The error that cancels work. It is thrown into the work's generator at a `yield`. It is thrown only once, so the
- * generator's cleanup code may yield again and still finish.
+ * The error that cancels work. The runner throws it into the work's generator at a `yield`. This happens at most one
+ * time, so the generator's cleanup code may use `yield` without being cancelled again.
  */
 export class Stopped extends Error {
   override readonly name = "Stopped";
@@ -102,15 +102,15 @@ export interface Work {
   /** Set for background work, which no request waits for. */
   readonly background?: Background;
   /**
-   * Whether to yield to the event loop after very short time slices. Set for requests that take long anyway, so that
-   * the extra delay does not matter.
+   * Whether the work uses very short time slices. It is set for requests that are slow anyway, where the extra delay
+   * does not matter.
    */
   readonly hasShortTurns?: boolean;
   /** Returns true once the work is cancelled. It is checked each time the work resumes. */
   readonly isStopped?: () => boolean;
   /**
-   * Called if the work does not finish in its first time slice, and so continues asynchronously. `hold` may return a
-   * cleanup function, which is called when the work has ended.
+   * Called when the work has not finished in its first time slice and will continue asynchronously. The callback may
+   * return a cleanup function, which is called when the work has ended.
    */
   readonly hold?: () => (() => void) | undefined;
 }
@@ -227,8 +227,8 @@ class Run<R> {
     // Restarts the time measurement. Other work may have run during the wait, and its time must not count for this
     // work.
     this.#startMs = this.#lookedMs = clock.monotonicMs();
-    // After the wait, the work continues its old time slice and does not get a new one. One promise may wake many
-    // requests at once. With a new slice for each of them, they would block the event loop for too long.
+    // After waiting for a promise, the work gets only the rest of its previous time slice. One promise may wake many
+    // requests at the same time. If each of them got a full new slice, they would block the event loop for too long.
     if (awaited instanceof Promise && this.#isShort) {
       this.#untilMs += this.#startMs - fromMs;
     }

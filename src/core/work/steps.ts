@@ -82,7 +82,7 @@ export function* begin<T, R>(
   for (const item of items) {
     if (items.length > 1) yield;
     const task = make(item);
-    // The caller gets the error when it waits for all tasks; until then the rejection must not count as unhandled.
+    // Prevents an "unhandled rejection" error. The caller still gets the task's error later, from `Promise.all`.
     task.catch(() => {});
     tasks.push(task);
   }
@@ -103,7 +103,7 @@ export function* mapInGroups<T, R>(items: readonly T[], make: (item: T) => R | P
     const one = make(item);
     group.push(one);
     if (!(one instanceof Promise)) continue;
-    // The caller gets the error; until then the rejection must not count as unhandled.
+    // Prevents an "unhandled rejection" error. The caller still gets the error later, when the promise is awaited.
     one.catch(() => {});
     if (++waiting < size) continue;
     for (const value of yield* waitFor(Promise.all(group))) made.push(value);

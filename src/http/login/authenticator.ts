@@ -113,8 +113,8 @@ export class Authenticator {
     const form = new URLSearchParams(await request.text());
     const next = ownPath(form.get("next"));
     const name = form.get("name") ?? "";
-    // The order matters: the session's password digest is read before the password is checked. If the password changes
-    // between the two steps, the session has the old digest and is correctly treated as invalid.
+    // The digest for the session must be computed before the password is checked. If the password changes between the
+    // two steps, the session then has the old digest and is invalid, as it should be.
     const digest = this.#parts.digestOf(name, form.get("password") ?? "");
     const found = await this.#check(() => this.#byPassword(name, form.get("password") ?? ""));
     if (found === null || typeof found === "string") {

@@ -40,8 +40,8 @@ const PRIVATE_ENDING =
 const PUBLIC_ENDING = /\.([a-z]+|xn--[a-z0-9-]+)$/;
 
 /**
- * Returns whether a Host header is a name that nobody can register in public DNS, such as a service name in Compose or
- * Kubernetes. A page from another site cannot have such a host.
+ * Returns whether the name in a Host header is private, which means that nobody can register it in public DNS. Examples
+ * are service names in Compose or Kubernetes. A page from another site cannot have such a host name.
  */
 export function isPrivateHost(host: string): boolean {
   const name = withoutDot(HOST.exec(host)?.[1]?.toLowerCase() ?? ".");

@@ -29,7 +29,8 @@ export function normalizedUrl(sent: string): string | null {
 
 /** The same request with another URL. */
 export function withUrl(url: string, { method, headers, body }: Request): Request {
-  // Builds the request from its parts. Copying the original request would make Deno print a warning about its signal.
+  // Builds a new request from the parts of the original. If the original were copied as a whole, Deno would print a
+  // warning about the request's abort signal.
   return new Request(url, { method, headers, body, duplex: "half" } as RequestInit);
 }
 

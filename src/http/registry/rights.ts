@@ -15,8 +15,8 @@ export function maySeeShared(sender: Sender): boolean {
 }
 
 /**
- * Throws if the sender may not see `subject`. Null means the whole registry, and an empty subject name means a whole
- * context. In these two cases the sender needs a permission on the cluster instead of a topic.
+ * Throws if the sender may not see `subject`. For a normal subject, the sender needs a permission on the topic. A
+ * permission on the cluster is needed for null (the whole registry) and for an empty subject name (a whole context).
  */
 export function demandSight(sender: Sender, subject: string | null): void {
   if (!isShared(subject)) sender.demand(TopicRight.DESCRIBE, topicOf(subject!));
@@ -24,8 +24,8 @@ export function demandSight(sender: Sender, subject: string | null): void {
 }
 
 /**
- * Throws if the sender may not change `subject`. Null means the whole registry, and an empty subject name means a whole
- * context. In these two cases the sender needs a permission on the cluster instead of a topic.
+ * Throws if the sender may not change `subject`. For a normal subject, the sender needs a permission on the topic. A
+ * permission on the cluster is needed for null (the whole registry) and for an empty subject name (a whole context).
  */
 export function demandChange(sender: Sender, subject: string | null): void {
   if (isShared(subject)) {

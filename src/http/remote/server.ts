@@ -44,8 +44,9 @@ export interface RemoteOptions {
 }
 
 /**
- * Authenticates the requests for one cluster. If the user is admitted, `enter` returns the `Site`, which handles this
- * user's requests. Otherwise `enter` returns the response to send, such as the login page or an error.
+ * Authenticates the requests for one cluster. `enter` returns:
+ * - for an authenticated user, the `Site` that handles this user's requests,
+ * - otherwise the response to send, such as the login page or an error.
  */
 interface Entrance {
   enter(
@@ -104,9 +105,9 @@ export class RemoteServer {
   }
 
   /**
-   * Creates the `Sender` for a request. A `Sender` decides what a request may do. This one has only two tasks: it
-   * enforces --read-only, and it reports changes through `onChange`. It checks no permissions, because the remote
-   * cluster enforces its own ACLs.
+   * Creates the `Sender`, the object that decides what a request may do. Here it only enforces --read-only and reports
+   * changes through `onChange`. Permissions need no check in this process, because the remote cluster enforces its own
+   * ACLs.
    */
   #senderOf(change: Change): Required<Sender> {
     const { isReadOnly, onChange } = this.#options;
@@ -163,9 +164,10 @@ function sharedEntrance(access: RemoteAccess, siteOptions: SiteOptions): Entranc
 }
 
 /**
- * Returns true if the method and path alone show that a request changes the cluster. There are two special cases:
- * - A query of a state store returns true. It is a GET request, but it writes a record.
- * - A route that supports a dry run returns false. Its request is checked later, when the body has been read.
+ * Returns true if a request with this method and path always changes the cluster. There are two special cases:
+ * - The result is true for a query of a state store. The query is a GET request, but it writes a record.
+ * - The result is false for a route that supports a dry run. Such a request is checked later, when its body has been
+ *   read.
  */
 function alwaysChanges(method: string, path: string): boolean {
   const route = matchRoute(method, path)?.entry;

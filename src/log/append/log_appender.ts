@@ -101,8 +101,9 @@ export class LogAppender {
     const checked = checkFollowerBatches(records, logEndOffset);
     if ("error" in checked) return checked;
     const { baseOffset, lastOffset, maxTimestamp } = checked;
-    // A segment stores offsets as 32-bit distances from its base offset. Compaction on the leader can leave a gap that
-    // is larger than that. In this case the log end offset skips the gap, so that the next segment starts after it.
+    // A segment stores offsets as 32-bit distances from its base offset. Compaction on the leader can leave an offset
+    // gap that does not fit in 32 bits. In that case the log end offset is moved to the end of the gap, so that the
+    // next segment starts there.
     if (lastOffset - logEndOffset > MAX_RELATIVE_OFFSET) state.logEndOffset = baseOffset;
     const refusal = this.#makeRoom(records.length, lastOffset, maxTimestamp);
     if (refusal !== null) return refusal;
@@ -168,8 +169,8 @@ export class LogAppender {
   roll(): void {
     const { segments, flusher, producers, state: { logEndOffset } } = this.#parts;
     const old = segments.active;
-    // Two segments cannot have the same base offset, so the log does not roll here. The active segment is then either
-    // empty, or holds only batches with corrupt offsets.
+    // Does not roll if the new segment would have the same base offset as the active segment. This happens if the
+    // active segment is empty, or if all its batches have corrupt offsets.
     if (logEndOffset === old.baseOffset) return;
     segments.begin(logEndOffset);
     old.seal();

@@ -88,8 +88,8 @@ export class BatchReader {
     }
     this.#windowLength = length;
     this.bytesRead += length;
-    // Records a fault if there is still no complete batch. Otherwise the same incomplete batch would be read again and
-    // again.
+    // Reports a fault if the new data still does not complete a batch. Otherwise the reader would read the same
+    // incomplete batch again and again.
     if (!this.#holdsBatch()) this.fault = checkFrame(this.#window, 0, Math.max(0, length)) ?? "truncated";
     return this.fault === null;
   }

@@ -75,8 +75,8 @@ export class CompactionRunner {
   readonly #context: LogContext;
   readonly #directories: readonly LogDirectory[];
   /**
-   * The damaged logs. The value is the log's repair count at the time when its compaction failed. Compaction skips such
-   * a log until it is repaired or the node restarts.
+   * The logs that could not be compacted because they are damaged. Each log maps to the number of repairs that it had
+   * when compaction failed. Compaction skips the log until it is repaired again or the node restarts.
    */
   readonly #uncleanable = new Map<PartitionLog, number>();
   /**
@@ -86,8 +86,8 @@ export class CompactionRunner {
   readonly #short = new WeakSet<PartitionLog>();
   readonly #quota: ByteQuota;
   /**
-   * True if the last pass did not reduce the log's dirty data. Compaction is then falling behind the producers, and no
-   * longer pauses for clients.
+   * True if the last compaction pass did not reduce the log's dirty data, which means that producers write faster than
+   * the log is compacted. While this is true, compaction does not pause in favour of client requests.
    */
   #isUrgent = false;
   #running: Promise<void> | null = null;
@@ -232,7 +232,7 @@ export class CompactionRunner {
 
   /**
    * Runs a compaction task for `log`. Returns null if the task throws a DiskError, for example because the log was
-   * closed. The log stays online after such an error, because clients can still use a log that cannot be compacted.
+   * closed. Such an error does not take the log offline, because clients can use the log without compaction.
    */
   async #attempt<T>(log: PartitionLog, task: () => Promise<T>): Promise<T | null> {
     try {

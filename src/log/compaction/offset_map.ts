@@ -86,7 +86,10 @@ export class OffsetMap {
     return (words[at + 4]! >>> 0) + words[at + 5]! * TWO_TO_32 - 1;
   }
 
-  /** The start of the slot that holds a key, or of the free slot where the key belongs. */
+  /**
+   * Returns the index in `#words` of the key's slot. If the key is not in the map, returns the index of the free slot
+   * for it.
+   */
   #find(bytes: Uint8Array, from: number, to: number): number {
     const hash = this.#hash;
     hash.update(bytes, from, to);

@@ -116,17 +116,17 @@ async function finishExchange(
 ): Promise<void> {
   const { context, directory } = log;
   try {
-    // Removes the producer snapshots of all merged segments except the first segment. No segment begins at their
-    // offsets any more, so recovery does not need these snapshots.
+    // Removes the producer snapshots of the merged segments, except the snapshot of the first segment. Recovery needs
+    // only snapshots at segment boundaries, and the merge has removed the other boundaries.
     removeSnapshots(context, directory, old.slice(1).map((each) => each.baseOffset));
     // The removal of the old segments must be durable before the copy gets its final name. Otherwise two segments could
     // hold the same offsets.
     await context.disk.syncDirectory(directory);
     if (!compacted.deleted && !log.closed) compacted.rename("");
     await context.disk.syncDirectory(directory);
-    // Saves the new, smaller segment size in the inventory file at once. Until then, a restart would take the smaller
-    // size for damage unless it finds the old segment's `.deleted` file. The next swap of this segment would overwrite
-    // that file.
+    // Saves the segment's new, smaller size in the inventory file immediately. If the inventory still had the old size,
+    // a restart would report the segment as damaged. The old segment's `.deleted` file prevents that report, but only
+    // until the next swap overwrites the file.
     await log.saveInventory();
   } catch (error) {
     if (error instanceof DiskError) log.fail(error);
@@ -159,8 +159,8 @@ export function* finishSwaps(
       if (disk.exists(path + SWAP_SUFFIX)) disk.rename(path + SWAP_SUFFIX, path);
     }
   }
-  // Removes the index files that still end in `.swap`. They belong to an abandoned swap, which stopped before it
-  // renamed the `.log` file.
+  // Removes the index files that still end in `.swap`. They are left over from a swap that was interrupted before the
+  // `.log` file was renamed.
   for (const { name } of disk.list(directory)) {
     if (name.endsWith(SWAP_SUFFIX)) disk.remove(`${directory}/${name}`);
   }
@@ -171,8 +171,8 @@ export function* finishSwaps(
 /**
  * Returns the base offsets of the `.swap` segments that are ready to replace their originals.
  *
- * A `.swap` segment is not ready while a `.cleaned` segment with a lower base offset exists. The reason is that Kafka
- * may split one segment into several, and renames them from `.cleaned` to `.swap` in descending order of offset.
+ * Kafka may split one segment into several new segments. It renames them from `.cleaned` to `.swap`, highest offset
+ * first. So a `.swap` segment is not ready while a `.cleaned` segment with a lower base offset exists.
  */
 function completeSwaps(names: readonly string[]): number[] {
   const basesOf = (suffix: string) =>
@@ -182,8 +182,8 @@ function completeSwaps(names: readonly string[]): number[] {
 }
 
 function removeSegmentFiles(context: LogContext, directory: string, baseOffset: number): void {
-  // Removes the `.log` file last. If a crash interrupts the removal, the next start finds the segment by its `.log`
-  // file, so no index file is left without a segment.
+  // Removes the `.log` file last, because startup finds segments by their `.log` files. If it were removed first, a
+  // crash could leave index files that are never cleaned up.
   for (const suffix of SEGMENT_FILE_SUFFIXES.toReversed()) {
     const path = offsetPath(directory, baseOffset, suffix);
     // Renames the `.log` file to `.deleted`, so that the startup check for missing segments knows that the deletion was

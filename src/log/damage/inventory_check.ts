@@ -48,14 +48,14 @@ export function checkInventory({ closed, open }: Holdings, found: FoundFiles): I
   // Segments with a `.deleted` file were deleted or replaced on purpose, so they do not count as damage.
   const deleted = sizesOf(found, LOG_SUFFIX + DELETED_SUFFIX);
   const bases = [...segments.keys()].sort((a, b) => a - b);
-  // Kafka does not save the log start offset in its checkpoint file if the offset is the base offset of a segment. So
-  // the start offset is also derived from the first entry of the leader epoch file.
+  // The checkpoint file may lack the log start offset, because Kafka omits an offset that equals a segment's base
+  // offset. So the first entry of the leader epoch file is used as a second source.
   const firstOffset = Math.min(found.epochs[0]?.startOffset ?? 0, bases[0] ?? Infinity);
   const startOffset = Math.max(found.logStartOffset, firstOffset);
   const later = bases.filter((baseOffset) => baseOffset > open.baseOffset);
-  // Ignores the inventory (the saved list of segments) if it is outdated. Sluice lists every segment before the
-  // recovery point passes that segment. If a segment below the recovery point is not listed, then Kafka or an older
-  // Sluice release has written to this log since the inventory was saved.
+  // Ignores the inventory (the saved list of segments) if it is outdated. Sluice always adds a segment to the inventory
+  // before the recovery point moves past that segment. So an unlisted segment below the recovery point must have been
+  // written by Kafka or by an older Sluice release.
   if (later.some((baseOffset) => baseOffset < found.recoveryPoint)) return NO_FINDINGS;
   const absent: number[] = [];
   const damage: InventoryFindings["damage"][number][] = [];

@@ -38,8 +38,8 @@ export type CopySource = (range: OffsetRange) => Promise<Copy>;
 interface RepairOptions {
   readonly source: CopySource;
   /**
-   * True if this log is the partition's only replica. A batch with a wrong leader epoch is then not corrected, because
-   * only followers use the epochs in batches.
+   * True if this log is the partition's only replica. In that case the repair leaves wrong leader epochs in batch
+   * headers unchanged, because only followers read them.
    */
   readonly isAlone?: boolean;
 }
@@ -83,8 +83,8 @@ function missingIn({ integrity, logStartOffset }: PartitionLog, span: OffsetRang
 }
 
 /**
- * Returns true if `source` has a copy of any of these offsets, or knows that any of them is lost. Otherwise rewriting
- * the segment would repair nothing.
+ * Returns whether rewriting the segment would repair anything. That is the case if `source` has a copy of one of these
+ * offsets, or can confirm that one of them is lost.
  */
 async function hasNews(source: CopySource, ranges: readonly OffsetRange[]): Promise<boolean> {
   for (const { from, to } of ranges) {
@@ -154,8 +154,11 @@ class SegmentRepair {
   }
 
   /**
-   * Decides whether to leave the batches of a damaged range in the file. They stay if their checksums are valid, their
-   * offsets are wrong, and no copy exists to replace them. In that case, marks the range as lost and returns true.
+   * Returns true if the batches of a damaged range must stay in the file, and then marks the range as lost. The batches
+   * stay if all of these conditions hold:
+   * - Their checksums are valid.
+   * - Their offsets are wrong.
+   * - No copy exists to replace them.
    */
   async #staysInPlace({ from, to, fault }: Gap): Promise<boolean> {
     if (fault !== WRONG_OFFSET) return false;
@@ -188,8 +191,8 @@ class SegmentRepair {
     const lost = integrity.within(span, "lost");
     integrity.remove(span, "suspect", "shortened", "missing");
     integrity.add({ ...span, kind: "repaired" });
-    // A repair replaces lost records with empty placeholder batches. If a segment with lost records has no
-    // placeholders, an operator must have restored the original file. The records then no longer count as lost.
+    // A repair puts empty placeholder batches in place of lost records. If records are marked as lost but the segment
+    // has no placeholders, an operator must have restored the original file. So the mark is removed.
     if (lost.length > 0 && placeholders.length === 0) integrity.remove(span, "lost");
     // Marks the offsets of placeholder batches as lost. An earlier repair may have written the placeholders, and
     // crashed before it recorded the loss.

@@ -1,8 +1,8 @@
 /**
  * Rebuilds the producer state and the aborted-transaction indexes, as the last step of a log repair. Both may be wrong
- * if they were computed while batches were missing.
+ * if they were computed while the log lacked some batches.
  *
- * The producer snapshots need no rebuild, because none is written while batches are missing.
+ * The producer snapshots need no rebuild, because a log writes no snapshots while it lacks batches.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -16,8 +16,8 @@ import type { Segment } from "../segments/segment.ts";
 import { TxnIndex } from "../segments/txn_index.ts";
 
 /**
- * Rebuilds the producer state and aborted-transaction indexes of `log`. The caller must block appends meanwhile. Throws
- * DiskError.
+ * Rebuilds the producer state and the aborted-transaction indexes of `log`. The caller must block appends until the
+ * rebuild has finished. Throws DiskError.
  */
 export function* rebuildState(log: PartitionLog, { producers, epochs, state }: LogParts): Steps<void> {
   const { context, directory, integrity, logEndOffset } = log;
@@ -27,8 +27,8 @@ export function* rebuildState(log: PartitionLog, { producers, epochs, state }: L
   const newest = snapshots.at(-1) ?? 0;
   const onDamage = (reason: string, baseOffset: number) => log.noteDamage(reason, baseOffset);
   /**
-   * Replays batches into the producer state `into`, and rebuilds the aborted-transaction indexes of the segments in
-   * `unknown`. The replay starts at the last producer snapshot before these segments.
+   * Replays batches into the producer state `into`. Also rebuilds the aborted-transaction indexes of the segments that
+   * `unknown` lists. The replay starts at the last producer snapshot before those segments.
    */
   function* replay(into: ProducerState, unknown: readonly Segment[], to: number): Steps<void> {
     const before = unknown.map(({ abortedTxns }) => abortedTxns);
@@ -41,9 +41,8 @@ export function* rebuildState(log: PartitionLog, { producers, epochs, state }: L
     }
   }
   const changed = segments.filter((segment) => log.endOf(segment) > newest);
-  // Rebuilds the aborted-transaction index of each repaired segment, but also keeps its old entries. The damage may
-  // have destroyed an abort marker, and only the old entry then hides the aborted records from read_committed
-  // consumers.
+  // Rebuilds the aborted-transaction index of each repaired segment, and keeps the old index entries too. If the damage
+  // destroyed an abort marker, the old entry is needed to hide the aborted records from read_committed consumers.
   for (const segment of segments) {
     const span = { from: segment.baseOffset, to: log.endOf(segment) };
     if (span.to > newest || integrity.within(span, "repaired").length === 0) continue;

@@ -15,7 +15,7 @@ export const CLEANED_SUFFIX = ".cleaned";
 export const SWAP_SUFFIX = ".swap";
 /** The suffix of files with bytes that were cut from a log by recovery or repair. */
 export const CUT_SUFFIX = ".cut";
-/** Appended to the name of a partition's directory, with a unique id, before the directory is removed. */
+/** The suffix of a partition directory that is about to be removed. A unique id is added to the name too. */
 export const DELETE_DIRECTORY_SUFFIX = "-delete";
 /** The directory suffix of a replica that is being moved here from another data directory. */
 export const FUTURE_DIRECTORY_SUFFIX = "-future";

@@ -6,14 +6,16 @@ import type { Segment } from "../segments/segment.ts";
 import { scanBatches, skipDamage } from "./segment_scan.ts";
 
 /**
- * Adds the leader epochs of consecutive batches to the epoch cache. The checksum does not cover a batch's epoch, so the
- * epoch may be corrupt. An epoch is therefore ignored if the neighbouring batches contradict it, such as the 9 in the
- * sequence 3, 9, 4.
+ * Adds the leader epochs of consecutive batches to the epoch cache.
+ *
+ * A batch's epoch may be corrupt, because the checksum does not cover it. So an epoch that does not fit between its
+ * neighbours is ignored, such as the 9 in the sequence 3, 9, 4.
  */
 export class EpochLearner {
   readonly #epochs: LeaderEpochCache;
   /**
-   * A new leader epoch that has appeared in only one batch. It is added to the cache when the next batch confirms it.
+   * A new leader epoch that only one batch has shown so far. It is added to the epoch cache if the next batch confirms
+   * it.
    */
   #change: EpochEntry | null = null;
 
@@ -50,7 +52,7 @@ export class EpochLearner {
  *
  * Epochs can be missing for two reasons:
  * - The epoch file is gone.
- * - The log start offset was raised and the older epochs were removed. Then a crash restored the old log start offset.
+ * - The epochs were removed when the log start offset advanced, and a crash then undid that advance.
  */
 export function* completeEpochs(
   epochs: LeaderEpochCache,

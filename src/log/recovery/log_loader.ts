@@ -52,8 +52,8 @@ export interface OpenLogOptions {
    */
   readonly firstDirtyOffset?: number;
   /**
-   * Called when the log is missing records, and a kill of the process does not explain the loss. The missing records
-   * may have been acknowledged.
+   * Called when records have been lost from the log, possibly including acknowledged records. Not called for a loss
+   * that is normal after the process was killed.
    */
   readonly onLoss?: () => void;
   /** Whether the log supports the repair of corrupt data; false by default. See {@link PartitionLog.isRepairable}. */
@@ -84,8 +84,8 @@ export function* loadLog(context: LogContext, options: OpenLogOptions): Steps<Pa
 }
 
 /**
- * Opens a log. If the inventory file or the checkpoint files list records that the log no longer has, those records are
- * marked as missing.
+ * Opens a log. Marks records as missing if the log lacks them although the inventory file or the checkpoint files list
+ * them.
  */
 function* openFound(context: LogContext, found: FoundSegments, saved: OpenLogOptions): Steps<PartitionLog> {
   const { directory, isRepairable = false, recoveryPoint } = saved;
@@ -110,8 +110,9 @@ function* openFound(context: LogContext, found: FoundSegments, saved: OpenLogOpt
     log.readsPastGaps = true;
   }
   if (log.isShort) log.integrity.formerEpochs = savedEpochs;
-  // The inventory file lists the segments and the known damage. It is saved now only if it already exists or the log is
-  // damaged. Other logs create it later in the background, because thousands of writes would slow the start.
+  // The inventory file lists the log's segments and their known damage. The file is saved now if it already exists, or
+  // if the log is damaged. For all other logs it is created later in the background, because thousands of writes would
+  // slow down startup.
   if (holdings !== null || log.isShort || log.integrity.needsRepair) yield log.saveInventory();
   found.removeDeleted();
   return log;
@@ -132,8 +133,8 @@ function markDamage(
   integrity.remove({ from: logEndOffset, to: Infinity }, ...DAMAGE_KINDS);
   integrity.onDeleted(logStartOffset);
   integrity.isEndProven = options.cleanShutdown && opened.intact;
-  // A log that ends below its saved high watermark counts as damaged. This check is skipped if there may have been a
-  // power cut, because it is then normal to lose records above the recovery point.
+  // A log that ends below its saved high watermark counts as damaged. The check is skipped if the machine may have lost
+  // power, because a power cut can remove unflushed records from an undamaged log.
   const written = options.isAllWritten ? options.highWatermark : 0;
   const damaged = opened.isEndDamaged ? logEndOffset + 1 : 0;
   const { expectedEnd } = integrity;
@@ -169,8 +170,8 @@ function* assemble(
   list = list.slice(first);
   epochs.truncateFromStart(logStartOffset);
   epochs.truncateFromEnd(logEndOffset);
-  // Reads missing leader epochs from the batches. After a clean shutdown this is skipped, even if the epoch file does
-  // not cover the start of the log. The file is complete then, and the uncovered batches have an old format without
+  // Reads missing leader epochs from the batches. This is not needed after a clean shutdown, because the epoch file is
+  // then complete. If that file does not cover the start of the log, the first batches have an old format without
   // epochs.
   if (known === null || !opened.intact) yield* completeEpochs(epochs, list, { logStartOffset, logEndOffset });
   const recoveryPoint = opened.isDurable
@@ -254,8 +255,8 @@ function* openProducers(
     yield* rebuildIndexes(segment, indexIntervalBytes, segments[segments.indexOf(segment) + 1]?.baseOffset);
     yield isSaved(segment);
   }
-  // Makes the rebuilt aborted-transaction indexes durable, because no later recovery reads these segments. Without the
-  // indexes, consumers would get aborted records.
+  // Makes the rebuilt aborted-transaction indexes durable. If a crash lost them, no later recovery would rebuild them,
+  // and consumers would get aborted records.
   if (rebuilt.length > 0) yield context.disk.syncDirectory(directory);
   return { producers, isSaved: begunAt === logEndOffset };
 }
@@ -336,8 +337,8 @@ function* openSegments(
   if (active !== undefined && cleanShutdown) {
     active.sealed = false;
     const nextOffset = yield* resumeCleanly(active, config);
-    // After a clean shutdown, the log end offset should equal the saved recovery point. If it does not, the header of
-    // the last batch may be corrupt. Recovery must then run, because it verifies the checksum of that batch.
+    // After a clean shutdown, the log end offset should equal the saved recovery point. A difference suggests that the
+    // header of the last batch is corrupt. In that case recovery runs and verifies the batch's checksum.
     const isDoubtful = options.isRepairable === true && recoveryPoint > active.baseOffset &&
       nextOffset !== recoveryPoint;
     if (nextOffset !== null && !isDoubtful) {
@@ -347,8 +348,8 @@ function* openSegments(
       "after a clean shutdown";
     context.report({ kind: "rebuilt", log: baseName(directory), message });
   }
-  // Recovery normally starts at the recovery point. After a clean shutdown, this code is reached only if the active
-  // segment is inconsistent, so recovery must include that whole segment.
+  // Recovery normally starts at the recovery point. After a clean shutdown, recovery runs only because the active
+  // segment is inconsistent. It must then start no later than the beginning of that segment.
   const from = cleanShutdown ? Math.min(recoveryPoint, active?.baseOffset ?? 0) : recoveryPoint;
   const isAllWritten = !cleanShutdown && options.isAllWritten === true;
   const damageBelow = options.isRepairable !== true

@@ -1,7 +1,10 @@
 /**
- * The clock that retention uses. The wall clock may be set ahead by mistake, for example on a machine without a clock
- * battery. All records would then look old. So retention ignores a forward jump for one day, which leaves time to
- * correct the clock. A backward jump applies at once, because it only keeps records longer.
+ * The clock that retention uses.
+ *
+ * The wall clock may be set ahead by mistake, for example on a machine without a clock battery. All records would then
+ * look old. So retention ignores a forward jump for one day, which leaves time to correct the clock.
+ *
+ * A backward jump takes effect immediately. It is harmless, because it only makes retention keep records longer.
  */
 
 import type { Clock } from "../../platform/platform.ts";
@@ -63,8 +66,8 @@ export class RetentionClock {
   /**
    * Returns the current time for retention, in Unix milliseconds, and detects new jumps of the wall clock.
    *
-   * The result is the wall-clock time, except that each forward jump is ignored for one day. For example, after the
-   * clock is set ahead by a year, the result stays a year behind the clock for that day.
+   * Normally the result is the wall-clock time. After the clock jumps forward, the jump is subtracted for one day. For
+   * example, if the clock is set ahead by a year, the result is a year behind the clock during the next 24 hours.
    */
   look(): number {
     const [wallMs, monotonicMs] = [this.#clock.wallMs(), this.#clock.monotonicMs()];
@@ -80,8 +83,8 @@ export class RetentionClock {
   }
 
   /**
-   * The forward clock jumps of the last day, which retention still ignores. They are saved in this form for the next
-   * process.
+   * The forward jumps of the wall clock in the last 24 hours. Retention ignores each jump for one day. The list is
+   * saved, so that it survives a restart.
    */
   get doubtful(): readonly DoubtfulTime[] {
     const monotonicMs = this.#clock.monotonicMs();
@@ -89,8 +92,8 @@ export class RetentionClock {
   }
 
   /**
-   * Handles a backward jump of the wall clock by `byMs`. Treats it as a correction of the recorded forward jumps, and
-   * reduces them by that amount, newest first.
+   * Handles a backward jump of the wall clock by `byMs`. The jump is assumed to correct earlier forward jumps. So
+   * `byMs` is subtracted from the recorded forward jumps, starting with the newest.
    */
   #takeBack(byMs: number): void {
     let leftMs = byMs;

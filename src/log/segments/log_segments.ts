@@ -33,13 +33,13 @@ export class LogSegments {
   /** Segments whose files are still to be removed. */
   readonly #removed = new Set<Segment>();
   /**
-   * For each base offset, the segment that was removed most recently. File names contain only the base offset, so this
-   * segment owns the `.deleted` files, even if an earlier removed segment had the same offset.
+   * Maps a base offset to the most recently removed segment with that base offset. Two removed segments with the same
+   * base offset have the same `.deleted` file names, and the files belong to the segment in this map.
    */
   readonly #lastRemoved = new Map<number, Segment>();
   /**
-   * The offset of a producer snapshot whose segment was the last to be removed. The snapshot is kept until the next
-   * removal, because there may be no newer snapshot yet.
+   * The offset of the producer snapshot that belongs to the most recently removed segment. It may still be the newest
+   * snapshot, so it is kept until the next segment is removed.
    */
   #lastSnapshot: number[] = [];
   /** A promise chain that runs file deletions one after the other. */
@@ -102,8 +102,9 @@ export class LogSegments {
   }
 
   /**
-   * Returns the indexes of `segment`, and loads or builds them if necessary. Use the returned object, because the
-   * segment's own reference may be evicted at any time. Throws DiskError.
+   * Returns the indexes of `segment`, and loads or builds them if necessary. Throws DiskError.
+   *
+   * Use the returned object instead of `segment.indexes`, because that field may be cleared at any time to free memory.
    */
   async ensureIndexes(segment: Segment, indexIntervalBytes: number): Promise<SegmentIndexes> {
     const building = this.#building.get(segment);
@@ -185,8 +186,9 @@ export class LogSegments {
   async #removeFiles(segments: readonly Segment[]): Promise<void> {
     if (!await this.#isRemovalDurable(segments)) return;
     for (const segment of segments) {
-      // Returns true if the `.deleted` files still belong to this segment. If a newer segment with the same base offset
-      // was removed since, these file names now belong to that segment, which may still have readers.
+      // Returns true if the `.deleted` files still belong to this segment. A newer segment with the same base offset
+      // uses the same file names when it is removed. The files then belong to the newer segment, which may still have
+      // readers.
       const hasNames = () => this.#lastRemoved.get(segment.baseOffset) === segment;
       try {
         if (segment.sizeBytes > PIECE_BYTES && hasNames()) {
@@ -207,8 +209,8 @@ export class LogSegments {
   async #isRemovalDurable(segments: readonly Segment[]): Promise<boolean> {
     try {
       await this.beforeRemoval();
-      // Makes the renames durable first. Otherwise a power cut could leave a partly deleted file under its old name,
-      // and recovery would truncate the log there.
+      // Makes the renames durable before any file is deleted. Otherwise a power cut could leave a partly deleted file
+      // under its old name, and recovery would truncate the log at that file.
       if (segments.some(({ sizeBytes }) => sizeBytes > PIECE_BYTES)) {
         await this.#context.disk.syncDirectory(this.directory);
       }
@@ -243,8 +245,9 @@ export class LogSegments {
   }
 
   /**
-   * Removes the segments that end at or before `offset()`, and their producer snapshots. Yields after every few
-   * segments, because there may be thousands and each costs several disk calls. Throws DiskError.
+   * Removes the segments that end at or before `offset()`, and their producer snapshots. Throws DiskError.
+   *
+   * Yields regularly, because there may be thousands of segments, and each needs several disk calls.
    */
   *removeBefore(offset: () => number, delayMs: number): Generator<void> {
     for (let gone = this.#firstBefore(offset()); gone.length > 0; gone = this.#firstBefore(offset())) {

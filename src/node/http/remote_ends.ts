@@ -69,7 +69,7 @@ export class RemoteEnds {
     return wanted.highWatermark < 0 ? undefined : wanted;
   }
 
-  /** Requests the end offsets when they are due. Call it about once a second. */
+  /** Refreshes the end offsets if the refresh interval has passed. Call this method about once a second. */
   look(): void {
     const nowMs = this.#parts.clock.monotonicMs();
     if (this.#isAsking || this.#wanted.size === 0 || nowMs - this.#askedMs < INTERVAL_MS) return;

@@ -26,8 +26,8 @@ const HTTP = "HTTP";
 export class NodeTls {
   readonly #options: NodeOptions;
   /**
-   * The node's config. It contains only static settings at first. Once the node knows its id, it is replaced by a
-   * config that includes dynamic settings.
+   * The node's config. At first it has only the static settings. When the node has learned its id, this field is
+   * replaced by a config that also has the dynamic settings.
    */
   #config: BrokerConfig;
   /** The TLS keys and certificates of each listener, keyed by its name in upper case. */

@@ -39,8 +39,11 @@ function utf8Of(bytes: Uint8Array): string | null {
 }
 
 /**
- * Decodes a value as JSON if possible, otherwise as text, otherwise as bytes. If the whole value is an integer that is
- * too large for a JavaScript number, it stays text. Such an integer inside a JSON object or array becomes a bigint.
+ * Decodes a value as JSON if possible, otherwise as text, otherwise as bytes.
+ *
+ * An integer that is too large for a JavaScript number is returned:
+ * - as text, if the integer is the whole value,
+ * - as a bigint, if the integer is inside a JSON object or array.
  */
 function guessedValue(bytes: Uint8Array): unknown {
   const text = utf8Of(bytes);
@@ -89,8 +92,9 @@ export class ClientFormats {
     if (typeof serde[use] !== "function") {
       throw new UsageError(`the format of the ${part} is missing the function ${use}()`);
     }
-    // Only the built-in schema serde needs the registry, so any other serde is returned unchanged. The built-in serde
-    // is recognized by its `serialize` function, because a user's serde may also have a `schema` field.
+    // Only the built-in schema serde needs the registry, so any other serde is returned unchanged. The `schema` field
+    // alone does not identify the built-in serde, because a user's serde may have that field too. So the `serialize`
+    // function is compared as well.
     if (serde.schema === undefined || serde.serialize !== serdeOf("schema").serialize) return serde;
     const name = JSON.stringify([part, serde.schema]);
     const known = this.#withSchemas.get(name) ??

@@ -45,9 +45,11 @@ export interface Connection {
   readonly local: Address;
   readonly remote: Address;
   /**
-   * Resolves after the TLS handshake; present only on TLS connections. Rejects with the code "tls" if the handshake
-   * fails. If the connection ends before the handshake, rejects with the error that a read would get. The accepting
-   * side must await this promise before it uses the connection.
+   * Resolves after the TLS handshake. Only TLS connections have this promise, and the server side must await it before
+   * using the connection.
+   *
+   * Rejects with the code "tls" if the handshake fails. If the connection ends before the handshake, rejects with the
+   * same error as a read.
    */
   readonly secured?: Promise<TlsSession> | undefined;
   /**
@@ -79,8 +81,9 @@ export interface Connection {
    */
   writeNow?(bytes: Uint8Array, length: number): number;
   /**
-   * Writes `before`, then part of a file, then `behind`. Only some networks have this method. It is zero-copy, unless
-   * {@link copiesFiles} is set. Fails with "reset" if the file changes before the system has sent it.
+   * Writes the bytes `before`, then a range of a file, then the bytes `behind`. Only some networks have this method.
+   * The file range is sent with zero-copy, unless {@link copiesFiles} is set. Fails with "reset" if the file changes
+   * before the operating system has sent the range.
    */
   writeFile?(before: Uint8Array, range: FileRange, behind: Uint8Array): Promise<void>;
   /**

@@ -2,10 +2,9 @@
  * The commit mark is a file that stores the highest committed offset that this node has seen. It detects data loss: a
  * log that ends before this offset has lost committed records.
  *
- * The node compares the mark with its log at startup, and before each truncation that a leader requests.
- *
- * The file is next to the metadata log's directory, and Kafka ignores it. The file is updated within a second of a
- * commit. Its offset never exceeds the flushed end of the log.
+ * - The node compares the offset with its log at startup, and before each truncation that a leader requests.
+ * - The file is updated within a second of a commit. The offset in it never exceeds the flushed end of the log.
+ * - The file is next to the metadata log's directory, and Kafka ignores it.
  */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -127,9 +126,11 @@ export function checkCommitted(
         `them, ${accept} and restart this node`,
     );
   }
-  // The log is new, so an operator has deleted the metadata directory. By doing that, the operator accepts the loss of
-  // the records, and the commit mark is no longer needed. The broker later moves aside and reports any partition on
-  // disk that the new metadata does not list.
+  // A new log means that an operator has deleted the metadata directory, and so has accepted the loss of its records.
+  // The commit mark is then no longer needed.
+  //
+  // Partitions on disk may be missing from the new metadata. The broker later renames their directories and reports
+  // them.
   if (log.isNew) return mark.remove();
   log.abandon();
   throw new UsageError(

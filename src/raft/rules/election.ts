@@ -17,8 +17,8 @@ import { keyOf, sameReplica } from "../state/voters.ts";
 /** How long a replica delays its own election so that another candidate can go first, in milliseconds. */
 const YIELD_TO_CANDIDATE_MS = 80;
 /**
- * The maximum number of consecutive quick election retries. A quick retry waits for a short back-off instead of the
- * election timeout. Quick retries are used when the leader is known to have resigned.
+ * The maximum number of consecutive election retries that use a short back-off instead of the election timeout. The
+ * short back-off is used when the leader is known to have resigned.
  */
 const MAX_QUICK_ELECTIONS = 8;
 
@@ -29,9 +29,9 @@ export function handleVoteRequest(replica: Replica, token: number, request: Vote
   if (request.replicaKey.id < 0 || request.replicaKey.id === replica.localKey.id) {
     return answer(INVALID_REQUEST, false);
   }
-  // Rejects a request that is addressed to another node id or directory id (KIP-853). The directory id differs after
-  // this node's disk was replaced. The node must not vote under its old identity, because it may already have voted and
-  // lost that vote with the old disk.
+  // Rejects a request that is addressed to another node id or directory id (KIP-853). The directory id changes when
+  // this node's disk is replaced. The node must not vote under its old id, because the old disk may have held a vote
+  // that the node no longer remembers.
   if (request.voterKey.id >= 0 && !sameReplica(request.voterKey, replica.localKey)) {
     return answer(INVALID_VOTER_KEY, false);
   }
@@ -61,9 +61,10 @@ function giveWay(replica: Replica, other: ReplicaKey): void {
 }
 
 /**
- * Whether this replica's role allows it to grant a pre-vote (KIP-996). A pre-vote is not binding, so the replica
- * refuses only if it believes that the leader is alive. This applies to the leader itself, and to a follower that has
- * fetched successfully in this epoch and has not timed out since.
+ * Whether this replica's role allows it to grant a pre-vote (KIP-996). A pre-vote is not binding, so a replica refuses
+ * it only if it believes that the leader is alive. Two kinds of replica believe that:
+ * - the leader itself,
+ * - a follower that has fetched successfully in this epoch and has not timed out since.
  */
 function grantsPreVote(replica: Replica): boolean {
   const state = replica.state;
@@ -123,7 +124,8 @@ function pollProspective(replica: Replica, state: ProspectiveState): boolean {
       becomeFollower(replica, replica.epoch, { id: replica.leaderId, endpoints: replica.leaderEndpoints });
     } else {
       // If the leader of this epoch has resigned, retries after a short back-off instead of a full election timeout.
-      // The other replicas may have refused the pre-vote only because they had not heard of the resignation yet.
+      // The other replicas may not have known of the resignation when they refused the pre-vote, so a retry may
+      // succeed.
       const isEnded = replica.endedEpoch === replica.epoch &&
         replica.lostElections++ < MAX_QUICK_ELECTIONS;
       const waitMs = isEnded ? electionBackoffMs(replica) : replica.randomElectionTimeoutMs();

@@ -67,8 +67,8 @@ function upkeepRequest(replica: Replica, state: FollowerState): RaftRequest | nu
 /**
  * Asks the leader to add, update or remove this replica's voter entry, if that is needed.
  *
- * The request is repeated a few times per fetch timeout, because the leader rejects it during another voter change. The
- * response is ignored: the replica sees the result in the log that it fetches.
+ * The leader rejects the request while another voter change is in progress, so the request is repeated a few times per
+ * fetch timeout. The response is ignored, because the replica sees the result in the log that it fetches.
  */
 export function pollUpkeep(replica: Replica, state: FollowerState): void {
   if (!state.hasFetched || replica.nowMs < state.upkeepAtMs) return;

@@ -24,9 +24,9 @@ export function compressionName(id: number): CompressionName | undefined {
 }
 
 /**
- * The minimum, maximum and default compression levels (KIP-390), for configs such as `compression.gzip.level`. For
- * gzip, the default lets zlib choose the level. For LZ4, the level is validated but has no effect: Sluice always uses
- * fast compression, like Kafka's default level.
+ * The minimum, maximum and default compression levels (KIP-390), for configs such as `compression.gzip.level`.
+ * - gzip: the default lets zlib choose the level.
+ * - LZ4: the level is validated but has no effect. Sluice always uses fast compression, like Kafka's default level.
  */
 export const compressionLevels = {
   gzip: { min: 1, max: 9, default: -1 },

@@ -29,8 +29,8 @@ export interface LoginState {
   /** When the client last started to re-authenticate. */
   readonly againMs: number | null;
   /**
-   * Set if the current SASL exchange must fail regardless of the client's credentials, such as after a change of
-   * mechanism. Holds the error message; otherwise null.
+   * The error message with which the current SASL exchange must fail, even if the credentials are valid. For example,
+   * it is set if the client has changed its mechanism. Null if there is no such error.
    */
   readonly flaw: string | null;
 }

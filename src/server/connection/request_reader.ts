@@ -72,10 +72,7 @@ export class RequestReader implements Sender {
   /** The memory reservation for the request being received; null for a small request, which needs none. */
   #claim: MemoryClaim | null = null;
   #whenClaimed: (() => void) | undefined;
-  /**
-   * The time at which reading last resumed, in monotonic milliseconds. Infinity while the connection has paused the
-   * reader.
-   */
+  /** The time at which reading last resumed, in monotonic milliseconds. Infinity while reading is paused. */
   #readsSinceMs = -Infinity;
 
   constructor(
@@ -208,8 +205,8 @@ export class RequestReader implements Sender {
       this.#onFilled(count);
       if (!this.#handler.handleFrames()) yield this.#handleRest();
       if (this.#lacksMemory()) yield this.#memory();
-      // Yields to the event loop only if the rest of the request needs more than one read. Smaller requests do not
-      // yield, because on Bun a yield delays the following chunks until the next event loop iteration.
+      // Yields to the event loop only if the rest of the request needs more than one read. For smaller requests a yield
+      // costs too much: on Bun, it delays the next chunks until the next event loop iteration.
       if (this.#received.missingBytes > MAX_READ_BYTES) yield;
     }
   }

@@ -106,8 +106,8 @@ export class ClientQuotas {
   #settle({ api, context, sentBytes, busyMs }: Done, body: unknown): unknown {
     const nowMs = this.#clock.monotonicMs();
     const client = clientOf(context);
-    // The request quota is a percentage of one processor. 10 ms is 1% of a second, so `busyMs` is divided by 10. The
-    // resulting throttle time is capped at the length of one quota window.
+    // The request quota is a percentage of one processor. Dividing `busyMs` by 10 converts it to percent of a second.
+    // The resulting throttle time is capped at the length of one quota window.
     const waitForTimeMs = Math.min(
       this.requestTime.record(client, busyMs / 10, nowMs),
       this.#windows.sizeMs,
@@ -149,8 +149,8 @@ function* timed<R>(
 }
 
 /**
- * Returns the user and client id that select a request's quota. As in Kafka, the user is the principal's name, without
- * its type.
+ * Returns the user and the client id that determine which quota applies to a request. As in Kafka, the user is the
+ * principal's name without its type.
  */
 export function clientOf({ clientId, connection }: RequestContext): MeasuredClient {
   return { user: connection.principal.name, clientId: clientId ?? "" };

@@ -49,8 +49,8 @@ export function loggersVerdict(
   const { resourceType, resourceName } = resource;
   if (resourceType !== BROKER_LOGGER) return null;
   const configs = resource.configs.flatMap((one) => "configOperation" in one ? [one] : []);
-  // Configs without an operation come from AlterConfigs, which is not supported for loggers. Returning null forwards
-  // the resource to the controller, which rejects it.
+  // Only IncrementalAlterConfigs may change loggers. A config without an operation comes from AlterConfigs. In that
+  // case, null is returned, so that the request goes to the controller and is rejected there.
   if (configs.length < resource.configs.length) return null;
   const error = configsError(node.access, asker, {
     resourceType,

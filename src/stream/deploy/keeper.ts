@@ -59,7 +59,8 @@ export class Keeper {
     const reason = code === null ? messageOf(error) : this.#failure ?? exit;
     this.#failure = null;
     this.#tasks = [];
-    // An exit without an error is a request for an immediate restart. Repeated exits count as a failure.
+    // A program asks for an immediate restart by exiting without an error. If it exits again soon afterwards, the exit
+    // counts as a failure.
     if (reason === null && attempt === 1) return "now";
     this.#lastError = reason ?? "it exited";
     this.#tell("failing", this.#lastError);

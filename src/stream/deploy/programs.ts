@@ -153,8 +153,8 @@ export function pause(name: string, isPaused: boolean): ProgramRecord {
 }
 
 /**
- * Returns the records that remove a program and its status on every broker. The status records are included because a
- * broker that no longer exists cannot delete its own status.
+ * Returns the records that remove a program and its status on every broker. Removing the status here is necessary
+ * because a broker may no longer exist, and then cannot remove its own status.
  */
 export function removal({ name, instances }: Program): ProgramRecord[] {
   const reports = [...instances.keys()].map((brokerId) => report(name, brokerId, null));

@@ -1,6 +1,6 @@
 /**
- * A look-up table of the stream and table classes, which is filled at run time. The classes create instances of each
- * other, and the look-up avoids circular imports.
+ * A registry of the stream and table classes, filled at run time. The classes create instances of each other. They find
+ * each other through this registry, which avoids circular imports.
  */
 
 import type { GroupedStream } from "./groups/grouped_stream.ts";

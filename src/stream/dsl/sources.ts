@@ -111,8 +111,8 @@ export function table<V, K = string>(
 export function table(topic: string, options: SourceOptions = {}): KTable<unknown, unknown> {
   const made = read(checkedTopic(topic), checked("table", options, [...HISTORY_OPTIONS, "timestamp"]));
   const { store, history } = options;
-  // If a serde has an `inner` serde, the store encodes its rows with `inner`. The stored bytes may then differ from the
-  // bytes in the topic.
+  // The store encodes its rows with a serde's `inner` serde, if there is one. In that case the bytes in the store may
+  // differ from the bytes in the topic.
   const hasSameBytes = made.keySerde.inner === undefined && made.valueSerde.inner === undefined;
   return new KTable(tableOf(made, {
     ...(store === undefined ? {} : { store }),
@@ -124,9 +124,11 @@ export function table(topic: string, options: SourceOptions = {}): KTable<unknow
 }
 
 /**
- * Reads a topic as a table that is fully copied to every instance, so that records of any partition can be joined with
- * it. The topic is read from its beginning before the program starts. After that, new records are read independently of
- * the streams.
+ * Reads a topic as a global table. Every instance has a full copy of the table, so records of any partition can be
+ * joined with it.
+ *
+ * The topic is read from its beginning before the program starts. After that, new records are read independently of the
+ * streams.
  */
 export function globalTable<Value extends SerdeName, Key extends SerdeName = "text">(
   topic: string,

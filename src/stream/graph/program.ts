@@ -28,11 +28,11 @@ export class Program {
   }
 
   /**
-   * Returns the name of a store or repartition topic. This is `chosen` if the program gave a name. Otherwise it is the
-   * default name `usual`, with a number if that name repeats: "x", "x-2", "x-3".
+   * Returns the name of a store or repartition topic: `chosen` if the program gave a name, otherwise the default name
+   * `usual`. Repeated default names are numbered: "x", "x-2", "x-3".
    *
-   * A store with a chosen name still uses up a number. So when a user names one store, the later stores keep their
-   * numbers, and therefore their state.
+   * The counter also advances for a store with a chosen name. So giving a name to one store does not renumber the later
+   * stores, which would make them lose their state.
    */
   nameOf(chosen: string | undefined, usual: string): string {
     const count = (this.#counts.get(usual) ?? 0) + 1;
@@ -51,8 +51,8 @@ const place = Symbol.for("sluice.stream.program");
 const shared = globalThis as { [place]?: Program | undefined };
 
 /**
- * Caches each declared program by its module. JavaScript evaluates a module only once, so importing it again would
- * declare no operators.
+ * Caches the program that each module has declared. The cache is necessary because JavaScript runs a module's code only
+ * on the first import, so a second import would declare no operators.
  */
 const known = new WeakMap<object, Program>();
 

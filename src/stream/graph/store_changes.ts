@@ -1,6 +1,6 @@
 /**
- * Describes the stores of a program, so that a new version of the program can be compared with the previous version.
- * The comparison is needed because only the name of a store links it to its saved state.
+ * Describes the stores of a program, so that the stores of two program versions can be compared. Saved state is matched
+ * to a store by name alone, so a new version could otherwise load the wrong state or lose its state.
  */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -27,7 +27,7 @@ export interface KnownStore {
    * the program named the store.
    */
   readonly family: string | null;
-  /** Whether the store, when it is new, gets its initial rows from the topic that its table reads. */
+  /** Whether a newly added store gets its initial rows from the table's source topic. */
   readonly isFilled: boolean;
 }
 

@@ -5,8 +5,8 @@ import { idOfBytes } from "../stores/rows/key_codec.ts";
 const MULTIPLIERS = [0x239b961b, 0xab0e9789, 0x38b34ae5, 0xa1e38b93] as const;
 const ROTATIONS = [15, 16, 17, 18] as const;
 /**
- * The hash state has four 32-bit words, called lanes. These are the numbers of bits by which each lane is rotated.
- * After the rotation, the next lane and a constant are added to the lane.
+ * The number of bits by which each lane is rotated. A lane is one of the four 32-bit words of the hash state. After the
+ * rotation, the next lane and a constant are added to the lane.
  */
 const LANE_ROTATIONS = [19, 17, 15, 13] as const;
 const LANE_CONSTANTS = [0x561ccd1b, 0x0bcaa747, 0x96cd1c35, 0x32ac3b17] as const;

@@ -1,9 +1,11 @@
 /**
  * Converts keys and values to text.
  *
- * Plain JSON cannot represent dates, sets, maps, bytes, big integers and non-finite numbers. In stores and internal
- * topics, such values get a type tag, so that they can be restored. In sink topics, they are written in the closest
- * JSON form. All other objects that JSON cannot represent are rejected.
+ * Plain JSON cannot represent dates, sets, maps, bytes, big integers and non-finite numbers. These values are written:
+ * - with a type tag in stores and internal topics, so that they can be restored,
+ * - in the closest JSON form in sink topics.
+ *
+ * All other objects that JSON cannot represent are rejected.
  */
 
 import { Buffer } from "node:buffer";
@@ -27,7 +29,7 @@ type Fields = Record<string, unknown>;
 /** Returns the name of a value's built-in type. Also works for objects from another JavaScript realm, as in Jest. */
 export const typeOf = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1);
 
-/** Whether an object has only fields: a literal, or an instance of a class without methods. */
+/** Whether an object is plain data: an object literal, or an instance of a class without methods. */
 function isFields(value: object): value is Fields {
   for (let of = Object.getPrototypeOf(value); of !== null && of !== Object.prototype;) {
     const parent = Object.getPrototypeOf(of);

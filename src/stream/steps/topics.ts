@@ -57,9 +57,9 @@ export const reading = (serdes: ReadingOptions): MakeStep => (task, next) => {
     const value = valueBytes === null ? null : readValue(valueBytes as Uint8Array, headers);
     if (timestampOf === undefined) return next(key, value, ownTimestamp, headers);
     const timestamp = value === null ? ownTimestamp : checkedTime(timestampOf(value, key, ownTimestamp));
-    // A tombstone does not advance stream time, because it has no value from which to extract an event time. Using its
-    // record timestamp instead could close windows too early, because that timestamp may be much later than the event
-    // times.
+    // A tombstone does not advance stream time. The event time is extracted from the value, and a tombstone has no
+    // value. Its record timestamp is no substitute: that timestamp may be much later than the event times, and would
+    // close windows too early.
     if (value !== null) task.see(timestamp);
     next(key, value, value === null ? Math.max(0, task.streamTimeMs) : timestamp, headers);
   };
@@ -107,13 +107,13 @@ export const writing = (
   const fixed = typeof name === "function" ? null : task.topic(name);
   const topicFor = typeof name === "function" ? name : null;
   const topicOf = (value: unknown, key: unknown) => fixed ?? checkedTopic(topicFor!(value, key));
-  // The names of the schema id headers to drop. Such a header describes the source record's key or value, so it is
-  // wrong once that key or value has changed.
+  // The names of the schema id headers to drop. Each header names the schema of the source record's key or value. The
+  // header becomes wrong when an operator changes that key or value.
   const outdated = [hasSourceKey ? "" : SCHEMA_HEADERS.key, hasSourceValue ? "" : SCHEMA_HEADERS.value];
   const isInternal = typeof name !== "function" && name.repartition !== undefined;
   const inForm = isInternal ? task.keyFor(fixed!, keySerde) : null;
-  // Tracks the largest timestamp sent to a repartition topic. The tasks that read this topic must be allowed to advance
-  // their stream time to that timestamp. This task's own stream time may be lower, because a processor can set any
+  // Tracks the largest timestamp sent to a repartition topic, so that downstream tasks may advance their stream time
+  // that far. This task's own stream time is not enough for that, because a processor can give a record a later
   // timestamp.
   const sent = isInternal ? task.mark("sent") : { ms: Infinity };
   const write: Step = (given, value, timestamp, headers) => {

@@ -12,10 +12,11 @@ interface Held {
 }
 
 /**
- * Wraps `step` so that each record waits until the data that it needs, such as a schema, is loaded. `before` returns a
- * promise if the record must wait, and null if it is ready.
+ * Wraps `step`, so that a record waits until required data, such as its schema, is loaded. `before` returns a promise
+ * if the record must wait, and null if the record is ready.
  *
- * During the wait, the task gets no new input. Records that still reach this step are queued in order.
+ * While a record waits, the task reads no new input. Records that are already on their way to this step are queued in
+ * order.
  */
 export function whenReady(
   task: TaskParts,
@@ -49,8 +50,8 @@ export function whenReady(
     const missing = held.size > 0 ? null : before(key, value, timestamp, headers);
     if (held.size === 0 && missing === null) return step(key, value, timestamp, headers);
     const source = ownedRecord(task.source);
-    // The key and value may be the source record's bytes, which are valid only during this call. If so, the queue gets
-    // copies.
+    // The key and value may point into the source record's buffer, which is valid only during this call. In that case
+    // they are copied before they are queued.
     const owned = (one: unknown) =>
       one === null
         ? null

@@ -19,10 +19,7 @@ export interface StoreParts {
   changed(key: Uint8Array, value: Uint8Array | null, timestamp: number): void;
   /** Throws when a row is too large for the changelog. */
   checkSize(id: string, held: Held | null): void;
-  /**
-   * Returns the time beyond which the task's stream time may not advance yet. A store must not use a later time to
-   * expire rows.
-   */
+  /** Returns the current upper limit of the task's stream time. A store must not use a later time to expire rows. */
   timeLimitMs(): number;
   readonly keyForm: KeyForm;
 }
@@ -46,8 +43,8 @@ export interface StoreSpec<S extends Store = Store> {
   /** How long the changelog must keep the earlier values of a key, in addition to the latest value. */
   readonly historyMs?: number;
   /**
-   * The source topic of a table. Set only if its records have exactly the same bytes as the store's rows. Rows that are
-   * missing from the changelog can be read from this topic.
+   * The table's source topic, from which rows can be read if the changelog lacks them. Set only if the topic's records
+   * have exactly the same bytes as the store's rows.
    */
   readonly source?: TopicName;
   open(parts: StoreParts): S;

@@ -34,8 +34,10 @@ export interface TimeStoreOptions {
 export interface TimeRow<V> {
   readonly time: number;
   /**
-   * The secondary sort key of the row. For a session, it is the start time. For records with the same time, it is a
-   * sequence number. For a window, it is 0.
+   * The secondary sort key of the row:
+   * - For a session, the start time.
+   * - For a record, a sequence number that orders records with the same time.
+   * - For a window, 0.
    */
   readonly second: number;
   readonly value: V;
@@ -177,10 +179,11 @@ export class TimeStore<K, V> implements Store {
   }
 
   /**
-   * The time of the oldest row that may still be stored.
+   * The earliest time that a row in the store can still have.
    *
-   * As in Kafka Streams, expired sessions are deleted in groups, and each group covers at least one minute. So an
-   * expired session may stay stored for a while. It accepts no more records, but its final result can still be emitted.
+   * As in Kafka Streams, expired sessions are deleted in batches that each cover at least one minute. So a session may
+   * stay in the store for a while after it has expired. Such a session accepts no more records, but its final result
+   * can still be emitted.
    */
   get #firstHeld(): number {
     const { retentionMs, secondBytes } = this.#options;
@@ -189,7 +192,7 @@ export class TimeStore<K, V> implements Store {
     return Math.floor((this.#totals.observedMs - retentionMs) / atOnceMs) * atOnceMs;
   }
 
-  /** Caches the last id, because an aggregate looks up a row and then writes the same row. */
+  /** Caches the most recently computed row id, because an aggregation reads a row and then writes the same row. */
   #last = { keyId: "", time: -1, second: -1, id: "" };
 
   #idOf(keyId: string, time: number, second: number): string {

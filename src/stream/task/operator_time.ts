@@ -8,7 +8,7 @@ import type { Mark } from "./task_parts.ts";
 export class OperatorTime {
   readonly #now: Mark;
   /**
-   * The largest timestamp seen. Unlike `#now`, it is not capped at `#limit`. If there is no limit, `#seen` and `#now`
+   * The largest timestamp seen. `#now` is the same value capped at `#limit`. If there is no limit, `#seen` and `#now`
    * are the same object.
    */
   readonly #seen: Mark;
@@ -35,8 +35,8 @@ export class OperatorTime {
   }
 
   /**
-   * Advances the operator's time after the task has raised its limit on stream time. The time advances to the largest
-   * timestamp seen, but not beyond the new limit. In any case, it advances to at least `leastMs`.
+   * Advances the operator's stream time to the largest timestamp seen, but not beyond the task's limit on stream time.
+   * Called after the task has raised that limit. The new time is at least `leastMs`, regardless of the limit.
    */
   catchUp(leastMs: number): void {
     const ms = Math.max(leastMs, Math.min(this.#seen.ms, this.#limit.ms));

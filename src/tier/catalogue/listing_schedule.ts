@@ -27,8 +27,8 @@ export class ListingSchedule {
   }
 
   /**
-   * Whether the objects were listed again, at least `listingMs` after the first listing. A store may take that long to
-   * show new objects, so the first listing may lack objects that the previous leader stored.
+   * Whether a second listing was made at least `listingMs` after the first listing. New objects may take `listingMs` to
+   * appear in listings, so the first listing may miss the previous leader's last uploads.
    */
   get hasWaited(): boolean {
     return this.#hasListedAgain;

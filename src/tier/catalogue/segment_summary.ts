@@ -15,8 +15,8 @@ export interface Summary {
   /** The controller term in which the summary was stored. It identifies the cluster that wrote the summary. */
   readonly term: string;
   /**
-   * The lowest offset that the store is known to have held. If a record at or after this offset disappears without a
-   * recorded deletion, it is reported as missing.
+   * The lowest offset that remote storage has ever held for this partition, as far as is known. A later record is
+   * reported as missing if it disappears and no deletion was recorded.
    */
   readonly firstOffset: number;
   /** The names of the start markers, which are empty objects that record the partition's start offset. */
@@ -62,11 +62,11 @@ export async function readSummary(
 }
 
 /**
- * Whether Apache Kafka has led the partition since the summary was written. This is true if Kafka uploaded any of the
- * `newer` segments, which the summary does not list yet.
+ * Whether Apache Kafka has led the partition since the summary was written. `newer` holds the segments that the summary
+ * does not list yet. The result is true if Kafka uploaded any of them.
  *
- * Kafka's retention deletes segments without recording the deletion in the store. So after Kafka has led the partition,
- * a missing segment must not be reported as lost.
+ * Kafka's retention deletes segments without recording the deletion in remote storage. So if the result is true, a
+ * missing segment must not be reported as lost.
  */
 export function isLedByKafka(newer: readonly SegmentEntry[]): boolean {
   return newer.some(({ id }) => fieldsOfId(id) === null);

@@ -1,11 +1,11 @@
 /**
- * Decides which stored segment to read for each offset of a partition. Segments can overlap for three reasons:
+ * Decides which remote segment to read for each offset of a partition. Segments can overlap for three reasons:
  * - Each leader ends its segments at different offsets.
- * - A former leader may still have been uploading.
- * - After an unclean election, some stored records no longer belong to the partition.
+ * - A former leader may finish an upload after the leader change.
+ * - After an unclean election, some uploaded records no longer belong to the partition.
  *
- * Leader epochs resolve the overlaps. From the first offset of a later leader on, that leader's records replace the
- * records of earlier leaders.
+ * Where segments overlap, the higher leader epoch wins. Its records replace the records of all earlier epochs, starting
+ * at its first offset.
  */
 
 import type { OffsetRange } from "../../log/damage/integrity.ts";
@@ -30,8 +30,8 @@ export interface Lineage {
 }
 
 /**
- * A `Lineage` that treats every leader epoch as valid and endless. Use it when there is no leader's log to compare the
- * segments with. A segment is then shortened only if it overlaps a segment with a later epoch.
+ * A `Lineage` that accepts all records of every leader epoch. Use it when there is no leader's log to compare the
+ * segments with. A segment then loses records only where it overlaps a segment with a later epoch.
  */
 export const ANY_LINEAGE: Lineage = {
   epochs: { endOffsetFor: (epoch) => ({ epoch, endOffset: Infinity }) },
@@ -48,16 +48,16 @@ export function segmentsInForce<S extends SegmentEntry>(
 ): SegmentInForce<S>[] {
   const ordered = [...stored].sort((a, b) =>
     lastEpoch(a) - lastEpoch(b) || startOf(a) - startOf(b) || b.endOffset - a.endOffset ||
-    // Sorts an empty segment after a non-empty one with the same range. An empty segment is a placeholder for lost
-    // records. If those records reappear, they take precedence over it.
+    // If two segments have the same range, the empty one is sorted last. An empty segment is a placeholder for lost
+    // records. If the real segment reappears, it must take precedence over the placeholder.
     Number(a.sizeBytes === 0) - Number(b.sizeBytes === 0)
   );
   const inForce: SegmentInForce<S>[] = [];
   let covering: SegmentEntry | null = null;
   for (const segment of ordered) {
     const from = startOf(segment);
-    // Skips a segment that the same leader has already uploaded, perhaps before a restart. The two copies have the same
-    // records, because a leader writes each offset only once.
+    // Skips a second copy of a segment from the same leader, which may have uploaded it again after a restart. Both
+    // copies have the same records, because a leader never rewrites an offset.
     const isRepeated = covering !== null && lastEpoch(covering) === lastEpoch(segment) &&
       segment.endOffset <= covering.endOffset;
     const to = Math.min(segment.endOffset, endInLog(segment, lineage));
@@ -110,8 +110,8 @@ export function lastEpoch({ epochs }: SegmentEntry): number {
 }
 
 /**
- * Returns the offset at which the segment's last leader epoch ends in the current leader's log. If the segment has
- * records beyond this offset, an unclean election has removed them from the partition.
+ * Takes the last leader epoch of the segment, and returns the end offset of that epoch in the current leader's log. Any
+ * records of the segment beyond this offset were removed from the partition by an unclean election.
  */
 function endInLog(segment: SegmentEntry, { epochs, logEndOffset }: Lineage): number {
   return epochs.endOffsetFor(lastEpoch(segment), logEndOffset).endOffset;

@@ -1,7 +1,9 @@
 /**
  * Tracks one partition's state in remote storage: its segments, its start offset, and the records that leaders have
- * discarded. This state can be wrong, because a store may list new objects late and responses may be lost. Each listing
- * corrects it as needed.
+ * discarded.
+ *
+ * The tracked state can be out of date, because new objects may appear in listings with a delay, and responses may be
+ * lost. Each new listing corrects the state.
  */
 
 import type { Uuid } from "../../core/ids.ts";
@@ -45,9 +47,9 @@ export interface StoredSegmentsParts extends RemovalParts {
  */
 const LISTED_SEGMENTS = 250;
 /**
- * A partition's summary object lists its segments, and is not rewritten after every change. One unsaved change is
- * allowed per this many segments, up to {@link MAX_UNSUMMARIZED}. For example, a partition with 3,000 segments may have
- * 3 unsaved changes.
+ * Controls how often a partition's summary object (its list of segments) is rewritten. The number of changes that may
+ * stay unsaved is the segment count divided by this value, and at most {@link MAX_UNSUMMARIZED}. For example, a
+ * partition with 3,000 segments may have 3 unsaved changes.
  */
 const SEGMENTS_PER_CHANGE = 1_000;
 const MAX_UNSUMMARIZED = 16;
@@ -58,8 +60,8 @@ export class StoredSegments {
   /** The lowest offset that the store is known to have held; Infinity if none is known. */
   firstOffset = Infinity;
   /**
-   * Whether `firstOffset` is reliable, because it was read from the object that summarizes the partition's segments. A
-   * listing alone may miss earlier segments, because a store may list new objects with a delay.
+   * True if `firstOffset` is reliable, which means that it was read from the partition's summary object. A listing of
+   * the store is not reliable enough, because new objects may appear in listings with a delay.
    */
   isFirstOffsetCertain = false;
   /** The segments whose batches, indexes or manifest were missing in the last listing. */
@@ -106,8 +108,8 @@ export class StoredSegments {
   }
 
   /**
-   * Whether the last listing ignored objects that now turn out to be valid. Their controller term was unknown at that
-   * time, so they seemed to belong to another cluster.
+   * Whether the last listing of the store skipped objects that are now known to be valid. An object is skipped if it
+   * was written in an unknown controller term, because it then seems to belong to another cluster.
    */
   get isHistoryChanged(): boolean {
     return [...this.#foreignTerms].some((term) => this.#parts.rights.history.has(term));
@@ -195,11 +197,11 @@ export class StoredSegments {
   }
 
   /**
-   * Forgets all known objects if a controller term was dropped from the history, because that term's objects are now
-   * invalid.
+   * Clears the cached state of the store if the list of valid controller terms has lost a term. The objects that were
+   * written in that term are now invalid.
    *
-   * This can happen on a read-only node. It uses the history of the cluster that writes to the store, and a restored
-   * cluster with another history may become that writer.
+   * This can happen on a read-only node, which takes the list from the cluster that writes to the store. If that
+   * cluster is replaced by a restored copy, the copy has a different list.
    */
   #followHistory(): void {
     const [before, { history }] = [this.#history, this.#parts.rights];

@@ -41,8 +41,8 @@ export interface ChunkedContentOptions extends ChunkFormat {
 /**
  * The content of a segment's upload, as a series of compressed or encrypted chunks.
  *
- * The store needs the object's size before the upload starts, and a compressed segment is too large to keep in memory.
- * So the compression runs in two passes: the first only measures the size, and the second produces the bytes to upload.
+ * Remote storage needs the object's size before the upload starts, but a compressed segment is too large to keep in
+ * memory. So the segment is compressed twice: first to measure the size, and then to produce the bytes to upload.
  */
 export class ChunkedContent implements ObjectContent {
   readonly index: ChunkIndex;

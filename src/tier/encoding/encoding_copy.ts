@@ -1,7 +1,9 @@
 /**
  * Keeps a second copy of a segment's compression and encryption parameters, so that the batches stay readable if the
- * manifest is lost. The copy is appended to the index object and ends with a marker. Aiven's plugin never sees the
- * copy, because it reads only the byte ranges of the indexes.
+ * manifest is lost.
+ *
+ * The copy is appended to the index object and ends with a marker. This is compatible with Aiven's tiered storage
+ * plugin, which reads only the byte ranges of the indexes.
  */
 
 import { concatenate, encodeUtf8 } from "../../core/bytes/bytes.ts";

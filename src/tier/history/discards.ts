@@ -1,7 +1,7 @@
 /**
- * A `.discards` object lists stored records that are no longer part of their partition. A leader writes it when its log
- * differs from the store, after an unclean election or a restore of the cluster. Readers that do not have the leader's
- * log then also know which records to ignore.
+ * A `.discards` object lists records in remote storage that no longer belong to their partition. A leader writes the
+ * object when its log differs from remote storage, after an unclean election or a restore of the cluster. The object
+ * tells every other reader of remote storage which records to ignore.
  */
 
 import { DecodeError } from "../../core/errors.ts";

@@ -67,8 +67,8 @@ async function storedEnd({ store, stored, log }: Reconciliation): Promise<number
       end = Math.max(end, (await BatchSurvey.of(store, surveyed, log.context)).segment.endOffset);
     } catch (error) {
       if (!(error instanceof DamagedObjectError)) throw error;
-      // The object is corrupt, so its end offset is unknown. The object is kept, and the new log starts at its base
-      // offset plus one. That leaves a gap of one offset, which is later reported as a loss.
+      // The object is corrupt, so its end offset is unknown. The object is kept, and is assumed to hold one record. The
+      // new log starts after that record, and the record is later reported as lost.
       end = baseOffsetOf(key) + 1;
     }
   }
@@ -76,8 +76,8 @@ async function storedEnd({ store, stored, log }: Reconciliation): Promise<number
 }
 
 /**
- * Continues a partition whose local log was lost with its disk. Starts the new log at the end offset of the records in
- * remote storage, so that new records do not reuse their offsets.
+ * Restarts a partition after a disk failure has destroyed its local log. The new log starts at the end offset of remote
+ * storage, so that new records do not reuse the offsets of uploaded records.
  */
 export async function continueBehindStore(parts: Reconciliation): Promise<void> {
   const { log, logger } = parts;

@@ -126,8 +126,8 @@ export class StoredIndexes {
         return null;
       });
       if (first !== null) return first;
-      // The first read failed or returned corrupt bytes. Retries by reading the whole object, which bypasses the
-      // caches. If the index is still incomplete or corrupt, the object itself is damaged.
+      // The first read failed or returned corrupt bytes. The retry reads the whole object, which bypasses the caches.
+      // So a second failure means that the object itself is damaged.
       const bytes = (await store.get(key)).subarray(position, position + byteLength);
       const second = bytes.length === byteLength ? verified(bytes) : null;
       if (second === null) throw new DamagedObjectError(key, `${part} index`);

@@ -1,7 +1,8 @@
 /**
- * Serves reads of one partition's records from remote storage without blocking. If the records are not in memory, a
- * read returns "coming" and loads them in the background; a callback reports their arrival. The following range is read
- * ahead.
+ * Serves reads of one partition's records from remote storage without blocking.
+ *
+ * If the records are not in memory, a read returns "coming" and starts loading them in the background. A callback
+ * reports when they have arrived. The next range of records is also loaded in advance.
  */
 
 import type { TxnIndexEntry } from "../../log/inspect/index_entries.ts";
@@ -12,9 +13,9 @@ import type { Stretch } from "./stretch.ts";
 import { LONG_STRETCH_BYTES, STRETCH_BYTES, type StretchLoader } from "./stretch_loader.ts";
 
 /**
- * The result of a read from remote storage. Besides batches, it can be:
+ * The result of a read from remote storage. It is either batches, or one of these values:
  * - "coming": the records are being loaded.
- * - "failed": the read from the store has failed.
+ * - "failed": the read from remote storage has failed.
  * - "on-disk": the next records are at the start of the local log.
  */
 export type TieredRead = TieredBatches | "coming" | "failed" | "on-disk";
@@ -35,10 +36,10 @@ export interface TieredReadsParts {
   readonly memory: ReadMemory;
   readonly clock: Clock;
   /**
-   * Returns the offset at which reads from remote storage must end. This is the local log start offset.
+   * Returns the offset at which reads from remote storage must end, which is the local log start offset.
    *
-   * Later records must come from the local log, even if remote storage has them too. A new leader may not know yet that
-   * these records are committed.
+   * Later records must be read from the local log, even if remote storage has them too. The reason is that a new leader
+   * may not know yet that these records are committed.
    */
   readonly endOffset: () => number;
   /** Called when a background read has finished or failed. */
@@ -93,8 +94,8 @@ export class TieredReads {
     const isAtEnd = bytes.byteOffset + bytes.length === stretch.bytes.byteOffset + stretch.bytes.length;
     if (isAtEnd || stretch.to > endOffset) held.isRead = true;
     const { memory } = this.#parts;
-    // Pins the buffer first. Otherwise `use` could free it, because `use` may evict batches that were read to their
-    // end.
+    // Pins the buffer before calling `use`. Otherwise `use` could free the buffer, because it may evict batches that
+    // have been read completely.
     const release = memory.lend(held);
     memory.use(held);
     const next = this.#nextRecords(stretch.to);

@@ -114,8 +114,8 @@ export class BatchSurvey {
     const [marker, firstOffset] = [endTxnMarkerOf(batch), this.open.get(producerId)];
     if (marker === null || firstOffset === undefined) return;
     this.open.delete(producerId);
-    // Uses 0 as the last stable offset. The real value is unknown, because earlier segments may have open transactions.
-    // Using 0 is safe: it only makes readers scan more segments.
+    // The real last stable offset is unknown, because earlier segments may have open transactions. 0 is a safe
+    // substitute: its only effect is that readers scan more segments.
     if (marker.aborted) this.aborted.push({ producerId, firstOffset, lastOffset, lastStableOffset: 0 });
   }
 }

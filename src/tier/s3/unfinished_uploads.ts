@@ -35,8 +35,8 @@ export class UnfinishedUploads {
   }
 
   /**
-   * Lists the unfinished uploads under `prefix`. Reads only the first page. Once the uploads on that page are aborted,
-   * later calls find the remaining ones.
+   * Lists the unfinished uploads under `prefix`. Reads only the first page of the listing. That is enough, because the
+   * caller aborts these uploads, and a later call then returns the next ones.
    */
   async list(prefix: string): Promise<Upload[]> {
     if (this.#isPaused) return [];
@@ -60,8 +60,8 @@ export class UnfinishedUploads {
     try {
       await this.#client.send({ method: "DELETE", key, query: { uploadId } });
     } catch (error) {
-      // Ignores a missing upload. A lifecycle rule of the bucket may have removed it. An earlier request may also have
-      // removed it, if the response to that request was lost.
+      // An upload that no longer exists is not an error. It may have been removed by a lifecycle rule of the bucket, or
+      // by an earlier request whose response was lost.
       if (!(error instanceof StoreError && error.isMissing)) this.#pause("abort", error);
     }
   }

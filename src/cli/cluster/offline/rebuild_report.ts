@@ -10,8 +10,7 @@ import { SCHEMAS_TOPIC } from "../../../registry/topic.ts";
 /** The maximum number of lines for each kind of loss. */
 const MAX_LINES = 20;
 /**
- * Internal topics that the report omits. Either their content is restored separately, or the new cluster does not need
- * it.
+ * Internal topics that the report omits. Each is either restored in a separate step, or not needed by the new cluster.
  */
 const RESTORED = new Set(["__consumer_offsets", "__transaction_state"]);
 

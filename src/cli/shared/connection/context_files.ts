@@ -1,6 +1,6 @@
 /**
- * Contexts: the clusters that a user has named. Each has a file of Kafka client configs that only its owner can read. A
- * separate file names the current context.
+ * Stores contexts. A context is a cluster to which the user has given a name. Each context is a file of Kafka client
+ * configs that only the user can read. A separate file holds the name of the current context.
  */
 
 import { decodeUtf8 } from "../../../core/bytes/bytes.ts";

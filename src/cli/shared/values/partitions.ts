@@ -8,8 +8,10 @@ import { CommandError } from "../../exit.ts";
 
 /**
  * Replaces each pattern with the topics that match it. A pattern is either a regular expression that begins with `^`,
- * or a name that contains `*` or `?`. Throws {@link CommandError} if a pattern matches no topic. Set `mayCome` to allow
- * that case, when topics may be created later.
+ * or a name that contains `*` or `?`.
+ *
+ * Throws {@link CommandError} if a pattern matches no topic. Set `mayCome` to suppress this error when the topics may
+ * be created later.
  */
 export async function matchingTopics(
   cluster: Cluster,

@@ -27,8 +27,8 @@ export interface UserSummary {
 
 /** Lists all users, sorted by name. */
 export async function listUsers(cluster: Cluster): Promise<UserSummary[]> {
-  // Sends an empty list to request all users. Null means the same, but Kafka 4.4 never responds to null if the client
-  // lacks the permission.
+  // Sends an empty list to request all users. Null would mean the same, but Kafka 4.4 never responds to a request with
+  // null if the client lacks the permission.
   const answer = await cluster.sendToAny(describeUserScramCredentials, { users: [] });
   mustSucceed("list users", answer);
   return answer.results.map(({ user, credentialInfos }) => ({

@@ -16,8 +16,8 @@ export interface BalanceFacts extends BalanceInput {
 
 /** Collects brokers, partitions, sizes and running moves. A moving partition is counted with its target replicas. */
 export async function balanceFacts(cluster: Cluster): Promise<BalanceFacts> {
-  // Lists the moves twice, before and after reading the topics, to catch a move that ends in between. Otherwise that
-  // partition would be counted with both its old and its new replicas.
+  // Lists the running moves both before and after reading the topics, to detect a move that ends in between. If such a
+  // move were missed, its partition would be counted with both its old and its new replicas.
   const earlierMoves = await listReassignments(cluster);
   const topics = await listTopics(cluster);
   const [{ brokers }, moves, dirs] = await Promise.all([

@@ -39,8 +39,8 @@ export function levelLoads(dealt: Dealt, movable: readonly number[]): void {
   const { owners, loads, topics } = dealt;
   const held = Array.from(loads, () => new Map<string, number[]>());
   for (const number of movable) addTo(held[owners[number]!]!, topics[number]!, number);
-  // Marks the members that cannot pass a partition to a less loaded member. When a search finds no such transfer, all
-  // members that it visited are marked. Later searches do not start from marked members.
+  // Marks the members that cannot pass a partition to a less loaded member, so that later searches do not start from
+  // them. A search that finds no transfer marks every member that it has visited.
   const settled = new Uint8Array(loads.length);
   for (let giver = heaviest(loads, settled); giver !== NOBODY; giver = heaviest(loads, settled)) {
     const links = new Map<number, Link>();

@@ -1,6 +1,6 @@
 /**
- * Balances partitions over members while moving as few as possible (KIP-54): first every member keeps its partitions up
- * to its fair share, then the rest go to the members with the fewest partitions.
+ * Balances partitions over members while moving as few partitions as possible (KIP-54). First, every member keeps its
+ * partitions, up to its fair share. Then the remaining partitions go to the members that have the fewest.
  */
 
 import { addTo } from "../../../core/collections/lists.ts";
@@ -34,8 +34,8 @@ export function balanceEqual(ownership: Ownership): Owners {
 }
 
 /**
- * Assigns the unowned partitions round-robin, until every member has at least `fair` partitions. `extras` is the number
- * of members that are filled up to `fair + 1` partitions instead.
+ * Assigns the unowned partitions round-robin, until every member has at least `fair` partitions. Of the members that
+ * would have exactly `fair` partitions, `extras` members get one more.
  */
 function dealOut(owners: Owners, loads: Int32Array, fair: number, extras: number): void {
   const targets = loads.map((load) => Math.max(load, fair));
@@ -57,8 +57,8 @@ function dealOut(owners: Owners, loads: Int32Array, fair: number, extras: number
 /**
  * Assigns partitions as evenly as possible to members with different subscriptions.
  *
- * Cooperative rebalancing relies on this result being optimal. The follow-up rebalance then assigns only the revoked
- * partitions and moves no others, so the group becomes stable.
+ * The result must be optimal, because a cooperative rebalance has two rounds. After an optimal first round, the second
+ * round only assigns the revoked partitions. It moves no other partitions, so the group becomes stable.
  */
 export function balanceUnequal(ownership: Ownership): Owners {
   const { members, previous, topics } = ownership;

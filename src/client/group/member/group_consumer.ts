@@ -50,9 +50,9 @@ export class GroupConsumer {
   readonly #commits: Commits;
   #topics: readonly string[];
   /**
-   * Two counters that show whether the member must join again, which is the case when they differ:
+   * The member must join again when these two counters differ:
    * - `#news` counts all calls of {@link rejoin}.
-   * - `#toldNews` counts the calls made before the last JoinGroup request.
+   * - `#toldNews` is the value that `#news` had at the last JoinGroup request.
    */
   #news = 0;
   #toldNews = 0;
@@ -63,8 +63,8 @@ export class GroupConsumer {
   #firstCounts: ReadonlyMap<string, number> | null = null;
   #owned: TopicPartitions = NO_PARTITIONS;
   /**
-   * The value that `Membership.losses` had when the current partitions were assigned. If that value has changed since
-   * then, the member has lost the partitions.
+   * Detects that the member has lost its partitions. This field is a copy of the counter `Membership.losses`, taken
+   * when the partitions were assigned. The partitions are lost if the counter no longer equals the copy.
    */
   #lossesSeen = 0;
   #joining: Promise<void> | null = null;
@@ -83,8 +83,8 @@ export class GroupConsumer {
   #topicsDueMs = Infinity;
   #running: Promise<unknown> = Promise.resolve();
   /**
-   * True while the consumer is waiting for records. False while the application or its rebalance listener is running.
-   * If it stays false for longer than the rebalance timeout, the member leaves the group.
+   * True while the consumer is waiting for records. False while application code is running, including the rebalance
+   * listener. The member leaves the group if this flag stays false for longer than the rebalance timeout.
    */
   #isIdle = false;
   #lastIdleMs: number;
@@ -148,9 +148,12 @@ export class GroupConsumer {
   }
 
   /**
-   * Waits for the next records from the member's partitions. Resolves with null once the consumer is closed. Each call
-   * confirms that the previous records have been processed. Rejects with `BrokerError` if the group rejects this member
-   * or a partition cannot be read. Rejects with `UnreachableError` if no broker responds.
+   * Waits for the next records from the member's partitions. Each call confirms that the previous records have been
+   * processed. Resolves with null after the consumer is closed.
+   *
+   * Rejects with:
+   * - `BrokerError` if the group rejects this member or a partition cannot be read,
+   * - `UnreachableError` if no broker responds.
    */
   async next(): Promise<FetchedRecords | null> {
     if (this.#closed) return null;
@@ -228,8 +231,8 @@ export class GroupConsumer {
    * {@link BrokerError} if the member is not in the group.
    */
   progress(): { readonly committer: Committer; readonly offsets: readonly OffsetToCommit[] } {
-    // Checking only for a valid generation would not be enough. A member that was removed and has joined again has a
-    // valid generation, but it may still hold offsets of partitions that it no longer owns.
+    // A valid generation is not enough here. A member that was removed and has rejoined has a valid generation, but may
+    // still have uncommitted offsets for partitions that it has lost.
     if (!this.#isMember) throw notAMember(this.#options.groupId);
     return { committer: this.#commits.committer(), offsets: this.#positions.uncommitted() };
   }
@@ -286,8 +289,8 @@ export class GroupConsumer {
   async #followGroup(): Promise<void> {
     const { rejoinReason, isCooperative, losses } = this.#membership;
     if (this.#joined?.losses !== losses) this.#joined = null;
-    // The member joins again only after it has applied its last assignment. Otherwise it would not report its new
-    // partitions as owned, and the rebalance would move them to other members (KIP-429).
+    // The member applies its last assignment before it joins again. Otherwise its JoinGroup request would not list the
+    // new partitions as owned, and the rebalance would move them to other members (KIP-429).
     if (this.#joined === null && this.#joining === null && rejoinReason !== null) await this.#startJoin();
     if (this.#joining !== null && (!isCooperative || this.#owned.size === 0)) await this.#joining;
     if (this.#joinError !== null) await this.#onJoinError();
@@ -335,8 +338,10 @@ export class GroupConsumer {
   }
 
   /**
-   * Handles a failed join. The join is retried if the error is temporary, the member has joined successfully before,
-   * and `outageTimeoutMs` has not passed yet. Otherwise the error is thrown.
+   * Handles a failed join. Throws the error, unless all of these conditions allow a retry:
+   * - The error is temporary.
+   * - The member has joined successfully before.
+   * - `outageTimeoutMs` has not passed yet.
    */
   async #onJoinError(): Promise<void> {
     const error = this.#joinError;
@@ -428,8 +433,8 @@ export class GroupConsumer {
   }
 
   /**
-   * Keeps only those partitions of an assignment that exist and that this member subscribes to. The group leader may be
-   * any client, and its metadata may differ from this member's.
+   * Filters an assignment: keeps the partitions that exist and whose topic this member subscribes to. The filter is
+   * needed because the group leader may be any client, with metadata that differs from this member's.
    */
   async #existing(assigned: TopicPartitions): Promise<TopicPartitions> {
     const places = flatten(assigned).filter(({ topic }) => this.#topics.includes(topic));
@@ -534,8 +539,8 @@ export class GroupConsumer {
   }
 
   /**
-   * Schedules a wake-up at `dueMs`. Does nothing if an earlier wake-up is already scheduled, because the caller calls
-   * this method again after that wake-up.
+   * Schedules a wake-up at `dueMs`. Does nothing if an earlier wake-up is already scheduled. This is safe, because the
+   * method is called again after every wake-up.
    */
   #wakeAt(dueMs: number): void {
     if (dueMs >= this.#wakeAtMs || this.#closed) return;

@@ -72,14 +72,14 @@ function leave(shard: GroupShardState, group: ClassicGroup, request: LeaveReques
   const sizeBefore = group.members.size;
   const results = request.members.map((member) => leaveOne(shard, group, member));
   const lastAppend = shard.inFlight.last;
-  // No rebalance is needed if no member was removed. For example, the client that left may have had a member id without
-  // having joined yet.
+  // No rebalance is needed if no member was removed. For example, a client may leave after it has received a member id
+  // but before it has joined.
   if (group.members.size === sizeBefore) maybeCompleteJoin(shard, group);
   else rebalanceOrCompleteJoin(shard, group, `left: ${request.members.map(describeLeaving).join(", ")}`);
   shard.dropIfTrivial(group);
   const response = leaveResponse(request.context, results);
-  // If the group became empty, the response waits until that is stored. Otherwise a restart could bring back members
-  // that have left.
+  // If the group became empty, the response waits until the empty group is written to the log. Otherwise a restart
+  // could bring back members that have left.
   if (shard.inFlight.last === lastAppend) return shard.reply(request.token, response);
   shard.afterInFlight(shard.replyWhenSettled(request.token, response, leaveError));
 }

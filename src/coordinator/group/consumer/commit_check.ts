@@ -21,10 +21,10 @@ export interface Committing {
 }
 
 /**
- * Validates an offset commit, and returns its error code or NONE. `apiVersion` is the version of OffsetCommit, or null
+ * Validates an offset commit, and returns an error code or NONE. `apiVersion` is the version of OffsetCommit, or null
  * for a transactional commit.
  *
- * A commit may have an outdated member epoch if the member already owned the committed partitions in that epoch.
+ * An outdated member epoch is accepted if the member already owned the request's partitions in that epoch.
  */
 export function checkCommit(group: ConsumerGroup, commit: Committing, apiVersion: number | null): number {
   const { memberId, groupInstanceId, generationIdOrMemberEpoch: epoch, topics } = commit;

@@ -76,7 +76,7 @@ export interface MatchedPattern {
   timestampMs: number;
   /**
    * The value of {@link ConsumerHeartbeat.topicsVersion} when the pattern was last matched against the topic names.
-   * Null if a previous coordinator did the matching.
+   * Null if the match was made by a previous coordinator.
    */
   topicsVersion: number | null;
 }
@@ -135,7 +135,7 @@ export class ConsumerGroup implements Group {
   seenTopics: TopicsImage | null = null;
   /** The session timeouts of members. */
   readonly sessions = new Map<string, Deadline<GroupTimer>>();
-  /** Members that have timed out. Their removal waits until the group's in-flight records are written. */
+  /** Members that have timed out but cannot be removed yet, because the group has a log append in flight. */
   readonly overdue = new Set<string>();
   /**
    * The revocation deadlines by member id. A member that does not release its revoked partitions in time is removed.

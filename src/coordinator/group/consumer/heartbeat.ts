@@ -109,8 +109,8 @@ function leave(shard: GroupShardState, event: ConsumerHeartbeat): void {
 }
 
 /**
- * Sets the assignment epoch of each partition to 0. When a static member is replaced, this allows the new member to
- * commit offsets for these partitions.
+ * Sets the assignment epoch of each partition to 0. This is used when a static member is replaced. The new member may
+ * then commit offsets for these partitions.
  */
 function withoutEpochs(owned: Owned): Owned {
   return new Map(Array.from(owned, ([topicId, partitions]) => [

@@ -1,6 +1,6 @@
 /**
- * Stores the committed offsets of all groups in a shard, for every group type. An offset commit appears here only after
- * its record is committed in the log. Until then, the pending log append holds the offset.
+ * Stores the committed offsets of all groups in a shard, for every group type. An offset is added to this store only
+ * after its record in `__consumer_offsets` is replicated. Before that, the offset is kept with the pending log append.
  */
 
 import type { OffsetCommitKey, OffsetCommitValue } from "../../../protocol/records/groups/offsets.ts";

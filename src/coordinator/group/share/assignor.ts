@@ -1,7 +1,10 @@
 /**
- * The `simple` assignor of share groups (KIP-932). Each partition goes to ceil(members / partitions) members, and the
- * members' partition counts differ by at most one. Within these rules, members keep their partitions. If subscriptions
- * differ, each topic is assigned separately.
+ * The `simple` assignor of share groups (KIP-932). It follows these rules:
+ * - Each partition goes to ceil(members / partitions) members.
+ * - The members' partition counts differ by at most one.
+ * - Members keep their partitions where the first two rules allow it.
+ *
+ * If subscriptions differ, each topic is assigned separately.
  */
 
 import type { Uuid } from "../../../core/ids.ts";
@@ -62,8 +65,8 @@ function spread(
       partitions.flatMap((partition) => byTopic.get(topicId)?.get(partition) ?? [])
     ),
   }));
-  // If the partitions cannot be divided evenly, the members that had the most partitions before get one more than the
-  // others.
+  // If the partitions cannot be divided evenly, some members get one extra partition. These are the members that had
+  // the most partitions in the previous assignment.
   const shares = owned.sort((one, other) => other.had.length - one.had.length).map(
     ({ member, had }, index) => {
       const quota = Math.floor(total / members.length) + (index < total % members.length ? 1 : 0);
@@ -94,9 +97,11 @@ function give(share: Share, slot: Slot): void {
 }
 
 /**
- * Assigns the partition `slot` to one more member when all members with free capacity, such as `open`, already have it.
- * Picks a full member that lacks `slot`, moves one of that member's partitions to `open`, and gives the member `slot`
- * instead.
+ * Assigns the partition `slot` to one more member. Used when every member with free capacity already has `slot`. `open`
+ * is one of those members.
+ *
+ * Picks a full member that lacks `slot`, and moves one of that member's partitions to `open`. The full member then has
+ * room for `slot`.
  */
 function swap(shares: readonly Share[], open: Share, slot: Slot): void {
   const full = shares.find(({ slots }) => !slots.has(slot))!;

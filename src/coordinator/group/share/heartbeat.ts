@@ -104,8 +104,8 @@ function stay(shard: GroupShardState, group: ShareGroup, before: ShareMember, ev
     const value = { memberEpoch, previousMemberEpoch, state: 0, assignedPartitions: listOf(assigned) };
     records.push({ type: "shareCurrent", key, value });
   }
-  // The assignment is also sent if the member's epoch is outdated, which means that the last response was lost. Kafka
-  // does not do this, so on Kafka the member would keep its old partitions.
+  // Also sends the assignment if the member's epoch is outdated, which means that the previous response was lost. Kafka
+  // does not resend the assignment in this case, and the member keeps its old partitions.
   const isTold = isChanged || request.memberEpoch !== before.epoch || request.subscribedTopicNames !== null;
   const response: ShareHeartbeatResponse = {
     ...{ errorCode: ErrorCode.NONE, memberId, memberEpoch },

@@ -59,8 +59,8 @@ export function matchingSubjects(
 }
 
 /**
- * Returns the names to try when looking up a subject. If the subject names no context, the result has one name per
- * registry context, with the default context first.
+ * Returns the names to try when looking up a subject. For a subject without an explicit context, the result has one
+ * name for each context of the registry, starting with the default context.
  */
 function everywhere({ contexts }: RegistryState, subject: string): string[] {
   const { context, name } = parseSubject(subject);
@@ -119,8 +119,8 @@ export async function registerSchema(request: RegistryRequest): Promise<object> 
   const sent = schemaIn(request, subject);
   const { version, isCompleted } = await request.registry.change((basis) => register(sent, basis));
   if (isCompleted) return registeredJson(version, request);
-  // The response omits the schema text. Otherwise a serializer would replace its own text with the stored text, which
-  // may be in a different format.
+  // The response omits the schema text. A serializer would replace its own copy of the schema with the text in the
+  // response, and that text may be formatted differently.
   return request.isTolerant
     ? { id: version.id, version: version.version, guid: guidOf(version) }
     : { id: version.id };

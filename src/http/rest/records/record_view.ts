@@ -100,7 +100,7 @@ export class RecordView {
     }
     await readable.forEach(fetched, (record) => {
       const goesOn = visit(record);
-      // If decoding this record reached its limit, marks the response as full. The next record may be just as slow to
+      // Marks the response as full if the decoder hit its limit on this record. The next record may be equally slow to
       // decode, so it is left for the next response.
       if (record.decodedKey?.isAtLimit || record.decodedValue?.isAtLimit) this.#decodedLength = Infinity;
       return goesOn;

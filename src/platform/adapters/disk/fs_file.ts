@@ -25,8 +25,8 @@ export interface FileTools {
   /** Checks whether a file range is in the page cache; null if the system does not support that. */
   readonly isCached: IsCached | null;
   /**
-   * Syncs whole file systems with one call each. Syncing a single file afterwards is then quick. Returns false if
-   * syncing whole file systems is disabled or has failed.
+   * Syncs each whole file system with a single call. A later sync of an individual file is then quick. Returns false if
+   * this feature is disabled or the sync has failed.
    */
   syncShared(): Promise<boolean>;
   /** Whether the data at this path must survive a crash of the machine. */
@@ -202,8 +202,8 @@ export class FsFile implements DiskFile {
   }
 
   /**
-   * Syncs the file. Calls fdatasync even if the whole file system was just synced, because syncfs(2) reports no write
-   * errors before Linux 5.8.
+   * Syncs the file. fdatasync is needed even after a sync of the whole file system, because syncfs(2) does not report
+   * write errors before Linux 5.8.
    */
   async #flush(): Promise<void> {
     if (!this.#tools.mustSync(this.path)) return;

@@ -112,8 +112,8 @@ class AnswerReceiver {
     thread.ref();
     const { buffer: memory, byteOffset: position, length: room } = target;
     const headers = [...request.headers];
-    // Passes the buffer with a position and length instead of a view. In Deno, passing a view to a thread is slow, but
-    // passing the buffer itself costs nothing.
+    // Sends the whole buffer with a position and a length, instead of a view. In Deno, sending a view to another thread
+    // is slow, but sending the buffer costs nothing.
     thread.postMessage({ id, request: { url, method, headers, memory, position, room } });
     const onAbort = () => {
       thread.postMessage({ id });

@@ -17,8 +17,8 @@ export interface BundleOptions {
   /** The import name of the library module that Sluice supplies to the user's code. */
   readonly provided: string;
   /**
-   * The source text of the module named in `provided`. Pass null if the bundle will run on other machines. The bundle
-   * then imports that module at run time instead of containing it.
+   * The source text of the module named in `provided`. Pass null if the bundle will run on other machines. With null,
+   * the module is left out of the bundle and imported at run time.
    */
   readonly providedText: string | null;
   /** The source texts of virtual modules, keyed by absolute path. */
@@ -178,8 +178,8 @@ async function bundleByRolldown(path: string, options: BundleOptions): Promise<U
   }).catch((error: { readonly errors?: readonly Rolldown.RolldownLog[] }) => {
     throw rolldownError(error.errors?.[0] ?? { message: messageOf(error) }, path);
   });
-  // A missing package is an error only if the finished bundle still imports it. Many packages try to require optional
-  // dependencies that are not installed.
+  // Many packages try to load optional dependencies that are not installed. So a missing package is an error only if
+  // the finished bundle still imports it.
   const needed = missing.find(({ exporter }) => imports.includes(exporter ?? ""));
   if (needed !== undefined) throw rolldownError(needed, path);
   return { code, map: map!.toString(), folder };

@@ -24,7 +24,7 @@ const NO_KEYS = ["double", "float", "bytes"];
 export const MAX_FIELD_END = 0x2000_0000;
 export const MAX_ENUM_END = 0x8000_0000;
 
-/** The lists that receive parsed fields and the messages that these fields generate (groups and map entries). */
+/** The lists that the parser fills: one for fields, and one for the message types of groups and map entries. */
 export interface FieldPlace {
   readonly fields: FieldDescriptorProto[];
   readonly messages: DescriptorProto[];

@@ -130,8 +130,8 @@ const VISIBILITIES = ["", "local ", "export "];
 type Inline = ReadonlyMap<string, DescriptorProto>;
 
 /**
- * Finds the groups and map entries to print as part of their field. A map entry declared before an ordinary message is
- * printed separately. Otherwise parsing would put it last, which would change the message indexes that clients use.
+ * Finds the groups and map entries to print as part of their field. A map entry that precedes an ordinary message stays
+ * a separate message: parsing a `map` field would put the entry last, and change the message indexes that clients use.
  */
 function inlineMessages(
   messages: readonly DescriptorProto[],

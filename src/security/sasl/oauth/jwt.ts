@@ -27,9 +27,8 @@ export interface KeySource {
   readonly clock: Pick<Clock, "monotonicMs" | "wallMs">;
   readonly refreshMs: number;
   /**
-   * The back-off after the first failed fetch, in milliseconds. It doubles with each failure, up to `maxBackoffMs`.
-   *
-   * After a successful fetch, the next fetch waits at least `maxBackoffMs`.
+   * The back-off after the first failed fetch of the keys, in milliseconds. It doubles with each failure, up to
+   * `maxBackoffMs`. `maxBackoffMs` is also the minimum pause after a successful fetch.
    */
   readonly backoffMs: number;
   readonly maxBackoffMs: number;

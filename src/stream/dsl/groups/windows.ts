@@ -11,10 +11,11 @@ export interface WindowOptions {
   /** How long a window still accepts late records after it has ended. Defaults to 0. */
   readonly grace?: Duration;
   /**
-   * When a window emits: after every update ("onUpdate", the default), or only once with its final value ("onClose").
+   * When a window emits its value: after every update ("onUpdate", the default), or a single time when it closes
+   * ("onClose").
    *
-   * As in Kafka Streams, "onClose" can lose a final value. This happens if stream time jumps forward by more than the
-   * window size plus the grace period. `suppress(untilWindowCloses())` does not have this problem.
+   * As in Kafka Streams, "onClose" can lose a window's final value. This happens if stream time jumps forward by more
+   * than the window size plus the grace period. `suppress(untilWindowCloses())` does not have this problem.
    */
   readonly emit?: "onUpdate" | "onClose";
 }

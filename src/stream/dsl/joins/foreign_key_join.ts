@@ -16,9 +16,10 @@ import type { AnyOptions, TableParts } from "../parts.ts";
 import { tableOf } from "./table_of.ts";
 
 /**
- * Joins each row of `left` with the row of `right` that its foreign key refers to. For each left row, a subscription is
- * sent to the partition of the foreign key. A response with the right row is sent back to the partition of the left
- * row.
+ * Joins each row of `left` with the row of `right` that its foreign key refers to.
+ *
+ * Each left row sends a subscription to the partition that holds the foreign key. That partition responds with the
+ * right row.
  */
 export function joinByForeignKey(
   left: TableParts,

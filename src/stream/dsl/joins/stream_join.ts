@@ -38,7 +38,10 @@ interface SideOptions extends Pick<JoinSide, "isLeft" | "beforeMs" | "afterMs"> 
   readonly name: string;
   readonly keySerde: AnySerde;
   readonly retentionMs: number;
-  /** Whether this side's records are also emitted without a match, once it is too late for a match to arrive. */
+  /**
+   * Whether a record of this side is also emitted if it finds no match. This happens when it is too late for a match to
+   * arrive.
+   */
   readonly isOuter: boolean;
 }
 
@@ -81,8 +84,8 @@ export function joinStreams(one: StreamParts, two: StreamParts, options: JoinOpt
   const afterMs = msOf(after, nameOf("after"));
   const graceMs = msOf(grace, "grace");
   const common = {
-    // Chooses the key serde for repartitioning. A stream with changed keys must use the other stream's serde, so that
-    // equal keys reach the same partition.
+    // Chooses the key serde for repartitioning. If only one stream has new keys, it uses the key serde of the other
+    // stream, so that equal keys reach the same partition.
     keySerde: (one.isRekeyed && !two.isRekeyed ? two : one).keySerde,
     // The retention is at least 1 ms, because even a window of length 0 must join records with the same timestamp.
     retentionMs: Math.max(1, beforeMs + afterMs + graceMs),

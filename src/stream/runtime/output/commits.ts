@@ -26,8 +26,8 @@ export class Commits {
   #dueMs: number;
   #purgeDueMs: number;
   /**
-   * True while commits are paused for a rebalance. They are paused because the coordinator may reject a commit during a
-   * rebalance. A rejection would force the instance to restart from its last commit.
+   * True while commits are paused for a rebalance. The coordinator may reject a commit during a rebalance, and a
+   * rejected commit would force the instance to restart from its last commit.
    */
   isHeld = false;
 
@@ -57,9 +57,9 @@ export class Commits {
     const advanced = running.filter((one) => one.hasAdvanced);
     if (advanced.length > 0 || outbox.isUsed) {
       outbox.isUsed = false;
-      // Timers may have sent records although no task has consumed anything. The unchanged offsets of all tasks are
-      // then committed anyway. The coordinator checks group membership only in an offset commit, so without a commit it
-      // could not fence an instance that was removed from the group.
+      // Timers may have sent records although no task has consumed anything. In that case the offsets of all tasks are
+      // committed, although they are unchanged. The offset commit is the only request in which the coordinator checks
+      // group membership, so it is needed to fence an instance that was removed from the group.
       const committing = advanced.length > 0 ? advanced : running;
       await writer.commit(committing.flatMap((one) => one.offsets()));
       for (const one of committing) one.onCommitted();

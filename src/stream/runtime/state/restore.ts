@@ -49,8 +49,8 @@ async function restoreStore(
   { partition, isWanted }: RestoreOptions,
 ): Promise<number> {
   const place = { topic, partition };
-  // Uses the read_uncommitted end offset, so that the restore waits for open transactions. A transaction of the task's
-  // previous owner may look open although it is committed, because its marker has not reached the changelog yet.
+  // Uses the read_uncommitted end offset, so that the restore waits for open transactions. The task's previous owner
+  // may have committed a transaction whose marker has not reached the changelog yet. That transaction still looks open.
   const end = (await findOffsets(cluster, [place], { timestamp: LATEST }))[0]!;
   const start = local.positions.get(topic) ??
     (await findOffsets(cluster, [place], { timestamp: EARLIEST }))[0]!;
@@ -63,8 +63,8 @@ async function restoreStore(
       `the changelog ends at offset ${end}, so it has lost records that the standby copy has`,
     );
   }
-  // Warns if the changelog has lost its first records. The startup check looks for such a loss too, but records may
-  // have been deleted after that check.
+  // Warns if the changelog has lost its first records. The same check runs at startup, but the records may have been
+  // deleted since then.
   if (start > 0 && retentionMs === null && !local.positions.has(topic)) {
     cluster.options.logger.warn(`store "${name}" may be missing rows`, {
       reason: `records were deleted from changelog ${topic}-${partition} before offset ${start}`,

@@ -20,8 +20,11 @@ export async function hasPositions(cluster: Cluster, groupId: string): Promise<b
 }
 
 /**
- * `unknown` lists topics that the metadata lacks. Returns those that were really deleted. If the group has no committed
- * offsets, the result is empty: this is a first start, and the topics may not have been created yet.
+ * Returns the topics in `unknown` that were really deleted. `unknown` lists the topics that are missing from the
+ * metadata.
+ *
+ * Returns an empty list if the group has no committed offsets. The program is then starting for the first time, and the
+ * topics may not have been created yet.
  */
 export async function lostTopics(
   cluster: Cluster,
@@ -49,8 +52,8 @@ export async function hasLostGroup(
   const isGone = async () => (await admin.describe()).state === DEAD;
   if (!await isGone()) return false;
   for (const topic of changelogs) {
-    // Checks again that the group is gone. The changelog record may come from another instance that has just joined the
-    // group.
+    // Checks the group a second time. Another instance may have joined the group and written this changelog record
+    // after the first check.
     if (await hasCommittedRecord(cluster, topic)) return await isGone();
   }
   return false;
@@ -91,8 +94,8 @@ export async function warnOfRetention(cluster: Cluster, changelogs: readonly Cha
 /**
  * Returns the start offsets of the changelog partitions that have lost records.
  *
- * Only changelogs that must keep their records forever are checked. Compaction never moves their start offset, so a
- * start offset above 0 means that records were deleted.
+ * Checks only changelogs that must keep their records forever. In these changelogs, a start offset above 0 proves that
+ * records were deleted, because compaction never moves the start offset.
  */
 export async function trimmedStarts(
   cluster: Cluster,

@@ -50,8 +50,8 @@ export class TopicLimits {
       CONFIGS.map((config) => topicConfigValues(cluster, topics, config)),
     );
     this.#messageBytes = new Map([...sizes!].map(([topic, bytes]) => [topic, Number(bytes)]));
-    // A topic that does not exist yet will be created with the broker's `message.max.bytes`, so that limit is used for
-    // it.
+    // For a topic that does not exist yet, the limit is the broker's `message.max.bytes`, which the new topic will
+    // inherit.
     const missing = topics.filter((topic) => cluster.known(topic) === undefined);
     const [brokerId] = missing.length === 0 ? [] : cluster.brokers.keys();
     const usual = brokerId === undefined

@@ -1,7 +1,8 @@
 /**
  * A Bloom filter of the row ids that were evicted from caches. If an id is neither cached nor in the filter, the row is
- * new, and no disk look-up is needed. The filter has a fixed size. With too many ids it saves fewer look-ups, but
- * results stay correct.
+ * new, and no disk look-up is needed.
+ *
+ * The filter has a fixed size. When it holds too many ids, it avoids fewer look-ups, but results stay correct.
  */
 
 export class EvictedIds {

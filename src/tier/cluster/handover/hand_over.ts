@@ -132,8 +132,7 @@ async function readStore(image: MetadataImage, store: ObjectStore): Promise<Stor
  * Opens the logs in the directories that have a clean-shutdown marker. These logs need no recovery. Throws if no
  * directory has the marker.
  *
- * It is not an error if only some directories lack the marker, because a directory that holds only metadata never has
- * the marker.
+ * Other directories are skipped without an error, because a directory that holds only metadata never has the marker.
  */
 function openLogs(directories: readonly string[], platform: Platform): Promise<LogManager> {
   const clean = directories.filter((path) => platform.disk.exists(`${path}/${CLEAN_SHUTDOWN_MARKER}`));
@@ -212,8 +211,8 @@ function append(log: PartitionLog, values: readonly Uint8Array[]): void {
 
 /**
  * Rewrites two checkpoint files, so that they also cover the records in remote storage:
- * - The log start offset checkpoint. Kafka expects the log to start at the first record in remote storage.
- * - The leader epoch checkpoint. Kafka needs the leader epoch of an offset to find the remote segment for that offset.
+ * - The log start offset checkpoint, because Kafka expects the log to start at the first record in remote storage.
+ * - The leader epoch checkpoint, because Kafka finds the remote segment of an offset by the offset's leader epoch.
  */
 async function extendCheckpoints(places: readonly Place[], disk: Disk): Promise<void> {
   const longer = places.filter(({ stored, log }) => stored.startOffset < log.logStartOffset);

@@ -1,6 +1,7 @@
 /**
- * Kafka's catalogue of stored segments, the topic `__remote_log_metadata` (KIP-405). Sluice uses the manifests in the
- * store instead, and does not update this topic. So the topic must be brought up to date before Kafka takes over.
+ * Updates `__remote_log_metadata`, the topic in which Kafka lists the segments in remote storage (KIP-405). A running
+ * Sluice cluster does not write this topic, because it uses manifest objects in remote storage instead. So the topic
+ * must be brought up to date before a Kafka cluster takes over.
  */
 
 import { partitionOfKey } from "../../../client/partitioner.ts";
@@ -43,8 +44,8 @@ type SegmentEvent = Pick<
 >;
 
 /**
- * Returns the partition of `__remote_log_metadata` that holds the segment records of a given partition. `count` is the
- * partition count of that topic.
+ * Maps a data partition to the partition of `__remote_log_metadata` that describes its segments. `count` is the number
+ * of partitions of `__remote_log_metadata`.
  */
 export function cataloguePartitionOf({ topicId, index }: TieredPartition, count: number): number {
   const id = new Uint8Array(16);

@@ -14,10 +14,11 @@ export function wantedCores(config: BrokerConfig, { process }: Pick<CliContext, 
 }
 
 /**
- * Whether this machine needs several broker processes. It does in two cases:
+ * Whether this machine needs several broker processes. That is true in two cases:
  * - `broker.cores` is above 1.
- * - An earlier run had several brokers, and their data is still in the data directories. Throws {@link UsageError} in
- *   this case if `broker.cores` is not set.
+ * - The data directories still hold the data of several brokers from an earlier run.
+ *
+ * Throws {@link UsageError} in the second case if `broker.cores` is not set.
  */
 export function needsSeveral(config: BrokerConfig, context: CliContext): boolean {
   if (!config.get("process.roles").includes("broker")) {

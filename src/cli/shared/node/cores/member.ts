@@ -69,8 +69,9 @@ export class Member {
   }
 
   /**
-   * Starts the broker's process, and restarts the process whenever it exits. Resolves when the broker is ready. Throws
-   * if the initial start fails. What follows that failure depends on the broker:
+   * Starts the broker's process, and restarts the process whenever it exits. Resolves when the broker is ready.
+   *
+   * Throws if the initial start fails. In that case:
    * - The machine's first broker is not restarted, and the whole startup fails. That broker has the configured ports,
    *   and the other brokers depend on it.
    * - Any other broker is restarted.
@@ -100,7 +101,7 @@ export class Member {
 
   /**
    * Asks the broker to move its replicas to other brokers, leave its cluster and exit. The request is repeated if the
-   * broker restarts. Never resolves if the broker is stopped before it has left.
+   * broker restarts. If the broker is stopped before it has left the cluster, the promise never resolves.
    */
   async leave(): Promise<void> {
     this.#left ??= Promise.withResolvers();

@@ -120,8 +120,8 @@ function level(shares: readonly Share[], byTopic: ReadonlyMap<Uuid, Sharing<Shar
   const sharings = new Set(byTopic.values());
   for (let isLevel = false; !isLevel;) {
     isLevel = true;
-    // The partition count of the least loaded member. Computing it once per round is enough, because no move takes a
-    // member below this count.
+    // The partition count of the least loaded member. It need not be recomputed after each move, because a move never
+    // leaves a member with fewer partitions than this.
     const least = shares.reduce((size, share) => Math.min(size, share.size), Infinity);
     for (const share of shares.toSorted((one, other) => other.size - one.size)) {
       while (share.size >= least + 2 && share.giveOne(byTopic)) {

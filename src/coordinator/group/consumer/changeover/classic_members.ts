@@ -147,15 +147,15 @@ export function beatInConsumerGroup(
   if (typeof member === "number") return member;
   keepAlive(shard, group, member);
   const isAlone = group.classicMembers.length === group.members.size;
-  // Converts the group back to a classic group if all members use the classic protocol. For example, the last member
-  // with the consumer protocol (KIP-848) was a static member, and it has restarted as a classic client.
+  // Converts the group back to a classic group if all members use the classic protocol. This can happen when a static
+  // member restarts and switches from the consumer protocol (KIP-848) to the classic protocol.
   if (isAlone && !shard.isWriting(group.groupId) && downgrade(shard, group, [])) {
     return ErrorCode.REBALANCE_IN_PROGRESS;
   }
   const isBehind = member.epoch < group.assignmentEpoch || member.state === MemberState.UNREVOKED ||
     (member.state === MemberState.UNRELEASED && !isWaiting(group, member)) ||
-    // Also requests a rejoin if a new assignment is due and only classic members are left. In such a group, no
-    // consumer-protocol heartbeat will arrive to trigger the new assignment.
+    // If a new assignment is due and all members are classic, the member must rejoin too. A new assignment is normally
+    // triggered by a consumer-protocol heartbeat, and this group receives none.
     (isAlone && group.epoch > group.assignmentEpoch);
   if (!isBehind) return ErrorCode.NONE;
   awaitRejoin(shard, group, member);

@@ -138,8 +138,8 @@ const charts: readonly Shown[] = [
 
 export function Overview() {
   const isEmpty = layout.value !== null && topicViews.value.every(({ isInternal }) => isInternal);
-  // All charts except the first describe the node that serves the page. Only the first chart is shown in two cases:
-  // `sluice dashboard` serves the page instead of a node, or the user may not describe the quorum.
+  // The first chart is always shown. The other charts describe the node that serves the page. They are hidden if the
+  // page comes from `sluice dashboard` instead of a node, or if the user may not describe the quorum.
   const hasNode = layout.value?.nodeId !== -1 && pulse.value?.isQuorumHidden !== true;
   const node = layout.value?.nodeId ?? UNKNOWN;
   return (

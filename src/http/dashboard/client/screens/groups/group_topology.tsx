@@ -10,8 +10,8 @@ import type { GroupView } from "../../state/view.ts";
 const ASSIGNORS = "sluice-stream-";
 
 export function GroupTopology({ group: { groupId, assignor } }: { group: GroupView }) {
-  // Only the group of a stream program has a topology, and such a group is recognized by its assignor's name. A group
-  // has no assignor during a rebalance, so the request is made only after the rebalance.
+  // Requests the topology only if the assignor's name shows that the group belongs to a stream program. During a
+  // rebalance the group has no assignor, so the request waits until the rebalance has ended.
   const address = assignor.startsWith(ASSIGNORS) ? path("consumer-groups", groupId) : null;
   const topology = useAnswer<{ readonly topology?: string | null }>(address).answer?.topology;
   if (!topology) return null;
