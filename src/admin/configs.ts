@@ -32,7 +32,7 @@ export async function setConfigs(
 ): Promise<void> {
   await findBroker(cluster, resource);
   mustSucceed(
-    `set the configs of ${resourceText(resource)}`,
+    `cannot set the configs of ${resourceText(resource)}`,
     await alterConfigs(cluster, resource, changesOf(configs)),
   );
 }

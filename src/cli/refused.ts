@@ -18,7 +18,7 @@ export function exitCodeForOutcomes(
   return complain(
     context,
     ...refused.map(({ name, errorCode, errorMessage }) =>
-      new BrokerError(action(name), errorCode, errorMessage).message
+      new BrokerError(`cannot ${action(name)}`, errorCode, errorMessage).message
     ),
   );
 }

@@ -24,7 +24,8 @@ export class BrokerError extends Error {
   readonly retriable: boolean;
 
   /**
-   * `action` describes what was attempted. `detail` is an optional reason that is more specific than the error code.
+   * `action` begins the message, and says what failed: `cannot delete topic "a"`. `detail` is an optional reason that is
+   * more specific than the error code.
    */
   constructor(action: string, code: number, detail?: string | null) {
     const info = errorInfo(code);

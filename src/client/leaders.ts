@@ -83,7 +83,7 @@ async function askOnce<Place extends TopicPartition, Result>(
     if (found === undefined) {
       const count = partitions.length;
       throw new BrokerError(
-        `${call.action} of ${place.topic}-${place.partition}`,
+        `cannot ${call.action} of ${place.topic}-${place.partition}`,
         ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
         `there is no such partition; the topic has ${count}`,
       );
@@ -102,7 +102,7 @@ async function askLeader<Place extends TopicPartition, Result>(
   call: LeaderCall<Place, Result>,
   results: Map<Place, Result>,
 ): Promise<Error | null> {
-  const nameOf = ({ topic, partition }: TopicPartition) => `${call.action} of ${topic}-${partition}`;
+  const nameOf = ({ topic, partition }: TopicPartition) => `cannot ${call.action} of ${topic}-${partition}`;
   if (leaderId < 0) return new BrokerError(nameOf(places[0]!), ErrorCode.LEADER_NOT_AVAILABLE);
   let answers;
   try {

@@ -99,7 +99,7 @@ async function connectionsOf(
 ): Promise<OpenConnection[] | { readonly broker: number; readonly reason: string }> {
   try {
     const response = await cluster.send(broker, listConnectionsApi, {});
-    mustSucceed("list connections", response);
+    mustSucceed("cannot list connections", response);
     return response.connections.map((one) => ({ broker, ...one }));
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error;

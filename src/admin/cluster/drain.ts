@@ -101,11 +101,11 @@ export const drainBroker = operation({
     }
     const moves = plan.moves.map(moveOf);
     if (dryRun) return { moves };
-    mustSucceed(`cordon broker ${broker}`, await cordonBroker(cluster, broker, true));
+    mustSucceed(`cannot cordon broker ${broker}`, await cordonBroker(cluster, broker, true));
     caller.noteChange();
     const targets = moves.map(({ topic, partition, to }) => ({ topic, partition, replicas: to }));
     for (const outcome of targets.length === 0 ? [] : await alterReassignments(cluster, targets)) {
-      mustSucceed(`move ${outcome.name}`, outcome);
+      mustSucceed(`cannot move ${outcome.name}`, outcome);
     }
     return { moves };
   },

@@ -106,7 +106,9 @@ export const rebalance = operation({
     const refused = new Map(
       (await (dryRun ? checkReassignments : alterReassignments)(cluster, replicas))
         .filter((one) => one.errorCode !== ErrorCode.NONE)
-        .map((one) => [one.name, new BrokerError(`move ${one.name}`, one.errorCode, one.errorMessage)]),
+        .map((
+          one,
+        ) => [one.name, new BrokerError(`cannot move ${one.name}`, one.errorCode, one.errorMessage)]),
     );
     if (refused.size === moves.length) throw [...refused.values()][0]!;
     return {

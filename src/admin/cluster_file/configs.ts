@@ -51,7 +51,7 @@ export async function validateConfigs(
   resource: ConfigResource,
   changes: readonly ConfigChange[],
 ): Promise<void> {
-  mustSucceed("set configs", await alterConfigs(cluster, resource, changes, { validateOnly: true }));
+  mustSucceed("cannot set configs", await alterConfigs(cluster, resource, changes, { validateOnly: true }));
 }
 
 export function configsByName(changes: readonly ConfigChange[]): Record<string, string | null> {

@@ -79,7 +79,7 @@ async function planChange(wanted: WantedTopic, now: TopicMetadata, options: Plan
   if (changes.length > 0) await validateConfigs(cluster, resource, changes);
   const partitions = wanted.partitions === now.partitions.length ? undefined : wanted.partitions;
   if (partitions !== undefined) {
-    mustSucceed("add partitions", await growTopic(cluster, name, partitions, { validateOnly: true }));
+    mustSucceed("cannot add partitions", await growTopic(cluster, name, partitions, { validateOnly: true }));
     details.unshift(`partitions: ${now.partitions.length} -> ${partitions}`);
   }
   if (details.length === 0) return [];

@@ -110,7 +110,7 @@ export const resetGroup = operation({
       // UNKNOWN_MEMBER_ID means that the group was empty when it was checked, but a member has joined since then.
       if (refused?.errorCode === ErrorCode.UNKNOWN_MEMBER_ID) refuseActive(await admin.describe());
       if (refused !== undefined) {
-        throw new BrokerError(`reset ${keyOf(refused)} of group "${group}"`, refused.errorCode);
+        throw new BrokerError(`cannot reset ${keyOf(refused)} of group "${group}"`, refused.errorCode);
       }
     }
     return { groupId: group, dryRun, moves };
@@ -133,7 +133,7 @@ export const deleteGroup = operation({
     const reason = errorCode === ErrorCode.NON_EMPTY_GROUP
       ? `it has ${membersInWords((await admin.describe()).members)}`
       : errorMessage;
-    throw new BrokerError(`delete group "${group}"`, errorCode, reason);
+    throw new BrokerError(`cannot delete group "${group}"`, errorCode, reason);
   },
 });
 
@@ -151,7 +151,7 @@ export function membersInWords(members: readonly GroupMember[]): string {
 function refuseActive({ groupId, state, members }: GroupDescription): void {
   if (members.length === 0 && (state === "Empty" || state === DEAD)) return;
   throw new BrokerError(
-    `reset group "${groupId}"`,
+    `cannot reset group "${groupId}"`,
     ErrorCode.NON_EMPTY_GROUP,
     `it is ${state} with ${membersInWords(members)}; stop its consumers first`,
   );
@@ -165,7 +165,7 @@ async function committedPlaces(
 ): Promise<TopicPartition[]> {
   if (committed.length === 0) {
     const reason = "it has no committed offsets; name the topics to reset";
-    throw new BrokerError(`reset group "${group}"`, ErrorCode.GROUP_ID_NOT_FOUND, reason);
+    throw new BrokerError(`cannot reset group "${group}"`, ErrorCode.GROUP_ID_NOT_FOUND, reason);
   }
   await cluster.refresh([...new Set(committed.map(({ topic }) => topic))]);
   return committed.filter(({ topic, partition }) =>

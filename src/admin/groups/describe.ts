@@ -114,7 +114,7 @@ export const describeGroup = operation({
     const description = await admin.describe();
     if (description.state === DEAD) {
       throw new BrokerError(
-        `describe group "${group}"`,
+        `cannot describe group "${group}"`,
         ErrorCode.GROUP_ID_NOT_FOUND,
         "there is no such group",
       );

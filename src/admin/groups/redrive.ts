@@ -166,7 +166,7 @@ class Redrive {
       }
       if (producer === null) continue;
       const [result] = await progress.commit([{ topic, partition, offset: next }]);
-      mustSucceed(`store the position of the redrive of group "${group}"`, result!);
+      mustSucceed(`cannot store the position of the redrive of group "${group}"`, result!);
     }
     return next;
   }
@@ -239,7 +239,7 @@ class Redrive {
     const fetched = await fetchOnce(this.#cluster, place, { ...FETCH, offset });
     if (!fetched.isEmpty) return fetched;
     const code = offset < fetched.highWatermark ? ErrorCode.REQUEST_TIMED_OUT : ErrorCode.OFFSET_OUT_OF_RANGE;
-    throw new BrokerError(`read ${keyOf(place)} at offset ${offset}`, code);
+    throw new BrokerError(`cannot read ${keyOf(place)} at offset ${offset}`, code);
   }
 }
 

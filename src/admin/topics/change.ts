@@ -36,7 +36,7 @@ const partitionCount = optional(
 const aliases = { num_partitions: "partitions", numPartitions: "partitions" } as const;
 
 function check(action: string, outcome: Outcome | undefined): void {
-  mustSucceed(action, outcome ?? { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR });
+  mustSucceed(`cannot ${action}`, outcome ?? { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR });
 }
 
 export const createTopic = operation({
@@ -153,7 +153,7 @@ export const trimTopic = operation({
     // Checks the DELETE right on the topic itself. The DELETE right on the cluster allows deleting a topic, but not
     // deleting its records.
     if (!caller.has(TopicRight.DELETE, topic)) {
-      throw new BrokerError(`trim topic "${topic}"`, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+      throw new BrokerError(`cannot trim topic "${topic}"`, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     }
     const points = await startingPoints(cluster, await partitionsOf(cluster, topic, partitions), before);
     // If the requested offset is below the log start offset, the log start offset is used, and nothing is deleted.

@@ -40,7 +40,7 @@ export const logLevelCommand = defineCommand({
             // Maps the level "warning" to Kafka's name for it, WARN.
             const change = { name: ROOT, value: options.level.toUpperCase().replace("WARNING", "WARN") };
             mustSucceed(
-              `set the log level of broker ${broker}`,
+              `cannot set the log level of broker ${broker}`,
               await alterConfigs(cluster, resource, [change]),
             );
           }

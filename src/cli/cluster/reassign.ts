@@ -142,7 +142,7 @@ async function cancel(
   for (const { name, errorCode } of told) {
     if (errorCode === ErrorCode.NONE) await tell(context, `${name}: reassignment cancelled`);
   }
-  const code = await exitCodeForOutcomes((name) => `cancel ${name}`, told, context);
+  const code = await exitCodeForOutcomes((name) => `cancel the move of ${name}`, told, context);
   await endThrottle(cluster);
   return code;
 }

@@ -38,7 +38,7 @@ export const removeCommand = defineCommand({
     return await withCluster(options, context, async (cluster) => {
       await cluster.refresh([]);
       if (!options.cancel) return await takeOut(cluster, options, context);
-      mustSucceed(`admit node ${node} again`, await readmitNode(cluster, node));
+      mustSucceed(`cannot admit node ${node} again`, await readmitNode(cluster, node));
       return ExitCode.DONE;
     });
   },

@@ -31,7 +31,7 @@ export const describeCommand = defineCommand({
           groups.push(await describeGroup.run(cluster, { group }));
         } catch (error) {
           if (!(error instanceof BrokerError) || error.code !== ErrorCode.GROUP_ID_NOT_FOUND) throw error;
-          missing.push(`describe group "${group}": there is no such group`);
+          missing.push(`cannot describe group "${group}": there is no such group`);
         }
       }
     });

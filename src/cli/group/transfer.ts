@@ -117,7 +117,7 @@ async function commit(
   const { topic, partition, errorCode } = refused;
   const isActive = errorCode === ErrorCode.UNKNOWN_MEMBER_ID || errorCode === ErrorCode.NON_EMPTY_GROUP;
   throw new BrokerError(
-    `set ${topic}-${partition} of group "${group}"`,
+    `cannot set ${topic}-${partition} of group "${group}"`,
     errorCode,
     isActive ? "the group has active members; stop its consumers first" : null,
   );

@@ -51,11 +51,11 @@ export const resetCommand = defineCommand({
       // group. The reset then stops before any topic is deleted.
       const deleted = await admin.delete();
       if (deleted.errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) {
-        mustSucceed(`delete group "${id}"`, deleted);
+        mustSucceed(`cannot delete group "${id}"`, deleted);
         await tell(context, `deleted group ${id}`);
       }
       for (const topic of topics) {
-        mustSucceed(`delete topic "${topic}"`, (await deleteTopics(cluster, [topic]))[0]!);
+        mustSucceed(`cannot delete topic "${topic}"`, (await deleteTopics(cluster, [topic]))[0]!);
         await tell(context, `deleted topic ${topic}`);
       }
       const root = options.stateDir ?? defaultStateDir(context);

@@ -36,7 +36,7 @@ export async function describeCluster(
     includeFencedBrokers: options.fenced ?? false,
     machines: true,
   });
-  mustSucceed("describe the cluster", response);
+  mustSucceed("cannot describe the cluster", response);
   const brokers = response.brokers
     .map(({ brokerId: id, host, port, rack, isFenced, machine }) => ({
       ...{ id, host, port, rack, isFenced },
@@ -178,7 +178,7 @@ async function logDirsOf(
   request: Encodable<typeof describeLogDirsApi.request>,
 ): Promise<LogDirDescription[]> {
   const response = await cluster.send(brokerId, describeLogDirsApi, request);
-  mustSucceed(`log directories of broker ${brokerId}`, response);
+  mustSucceed(`cannot describe the log directories of broker ${brokerId}`, response);
   return response.results.map((result): LogDirDescription => {
     const { logDir, totalBytes, usableBytes, isSlow, isCordoned, topics } = result;
     const found = topics.flatMap(({ name, partitions }) =>

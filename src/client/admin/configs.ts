@@ -69,7 +69,7 @@ export async function describeConfigs(
     ? await cluster.send(Number(name), describeConfigsApi, request)
     : await cluster.sendToAny(describeConfigsApi, request);
   const result = response.results[0] ?? { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, configs: [] };
-  mustSucceed(`configs of ${resourceText({ type, name })}`, result);
+  mustSucceed(`cannot describe the configs of ${resourceText({ type, name })}`, result);
   return result.configs.map((one): ConfigEntry => ({
     name: one.name,
     value: one.value,
@@ -87,7 +87,7 @@ export async function groupsWithConfigs(cluster: Cluster): Promise<string[] | nu
   const connection = await cluster.connectionTo(brokerId);
   if ((connection.versionsOf(listConfigResources)?.max ?? 0) < 1) return null;
   const response = await connection.send(listConfigResources, { resourceTypes: [ResourceType.GROUP] });
-  mustSucceed("list the groups with configs", response);
+  mustSucceed("cannot list the groups with configs", response);
   return response.configResources.map(({ resourceName }) => resourceName).sort();
 }
 

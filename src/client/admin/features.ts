@@ -20,7 +20,7 @@ export async function describeFeatures(cluster: Cluster): Promise<Feature[]> {
   const { clientId: clientSoftwareName, softwareVersion: clientSoftwareVersion } = cluster.options;
   const answers = await Promise.all([...cluster.brokers.keys()].map(async (id) => {
     const answer = await cluster.send(id, apiVersions, { clientSoftwareName, clientSoftwareVersion });
-    mustSucceed(`describe the features of broker ${id}`, answer);
+    mustSucceed(`cannot describe the features of broker ${id}`, answer);
     return answer;
   }));
   const [newest] = answers.toSorted((a, b) =>
@@ -59,5 +59,7 @@ export async function raiseFeatures(
 ): Promise<void> {
   const featureUpdates = [...levels].map(([feature, maxVersionLevel]) => ({ feature, maxVersionLevel }));
   const response = await callController(cluster, updateFeatures, { featureUpdates, validateOnly });
-  for (const outcome of [response, ...response.results ?? []]) mustSucceed("raise feature levels", outcome);
+  for (const outcome of [response, ...response.results ?? []]) {
+    mustSucceed("cannot raise feature levels", outcome);
+  }
 }

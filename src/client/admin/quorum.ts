@@ -55,7 +55,11 @@ export async function describeQuorum(cluster: Cluster): Promise<QuorumDescriptio
   const partition = response.topics[0]?.partitions[0];
   const errorCode = response.errorCode || (partition?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
   if (partition === undefined || errorCode !== ErrorCode.NONE) {
-    throw new BrokerError("describe the quorum", errorCode, response.errorMessage || partition?.errorMessage);
+    throw new BrokerError(
+      "cannot describe the quorum",
+      errorCode,
+      response.errorMessage || partition?.errorMessage,
+    );
   }
   return quorumOf(partition, response.nodes);
 }
@@ -113,7 +117,7 @@ export async function addVoter(
     voterDirectoryId: voter.directoryId,
     listeners: endpoints,
   });
-  if (!await isDone(cluster, voter, answer, true)) mustSucceed(`add voter ${voter.id}`, answer);
+  if (!await isDone(cluster, voter, answer, true)) mustSucceed(`cannot add voter ${voter.id}`, answer);
 }
 
 /** Removes a controller from the voters. Resolves after the commit. Throws `BrokerError`. */
@@ -123,7 +127,7 @@ export async function removeVoter(cluster: Cluster, voter: VoterKey): Promise<vo
     voterId: voter.id,
     voterDirectoryId: voter.directoryId,
   });
-  if (!await isDone(cluster, voter, answer, false)) mustSucceed(`remove voter ${voter.id}`, answer);
+  if (!await isDone(cluster, voter, answer, false)) mustSucceed(`cannot remove voter ${voter.id}`, answer);
 }
 
 /** The error codes which mean that the voter was already added or already removed. */

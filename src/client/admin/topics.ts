@@ -52,7 +52,7 @@ export async function createTopics(
 export async function createMissingTopics(cluster: Cluster, topics: readonly NewTopic[]): Promise<void> {
   for (const outcome of await createTopics(cluster, topics)) {
     if (outcome.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) continue;
-    mustSucceed(`create topic "${outcome.name}"`, outcome);
+    mustSucceed(`cannot create topic "${outcome.name}"`, outcome);
   }
 }
 
@@ -147,7 +147,7 @@ export function trimPartitions(cluster: Cluster, places: readonly TrimTo[]): Pro
         if (found?.errorCode === ErrorCode.POLICY_VIOLATION) {
           const reason = "a compacted topic can be trimmed only if its cleanup.policy includes delete";
           throw new BrokerError(
-            `trim ${led[index]!.topic}-${led[index]!.partition}`,
+            `cannot trim ${led[index]!.topic}-${led[index]!.partition}`,
             found.errorCode,
             reason,
           );

@@ -71,7 +71,7 @@ export async function listTransactions(
           producerIdFilters: [],
           durationFilter: openForMs ?? -1,
         });
-        mustSucceed(`list the transactions of broker ${coordinator}`, response);
+        mustSucceed(`cannot list the transactions of broker ${coordinator}`, response);
         return response.transactionStates.map(({ transactionalId, producerId, transactionState }) => ({
           transactionalId,
           state: transactionState,
@@ -95,7 +95,7 @@ export async function describeTransaction(
   });
   const found = transactionStates[0];
   if (found === undefined || found.errorCode === ErrorCode.TRANSACTIONAL_ID_NOT_FOUND) return null;
-  mustSucceed(`describe transaction "${transactionalId}"`, found);
+  mustSucceed(`cannot describe transaction "${transactionalId}"`, found);
   return {
     transactionalId,
     state: found.transactionState,
@@ -206,5 +206,5 @@ export async function abortHanging(cluster: Cluster, hanging: HangingTransaction
     }],
   });
   const errorCode = markers[0]?.topics[0]?.partitions[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
-  mustSucceed(`abort the hanging transaction in ${topic}-${partition}`, { errorCode });
+  mustSucceed(`cannot abort the hanging transaction in ${topic}-${partition}`, { errorCode });
 }

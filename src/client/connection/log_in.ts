@@ -39,7 +39,7 @@ export async function logIn(login: ClientLogin, send: SendFirst, server?: Addres
   }
 }
 
-const ACTION = "log in";
+const ACTION = "cannot log in";
 
 /** The server does not support the mechanism of a login. */
 class MechanismError extends BrokerError {

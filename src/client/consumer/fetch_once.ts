@@ -64,7 +64,7 @@ async function askLeader(
     version: maxVersion,
     timeoutMs: maxWaitMs + cluster.options.requestTimeoutMs,
   });
-  mustSucceed("fetch", response);
+  mustSucceed("cannot fetch", response);
   const answer = answerFor(place, response);
   if (answer === undefined) return undefined;
   const result = new FetchedRecords(place, {

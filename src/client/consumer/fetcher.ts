@@ -202,7 +202,7 @@ export class Fetcher {
       if (!isConnectionError(error)) throw error;
       return this.#onLostBroker(brokerId, error);
     }
-    mustSucceed("fetch", response);
+    mustSucceed("cannot fetch", response);
     const stale: Reading[] = [];
     for (const { reading, offset } of asked) {
       const answer = answerFor(reading, response);
@@ -246,7 +246,7 @@ export class Fetcher {
   }
 
   #onRefusal(reading: Reading, { errorCode }: PartitionAnswer, stale: Reading[]): void {
-    const refusal = new BrokerError(`fetch ${keyOf(reading)}`, errorCode);
+    const refusal = new BrokerError(`cannot fetch ${keyOf(reading)}`, errorCode);
     if (!refusal.retriable) throw refusal;
     this.#cluster.options.logger.debug("a fetch request was rejected", { reason: refusal.message });
     reading.retries.postpone();

@@ -153,7 +153,7 @@ export class ConsumerMembership implements GroupMembership {
       this.onErrorCode(errorCode);
       if (losses !== this.losses) return null;
       if (errorCode !== ErrorCode.NONE) {
-        throw new BrokerError(`join group "${options.groupId}"`, errorCode, errorMessage);
+        throw new BrokerError(`cannot join group "${options.groupId}"`, errorCode, errorMessage);
       }
       this.generationId = memberEpoch;
       const isKnown = assignment === null || await this.#take(assignment.topicPartitions, losses);

@@ -115,7 +115,10 @@ export class CoordinatorClient {
         const passes = code === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS || options.passing?.has(code);
         if (!moved.has(code) && !passes) return response;
         if (moved.has(code)) this.forget();
-        problem = new BrokerError(`send a request to the coordinator of ${this.#kind} "${this.#key}"`, code);
+        problem = new BrokerError(
+          `cannot send a request to the coordinator of ${this.#kind} "${this.#key}"`,
+          code,
+        );
       } catch (error) {
         const mayPass = isConnectionError(error) || (error instanceof BrokerError && error.retriable);
         if (!mayPass || this.#closed || abandoned !== this.#abandoned[lane]) throw error;
@@ -173,7 +176,7 @@ export class CoordinatorClient {
     // Up to version 3, a FindCoordinator response has a single result instead of a list.
     const found = response.coordinators?.[0] ?? response;
     const { errorCode = ErrorCode.NONE, errorMessage = null, nodeId = -1, host = "", port = -1 } = found;
-    mustSucceed(`find the coordinator of ${this.#kind} "${this.#key}"`, { errorCode, errorMessage });
+    mustSucceed(`cannot find the coordinator of ${this.#kind} "${this.#key}"`, { errorCode, errorMessage });
     return { nodeId, host, port };
   }
 }

@@ -114,7 +114,7 @@ async function listAt(
     statesFilter: [...states],
     typesFilter: [],
   });
-  mustSucceed(`list the groups of broker ${brokerId}`, answer);
+  mustSucceed(`cannot list the groups of broker ${brokerId}`, answer);
   return answer.groups.map(({ groupId, protocolType, groupState, groupType }) => ({
     groupId,
     protocolType,
@@ -142,7 +142,7 @@ export class GroupAdmin {
     const group = groups[0]!;
     const { errorCode, errorMessage } = group;
     if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) {
-      throw new BrokerError(`describe group "${this.#groupId}"`, errorCode, errorMessage);
+      throw new BrokerError(`cannot describe group "${this.#groupId}"`, errorCode, errorMessage);
     }
     const isMissing = errorCode === ErrorCode.GROUP_ID_NOT_FOUND || group.groupState === DEAD;
     // DescribeGroups does not support group types in which the broker assigns the partitions. So this code tries the
@@ -170,7 +170,7 @@ export class GroupAdmin {
     if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND || errorCode === ErrorCode.UNSUPPORTED_VERSION) {
       return null;
     }
-    mustSucceed(`describe group "${groupId}"`, group);
+    mustSucceed(`cannot describe group "${groupId}"`, group);
     return assignedGroupOf(group, type, this.#coordinator.nodeId);
   }
 

@@ -115,7 +115,7 @@ export async function fetchOffsets(
     }
     const { topic, partition, errorCode } = refused;
     if (errorCode === ErrorCode.UNSTABLE_OFFSET_COMMIT && await retries.next()) continue;
-    throw new BrokerError(`fetch the committed offset of ${topic}-${partition}`, errorCode);
+    throw new BrokerError(`cannot fetch the committed offset of ${topic}-${partition}`, errorCode);
   }
 }
 
@@ -140,7 +140,7 @@ async function fetchOnce(
   });
   // Up to version 7, an OffsetFetch response has a single group instead of a list.
   const group = response.groups?.[0] ?? { ...response, topics: response.topics ?? [] };
-  mustSucceed(`fetch the committed offsets of group "${groupId}"`, group);
+  mustSucceed(`cannot fetch the committed offsets of group "${groupId}"`, group);
   return offsetsIn(group.topics);
 }
 

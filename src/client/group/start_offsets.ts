@@ -30,7 +30,9 @@ export async function fetchStartOffsets(
     groups: [{ groupId, topics: topics ?? null }],
   });
   const checked = places === undefined ? [] : groups[0]!.topics.flatMap(({ partitions }) => partitions);
-  for (const one of [groups[0]!, ...checked]) mustSucceed(`fetch the offsets of group "${groupId}"`, one);
+  for (const one of [groups[0]!, ...checked]) {
+    mustSucceed(`cannot fetch the offsets of group "${groupId}"`, one);
+  }
   return groups[0]!.topics.flatMap(({ topicName: topic, partitions }) =>
     partitions.filter(({ startOffset }) => startOffset >= 0).map((one) => ({
       topic,

@@ -48,7 +48,7 @@ export class IdentitySource {
     try {
       const request = { transactionalId: null, transactionTimeoutMs };
       const response = await this.#cluster.sendToAny(initProducerId, request);
-      mustSucceed("get a producer id", response);
+      mustSucceed("cannot get a producer id", response);
       this.#current = { id: response.producerId, epoch: response.producerEpoch };
       this.#isWanted = false;
       return null;

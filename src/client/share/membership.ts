@@ -84,7 +84,7 @@ export class ShareMembership {
       if (errorCode !== ErrorCode.NONE) {
         const isOff = errorCode === ErrorCode.UNSUPPORTED_VERSION;
         const reason = isOff ? "the cluster needs the feature share.version 1 or higher" : errorMessage;
-        throw new BrokerError(`join share group "${groupId}"`, errorCode, reason);
+        throw new BrokerError(`cannot join share group "${groupId}"`, errorCode, reason);
       }
       this.#epoch = response.memberEpoch;
       if (response.assignment !== null) {

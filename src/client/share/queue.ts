@@ -63,7 +63,10 @@ export class Queue {
       const changes = configs.filter(({ name, source }) => QUEUE_CONFIGS.has(name) && source !== "group")
         .map(({ name }) => ({ name, value: QUEUE_CONFIGS.get(name)! }));
       if (changes.length === 0) return;
-      mustSucceed(`configure group "${this.#groupId}"`, await alterConfigs(this.#cluster, resource, changes));
+      mustSucceed(
+        `cannot configure group "${this.#groupId}"`,
+        await alterConfigs(this.#cluster, resource, changes),
+      );
       this.#readsBacklog ||= !isChosen;
       await Promise.all([...this.#cluster.brokers.keys()].map((id) => this.#awaitConfigs(id, changes)));
     } catch (error) {
@@ -96,7 +99,7 @@ export class Queue {
         if (changes.every(isSet)) return;
       } while (await retries.next());
       const reason = `broker ${brokerId} did not get the configs within ${CONFIG_WAIT_MS} ms`;
-      throw new BrokerError(`configure group "${this.#groupId}"`, ErrorCode.REQUEST_TIMED_OUT, reason);
+      throw new BrokerError(`cannot configure group "${this.#groupId}"`, ErrorCode.REQUEST_TIMED_OUT, reason);
     } catch (error) {
       // Connection errors are ignored. A broker that is down loads the new configs on restart, before it serves
       // requests.
@@ -118,7 +121,9 @@ export class Queue {
     if (offsets.length === 0) return;
     const results = await alterStartOffsets(this.#coordinator, this.#groupId, offsets);
     if (results[0]?.errorCode !== ErrorCode.NON_EMPTY_GROUP) {
-      for (const one of results) mustSucceed(`set the start offsets of share group "${this.#groupId}"`, one);
+      for (const one of results) {
+        mustSucceed(`cannot set the start offsets of share group "${this.#groupId}"`, one);
+      }
     } else if ((await unstarted()).some(({ logStartOffset, endOffset }) => logStartOffset < endOffset)) {
       this.#cluster.options.logger.warn(
         "cannot set the start offset of the share group, so the group may skip existing records",

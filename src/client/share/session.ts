@@ -177,7 +177,7 @@ export class ShareSession {
         partitions: partitions.map(({ partitionIndex }) => partitionIndex),
       })),
     }, { timeoutMs: maxWaitMs + this.#cluster.options.requestTimeoutMs });
-    mustSucceed(`fetch for share group "${this.#options.groupId}"`, response);
+    mustSucceed(`cannot fetch for share group "${this.#options.groupId}"`, response);
     this.#named = wanted;
     this.#isFailing = false;
     this.fetchedMs = this.#nowMs();
@@ -189,7 +189,11 @@ export class ShareSession {
         if (place === undefined) continue;
         this.#checkAcknowledged(place, answer.acknowledgeErrorCode, answer.acknowledgeErrorMessage);
         if (answer.errorCode !== ErrorCode.NONE) {
-          const refusal = new BrokerError(`fetch ${keyOf(place)}`, answer.errorCode, answer.errorMessage);
+          const refusal = new BrokerError(
+            `cannot fetch ${keyOf(place)}`,
+            answer.errorCode,
+            answer.errorMessage,
+          );
           if (!refusal.retriable) throw refusal;
           isRefused = true;
           continue;
@@ -253,7 +257,7 @@ export class ShareSession {
       isRenewAck: acknowledgements[0]?.type === "renew",
       topics: shareTopics([], acknowledgements),
     });
-    mustSucceed(`acknowledge for share group "${this.#options.groupId}"`, response);
+    mustSucceed(`cannot acknowledge for share group "${this.#options.groupId}"`, response);
     const places = new Map(acknowledgements.map(({ place }) => [keyOfPlace(place), place]));
     const results = response.responses.flatMap(({ topicId, partitions }) =>
       partitions.flatMap((answer) => {
@@ -303,7 +307,7 @@ export class ShareSession {
     connection.close();
     const reason =
       `broker ${brokerId} is too old for this share consumer, which requires Sluice, or Kafka 4.2 or later`;
-    throw new BrokerError(`fetch for share group "${groupId}"`, ErrorCode.UNSUPPORTED_VERSION, reason);
+    throw new BrokerError(`cannot fetch for share group "${groupId}"`, ErrorCode.UNSUPPORTED_VERSION, reason);
   }
 
   /** Drops the connection and all state of the session, so that the next fetch opens a new session. */

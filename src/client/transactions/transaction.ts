@@ -116,7 +116,7 @@ export class Transaction {
       passing: MISSING_TOPIC_ERRORS,
       version: LAST_VERSION.addPartitions,
     });
-    mustSucceed(`continue transaction "${this.id}"`, { errorCode: reasonIn(response) });
+    mustSucceed(`cannot continue transaction "${this.id}"`, { errorCode: reasonIn(response) });
   }
 
   /**
@@ -148,7 +148,7 @@ export class Transaction {
       producerEpoch: this.identity.epoch,
       groupId,
     }, { version: LAST_VERSION.addOffsets });
-    mustSucceed(`add offsets of group "${groupId}" to transaction "${this.id}"`, answer);
+    mustSucceed(`cannot add offsets of group "${groupId}" to transaction "${this.id}"`, answer);
   }
 
   /** Commits the transaction. Throws {@link BrokerError} when that fails or the result is unknown. */
@@ -174,7 +174,7 @@ export class Transaction {
         producerEpoch: this.identity.epoch,
         committed,
       }, { version: this.protocol === 1 ? LAST_VERSION.end : END_VERSION });
-      mustSucceed(`${committed ? "commit" : "abort"} transaction "${this.id}"`, answer);
+      mustSucceed(`cannot ${committed ? "commit" : "abort"} transaction "${this.id}"`, answer);
       if (this.protocol === 2) this.identity = { id: answer.producerId, epoch: answer.producerEpoch };
       this.#entered.clear();
       this.#groups.clear();

@@ -61,7 +61,7 @@ export async function commitInTransaction(
   if (refusal === undefined) return;
   const { name, partitionIndex, errorCode } = refusal;
   throw new BrokerError(
-    `commit the offset of ${name}-${partitionIndex} for group "${groupId}" in transaction "${id}"`,
+    `cannot commit the offset of ${name}-${partitionIndex} for group "${groupId}" in transaction "${id}"`,
     errorCode,
   );
 }

@@ -54,7 +54,7 @@ export async function takeTransactionalId(
       return { identity: { id: producerId, epoch: producerEpoch }, timeoutMs: wantedMs };
     }
     if (errorCode !== ErrorCode.INVALID_TRANSACTION_TIMEOUT || wantedMs <= 1) {
-      throw new BrokerError(`${action} transaction "${transactionalId}"`, errorCode);
+      throw new BrokerError(`cannot ${action} transaction "${transactionalId}"`, errorCode);
     }
     wantedMs = await shorterTimeoutMs(cluster, coordinator.nodeId, wantedMs);
   }

@@ -176,5 +176,5 @@ function checkError(what: string, code: number): void {
   const reason = code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED
     ? "add this node's user to super.users of the cluster; the log of the other node shows the user name"
     : null;
-  throw new BrokerError(what, code, reason);
+  throw new BrokerError(`cannot ${what}`, code, reason);
 }

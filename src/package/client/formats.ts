@@ -146,7 +146,7 @@ export function decodeRecord<V, K>(
 
 function unreadable(place: TopicPartition, { offset }: FetchedRecord, error: unknown): BrokerError {
   return new BrokerError(
-    `read ${keyOf(place)} at offset ${offset}`,
+    `cannot read ${keyOf(place)} at offset ${offset}`,
     ErrorCode.INVALID_RECORD,
     messageOf(error),
   );

@@ -42,7 +42,7 @@ export function drainMoves(facts: BalanceFacts, options: Omit<DrainOptions, "thr
 
 export async function setCordon(cluster: Cluster, node: number, isCordoned: boolean): Promise<void> {
   const action = isCordoned ? "block new replicas on" : "allow new replicas on";
-  mustSucceed(`${action} broker ${node}`, await cordonBroker(cluster, node, isCordoned));
+  mustSucceed(`cannot ${action} broker ${node}`, await cordonBroker(cluster, node, isCordoned));
 }
 
 /**

@@ -57,7 +57,7 @@ function throttled({ topic, partition, current, adding }: Move): ThrottledMove {
 }
 
 function check(action: string, outcomes: readonly Outcome[]): void {
-  for (const outcome of outcomes) mustSucceed(`${action} on "${outcome.name}"`, outcome);
+  for (const outcome of outcomes) mustSucceed(`cannot ${action} on "${outcome.name}"`, outcome);
 }
 
 /**

@@ -60,7 +60,7 @@ export async function takeOut(
   // BROKER_ID_NOT_REGISTERED counts as success. Kafka returns it for a controller-only node. It also occurs on a retry,
   // if the first request removed the node but its response was lost.
   const isGone = removed.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED;
-  if (!isGone) mustSucceed(`remove node ${node}`, removed);
+  if (!isGone) mustSucceed(`cannot remove node ${node}`, removed);
   const hint = `It can rejoin only after "sluice cluster remove ${node} --cancel" or with --join.`;
   await tell(
     context,

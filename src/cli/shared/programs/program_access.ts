@@ -120,7 +120,7 @@ export class ProgramAccess {
         );
       }
       if (errorCode !== ErrorCode.NONE) {
-        throw new BrokerError(`get a delegation token for ${principal}`, errorCode);
+        throw new BrokerError(`cannot get a delegation token for ${principal}`, errorCode);
       }
       const lifetimeMs = Number(expiryTimestampMs) - Number(issueTimestampMs);
       const token = {

@@ -41,7 +41,7 @@ function refusal(
   const reason = hasAuthorizer
     ? errorMessage
     : "the cluster has no authorizer; set authorizer.class.name on the brokers";
-  return new BrokerError(action, errorCode, reason);
+  return new BrokerError(`cannot ${action}`, errorCode, reason);
 }
 
 function requestOf(filter: AclFilter) {

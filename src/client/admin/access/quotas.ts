@@ -31,7 +31,7 @@ export async function listQuotas(cluster: Cluster, parts: readonly QuotaPart[]):
     })),
     strict: false,
   });
-  mustSucceed("list quotas", answer);
+  mustSucceed("cannot list quotas", answer);
   return (answer.entries ?? []).map(({ entity, values }) => ({
     entity,
     limits: Object.fromEntries(values.map(({ key, value }) => [key, value])),
@@ -48,5 +48,5 @@ export async function alterQuota(
   const ops = [...limits].map(([key, value]) => ({ key, value: value ?? 0, remove: value === null }));
   const request = { entries: [{ entity, ops }], validateOnly };
   const { entries } = await callController(cluster, alterClientQuotas, request);
-  mustSucceed("change quota", entries[0]!);
+  mustSucceed("cannot change quota", entries[0]!);
 }

@@ -30,7 +30,7 @@ export async function listUsers(cluster: Cluster): Promise<UserSummary[]> {
   // Sends an empty list to request all users. Null would mean the same, but Kafka 4.4 never responds to a request with
   // null if the client lacks the permission.
   const answer = await cluster.sendToAny(describeUserScramCredentials, { users: [] });
-  mustSucceed("list users", answer);
+  mustSucceed("cannot list users", answer);
   return answer.results.map(({ user, credentialInfos }) => ({
     name: user,
     mechanisms: credentialInfos.map(({ mechanism, iterations }) => ({
@@ -57,7 +57,7 @@ export async function setPassword(
 
 /** Deletes a user with all their credentials. Throws {@link BrokerError} when there is no such user. */
 export async function deleteUser(cluster: Cluster, user: string): Promise<void> {
-  const action = `delete user "${user}"`;
+  const action = `cannot delete user "${user}"`;
   const answer = await cluster.sendToAny(describeUserScramCredentials, { users: [{ name: user }] });
   mustSucceed(action, answer);
   const [found] = answer.results;
@@ -76,5 +76,5 @@ async function alter(
   request: AlterUserScramCredentialsRequest,
 ): Promise<void> {
   const { results } = await callController(cluster, alterUserScramCredentials, request);
-  for (const result of results) mustSucceed(`${action} user "${result.user}"`, result);
+  for (const result of results) mustSucceed(`cannot ${action} user "${result.user}"`, result);
 }

@@ -58,6 +58,6 @@ export async function throttleDirectories(
   const change = { name: "replica.alter.log.dirs.io.max.bytes.per.second", value };
   for (const id of new Set(brokerIds)) {
     const broker = { type: ResourceType.BROKER, name: String(id) };
-    mustSucceed("set the throttle", await alterConfigs(cluster, broker, [change]));
+    mustSucceed("cannot set the throttle", await alterConfigs(cluster, broker, [change]));
   }
 }

@@ -28,7 +28,7 @@ export async function electLeaders(
     timeoutMs: cluster.options.requestTimeoutMs,
   };
   const response = await callController(cluster, electApi, request);
-  mustSucceed("elect leaders", response);
+  mustSucceed("cannot elect leaders", response);
   return response.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
     partitionResult.map(({ partitionId: partition, errorCode, errorMessage }) => ({
       topic,

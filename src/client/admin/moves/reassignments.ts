@@ -32,7 +32,7 @@ export async function alterReassignments(
     topics: requestTopics(wanted, ({ partition, replicas }) => ({ partitionIndex: partition, replicas })),
   };
   const response = await callController(cluster, alterApi, request);
-  mustSucceed("reassign partitions", response);
+  mustSucceed("cannot reassign partitions", response);
   return response.responses.flatMap(({ name, partitions }) =>
     partitions.map(({ partitionIndex, errorCode, errorMessage }) => ({
       name: `${name}-${partitionIndex}`,
@@ -72,7 +72,7 @@ export async function checkReassignments(
 export async function listReassignments(cluster: Cluster): Promise<Reassignment[]> {
   const request = { timeoutMs: cluster.options.requestTimeoutMs, topics: null };
   const response = await callController(cluster, listApi, request);
-  mustSucceed("list reassignments", response);
+  mustSucceed("cannot list reassignments", response);
   return response.topics.flatMap(({ name, partitions }) =>
     partitions.map((one): Reassignment => ({
       topic: name,

@@ -28,7 +28,7 @@ const LAST_COMMIT_TIMEOUT_MS = 5_000;
 
 export function notAMember(groupId: string): BrokerError {
   const why = "the consumer is no longer in the group, so its partitions may be reassigned";
-  return new BrokerError(`commit offsets for group "${groupId}"`, ErrorCode.UNKNOWN_MEMBER_ID, why);
+  return new BrokerError(`cannot commit offsets for group "${groupId}"`, ErrorCode.UNKNOWN_MEMBER_ID, why);
 }
 
 export class Commits {
@@ -106,7 +106,10 @@ export class Commits {
     // Ignores the error code if the member has joined again meanwhile, because the error then concerns an earlier
     // generation.
     if (generationId === membership.generationId) membership.onErrorCode(first.errorCode);
-    throw new BrokerError(`commit the offset of ${keyOf(first)} for group "${groupId}"`, first.errorCode);
+    throw new BrokerError(
+      `cannot commit the offset of ${keyOf(first)} for group "${groupId}"`,
+      first.errorCode,
+    );
   }
 
   /** Only logs a failed commit. Nothing is lost yet, because the next commit includes all uncommitted offsets again. */

@@ -425,7 +425,7 @@ export class Membership {
 
   #fail(code: number, detail: string | null): void {
     this.#stopHeartbeats();
-    this.#failure = new BrokerError(`join group "${this.#parts.options.groupId}"`, code, detail);
+    this.#failure = new BrokerError(`cannot join group "${this.#parts.options.groupId}"`, code, detail);
     this.#parts.onAttention();
   }
 }

@@ -227,7 +227,7 @@ async function quorumOf(cluster: Cluster): Promise<QuorumPicture | "hidden"> {
   const { timers, requestTimeoutMs } = cluster.options;
   try {
     const quorum = await within(timers, requestTimeoutMs, describeQuorum(cluster));
-    if (quorum === null) throw new BrokerError("describe the quorum", ErrorCode.REQUEST_TIMED_OUT);
+    if (quorum === null) throw new BrokerError("cannot describe the quorum", ErrorCode.REQUEST_TIMED_OUT);
     return quorum;
   } catch (error) {
     const isRefused = error instanceof BrokerError && error.code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED;

@@ -205,7 +205,7 @@ export const heartbeatRoute = route({
     });
     const rejoin = errorCode === ErrorCode.REBALANCE_IN_PROGRESS;
     if (errorCode !== ErrorCode.NONE && !rejoin) {
-      throw new BrokerError(`heartbeat in group "${group}"`, errorCode);
+      throw new BrokerError(`rejected heartbeat in group "${group}"`, errorCode);
     }
     return { body: { rejoin } };
   },
@@ -236,7 +236,7 @@ export const leaveGroupRoute = route({
       }],
     });
     const code = errorCode || (members[0]?.errorCode ?? ErrorCode.NONE);
-    mustSucceed(`leave group "${group}"`, { errorCode: code });
+    mustSucceed(`cannot leave group "${group}"`, { errorCode: code });
     return { body: undefined };
   },
 });
@@ -279,7 +279,7 @@ export const commitRoute = route({
       const detail = isAnonymous
         ? "the group has active members, so the request must include memberId and generationId"
         : null;
-      throw new BrokerError(`commit ${topic}-${partition} for group "${group}"`, errorCode, detail);
+      throw new BrokerError(`cannot commit ${topic}-${partition} for group "${group}"`, errorCode, detail);
     }
     return { body: undefined };
   },

@@ -123,7 +123,7 @@ export async function startingPoint(
   const { offset, startOffset, endOffset } = point!;
   if (offset >= startOffset && offset <= endOffset) return point!;
   throw new BrokerError(
-    `read ${place.topic}-${place.partition} at offset ${nearestLong(offset)}`,
+    `cannot read ${place.topic}-${place.partition} at offset ${nearestLong(offset)}`,
     ErrorCode.OFFSET_OUT_OF_RANGE,
     `the partition's log start offset is ${startOffset}, and its end offset is ${endOffset}`,
   );

@@ -42,7 +42,7 @@ export class GlobalReader {
       // restarts from its last commit, and rebuilds the tables from the topic.
       onReset: (place, from) => {
         throw new BrokerError(
-          `read ${keyOf(place)}`,
+          `cannot read ${keyOf(place)}`,
           ErrorCode.OFFSET_OUT_OF_RANGE,
           `offset ${from} no longer exists`,
         );

@@ -58,7 +58,7 @@ async function restoreStore(
     // The local store is ahead of the changelog. This error makes the instance restart from its last commit, discard
     // the store, and restore it from the start of the changelog.
     throw new BrokerError(
-      `restore ${topic}-${partition} from offset ${start}`,
+      `cannot restore ${topic}-${partition} from offset ${start}`,
       ErrorCode.OFFSET_OUT_OF_RANGE,
       `the changelog ends at offset ${end}, so it has lost records that the standby copy has`,
     );

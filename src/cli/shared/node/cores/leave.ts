@@ -33,7 +33,7 @@ export async function stayAfterAll(
   const cluster = node.openClient("sluice-broker");
   try {
     await cluster.refresh([]);
-    mustSucceed("allow new replicas", await cordonBroker(cluster, node.id, false));
+    mustSucceed("cannot allow new replicas", await cordonBroker(cluster, node.id, false));
     disk.remove(note);
   } catch (error) {
     run.logger.error(
