@@ -232,7 +232,7 @@ cluster("a move that cannot end is shown, and taken back", async () => {
   assert.doesNotMatch((await run(nodes, "topic describe orders -o json")).stdout, new RegExp(throttle));
   const again = await run(nodes, "cluster reassign --cancel -p orders:0");
   assert.equal(again.code, 1);
-  assert.match(again.stderr, /cancel orders-0: no reassignment is in progress/);
+  assert.match(again.stderr, /cannot cancel the move of orders-0: no reassignment is in progress/);
 });
 
 cluster("elect gives leaders back and says who leads", async () => {

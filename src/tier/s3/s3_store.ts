@@ -84,7 +84,7 @@ export class S3Store implements ObjectStore {
           completed,
           "Code",
         );
-        throw new StoreError(`POST ${key}: ${code}`);
+        throw new StoreError(`POST ${key}: completing the multipart upload failed with ${code}`);
       }
     } catch (error) {
       await this.#uploads?.abort({ key, uploadId });

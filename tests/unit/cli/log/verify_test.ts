@@ -202,7 +202,7 @@ Deno.test("verify: leader epochs that the checkpoint contradicts are found", asy
   });
   assert.match(
     onlyDamage(descending),
-    /leader-epoch-checkpoint: damaged: .*epoch 0 at offset 24 follows epoch 0 at 17$/,
+    /leader-epoch-checkpoint: damaged: .*epoch 0 at offset 24 follows epoch 0 at offset 17\)$/,
   );
 });
 
