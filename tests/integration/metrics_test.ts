@@ -661,6 +661,7 @@ const unmoved: Readonly<Record<string, string>> = {
   sluice_broker_scrubbed_bytes_total: "the same",
   sluice_partitions_with_late_transactions: "a transaction is late after more than five minutes",
   sluice_stream_program_failing: "it takes a deployed program: see the tests of stream deploy",
+  sluice_group_unknown_lag_partitions: "it takes an offline partition: see same_answers_test.ts",
   sluice_process_heap_size_bytes: "the runtime decides",
   sluice_process_external_memory_bytes: "the runtime decides",
 };

@@ -84,7 +84,7 @@ export class S3Store implements ObjectStore {
           completed,
           "Code",
         );
-        throw new StoreError(`POST ${key}: completing the multipart upload failed with ${code}`);
+        throw new StoreError(`POST ${key}: failed to complete the multipart upload: ${code}`);
       }
     } catch (error) {
       await this.#uploads?.abort({ key, uploadId });

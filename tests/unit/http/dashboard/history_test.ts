@@ -159,10 +159,18 @@ Deno.test("a history that is bounded keeps room for more than single partitions"
 
 Deno.test("between two looks at the groups their lag stays, whatever was produced since", () => {
   const history = new History({ gapMs: 3_500 });
-  history.add(layout, pulseAt(0, [100, 0], { groups: groupAt([90, 0], [10, null]) }));
+  history.add(layout, pulseAt(0, [100, 0], { groups: groupAt([90, 0], [10, 0]) }));
   history.add(layout, pulseAt(1, [150, 0]));
   history.add(layout, pulseAt(2, [200, 0], { groups: groupAt([195, 0], [5, 0]) }));
   assert.deepEqual(history.series("lag:g/1"), [10, 10, 5]);
+});
+
+Deno.test("the lag has a gap while a partition is unavailable, instead of seeming to fall", () => {
+  const history = new History({ gapMs: 3_500 });
+  for (const [second, other] of [7, null, 7].entries()) {
+    history.add(layout, pulseAt(second, [100, 7], { groups: groupAt([90, 0], [10, other]) }));
+  }
+  assert.deepEqual(history.series("lag:g/1"), [17, null, 17]);
 });
 
 Deno.test("ends that are told twice are one look, however many pulses tell of them", () => {
