@@ -53,6 +53,8 @@ const disks: readonly Mutation[] = [
   },
   {
     name: "show consumers what is not on the disk yet",
+    exactly: ["slow-disk", "power-cut"],
+    seconds: 20,
     in: "Partition.#localEndOffset",
     find: "this.acksNeedFlush ? this.log.flushedOffset : this.log.logEndOffset",
     replace: "this.log.logEndOffset",
