@@ -2,9 +2,11 @@
 // deno-lint-ignore-file
 
 /**
- * Reads a topic as a table that is fully copied to every instance, so that records of any partition can be joined with
- * it. The topic is read from its beginning before the program starts. After that, new records are read independently of
- * the streams.
+ * Reads a topic as a global table. Every instance has a full copy of the table, so records of any partition can be
+ * joined with it.
+ *
+ * The topic is read from its beginning before the program starts. After that, new records are read independently of the
+ * streams.
  */
 declare function globalTable<Value extends SerdeName, Key extends SerdeName = "text">(
   topic: string,
@@ -44,10 +46,11 @@ declare class GlobalKTable<K, V> {
 
 interface StoreOptions<K, V> extends SerdeOptions<K, V> {
   /**
-   * The store's name. Its changelog topic is `APPLICATION-NAME-changelog`.
+   * The store's name. The store's changelog topic is named `APPLICATION-NAME-changelog`.
    *
-   * The default name consists of the stream's first topic and the operator's name. A number is added if the operator is
-   * used more than once. So inserting an operator can rename later stores, and a renamed store loses its state.
+   * The default name consists of the stream's first topic and the operator's name, plus a number if the operator is
+   * used more than once. Adding an operator to the program can change the numbers of later stores. A store whose name
+   * changes loses its state.
    */
   readonly store?: string;
 }
@@ -189,19 +192,20 @@ declare class KStream<K, V> {
   /** Groups the records by their key, for an aggregate. Drops records without a key. */
   groupByKey(options?: GroupOptions<K, V>): GroupedStream<K, V>;
   /**
-   * Converts the stream to a table with the last value of each key. The offset decides which value is last, not the
-   * timestamp. A record without a value removes the row, and a record without a key is dropped. The rows are kept in a
-   * store with a changelog.
+   * Converts the stream to a table that holds the last value of each key. The rows are kept in a store with a
+   * changelog.
+   * - "Last" means the highest offset, not the latest timestamp.
+   * - A record without a value removes the row.
+   * - A record without a key is dropped.
    */
   toTable(options?: HistoryOptions<K, V>): KTable<K, V>;
   /**
-   * Joins each record with the data that has the same key in another stream or in a table. Drops records that have no
-   * key, no value or no match.
+   * Joins each record by key with another stream or with a table. Drops records that have no key, no value or no match.
+   * - With a table, a record matches the table's current row. A later change of the row does not update the result.
+   * - With a stream, a record matches the other stream's records within the join window.
    *
-   * With a stream: a record matches the other stream's records within the join window. Both streams keep their records
-   * in stores with a changelog, for the join window plus its grace period. A record that arrives later finds no match.
-   *
-   * With a table: a record matches the table's current row. A later change of the row does not update the result.
+   * A join of two streams keeps their records in stores with a changelog. A record can be matched until its join window
+   * and the grace period have passed.
    */
   join<V2, R>(
     other: KStream<K, V2>,
@@ -215,10 +219,11 @@ declare class KStream<K, V> {
     joiner: (value: V, other: V2, key: K) => R,
   ): KStream<K, R>;
   /**
-   * Like {@link join}, but also emits records that have no match or no key. The other value is then null.
+   * Like {@link join}, but also emits records that have no match or no key. For them, `joiner` gets null as the other
+   * value.
    *
-   * In a join of two streams, an unmatched record is emitted when stream time passes the end of its join window. If the
-   * window has already closed when the record arrives, the record is emitted immediately.
+   * In a join of two streams, an unmatched record is emitted when stream time passes the end of its join window. A
+   * record that arrives after its window has closed is emitted immediately.
    */
   leftJoin<V2, R>(
     other: KStream<K, V2>,
@@ -316,8 +321,8 @@ interface PartitionerOptions<K, V> {
 /**
  * The records of a stream, grouped by key.
  *
- * Aggregates skip records with a null key or value. They do count records that arrive late. An aggregate without
- * windows keeps its results forever, in a store with a changelog.
+ * Aggregates skip records with a null key or value, but include records that arrive late. An aggregate without windows
+ * keeps its results forever, in a store with a changelog.
  */
 declare class GroupedStream<K, V> {
   /** Counts the records of each key. */
@@ -612,10 +617,11 @@ interface WindowOptions {
   /** How long a window still accepts late records after it has ended. Defaults to 0. */
   readonly grace?: Duration;
   /**
-   * When a window emits: after every update ("onUpdate", the default), or only once with its final value ("onClose").
+   * When a window emits its value: after every update ("onUpdate", the default), or a single time when it closes
+   * ("onClose").
    *
-   * As in Kafka Streams, "onClose" can lose a final value. This happens if stream time jumps forward by more than the
-   * window size plus the grace period. `suppress(untilWindowCloses())` does not have this problem.
+   * As in Kafka Streams, "onClose" can lose a window's final value. This happens if stream time jumps forward by more
+   * than the window size plus the grace period. `suppress(untilWindowCloses())` does not have this problem.
    */
   readonly emit?: "onUpdate" | "onClose";
 }
