@@ -119,33 +119,36 @@ export class BrokerMetrics {
   }
 
   #lag(topic: string, index: number, committed: number, nowMs: number): { lag: number; lagSeconds: number } {
-    const partition = this.#replicaWithOffsets(topic, index);
-    const remote = partition === undefined ? this.remoteEnd(topic, index) : undefined;
-    const bounds = partition ?? remote;
+    const partition = this.broker.replicas.find(topic, index);
+    const remote = partition !== undefined && this.#knowsOffsets(partition)
+      ? null
+      : this.remoteEnd(topic, index);
+    const bounds = remote === null ? partition : remote;
     if (bounds === undefined) return { lag: -1, lagSeconds: -1 };
     const lag = lagAt(committed, bounds.startOffset, bounds.highWatermark);
     if (lag === 0) return { lag, lagSeconds: 0 };
     const from = bounds.highWatermark - lag;
-    const sinceMs = partition === undefined
-      ? remote!.readableSince(from)
-      : this.#history.readableSince(partition, from) ??
-        timestampBefore(partition.log, Math.max(from, partition.log.logStartOffset)) ??
-        this.#history.startMs(partition);
-    return { lag, lagSeconds: sinceMs === null ? -1 : Math.max(0, nowMs - sinceMs) / 1000 };
+    // Each source knows a time at which the record already existed, so the earlier time is closer to the truth.
+    const sinceMs = Math.min(
+      remote?.readableSince(from) ?? Infinity,
+      (partition && this.#readableSince(partition, from)) ?? Infinity,
+    );
+    return { lag, lagSeconds: sinceMs === Infinity ? -1 : Math.max(0, nowMs - sinceMs) / 1000 };
+  }
+
+  /** Estimates when a record of a local replica became readable, in Unix milliseconds; null when unknown. */
+  #readableSince(partition: Partition, offset: number): number | null {
+    const { log } = partition;
+    return this.#history.readableSince(partition, offset) ??
+      timestampBefore(log, Math.max(offset, log.logStartOffset)) ?? this.#history.startMs(partition);
   }
 
   /**
-   * Returns the local replica if its start and end offsets can be used in place of the leader's offsets. Otherwise
-   * returns undefined, for example for:
-   * - a follower that is out of sync, because its end offset is old,
-   * - a follower of a tiered topic, because it knows only the start of its local log.
+   * Whether a local replica has the same start and end offsets as its leader. A follower that is out of sync has an old
+   * end offset, and a follower of a tiered topic knows only the start of its local log.
    */
-  #replicaWithOffsets(topic: string, index: number): Partition | undefined {
-    const { replicas, nodeId } = this.broker;
-    const partition = replicas.find(topic, index);
-    if (partition === undefined || partition.toldStartOffset < 0) return undefined;
-    const { leader, isr } = partition.state;
-    return leader >= 0 && isr.includes(nodeId) ? partition : undefined;
+  #knowsOffsets({ toldStartOffset, state: { leader, isr } }: Partition): boolean {
+    return toldStartOffset >= 0 && leader >= 0 && isr.includes(this.broker.nodeId);
   }
 
   /** Returns the age in seconds of the open transaction that blocks read_committed consumers, or 0 if there is none. */

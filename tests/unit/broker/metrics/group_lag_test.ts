@@ -1,0 +1,35 @@
+/** A coordinator that follows a tiered partition takes the offsets from the leader, and the age from the best source. */
+
+import assert from "node:assert/strict";
+import type { BrokerContext } from "../../../../src/broker/context.ts";
+import { BrokerMetrics } from "../../../../src/broker/metrics/broker_metrics.ts";
+
+Deno.test("the age of a lag does not fall when the follower's segments move to remote storage", () => {
+  let nowMs = 0;
+  const follower = {
+    highWatermark: 0,
+    startOffset: 0,
+    toldStartOffset: 0,
+    state: { leader: 2, isr: [1, 2] },
+  };
+  const offsets = new Map([["t", new Map([[0, { offset: 0 }]])]]);
+  const summaries = () => [{ group: { groupId: "g", members: new Map() }, offsets }];
+  const metrics = new BrokerMetrics({
+    nodeId: 1,
+    platform: { clock: { wallMs: () => nowMs } },
+    replicas: { find: () => follower, partitions: () => [follower] },
+    groups: { shards: [{ isLoaded: true, shard: { summaries } }] },
+  } as unknown as BrokerContext);
+  const lag = () =>
+    [...metrics.groups()].flatMap((one) => one?.partitions ?? []).map((one) => [one.lag, one.lagSeconds]);
+  metrics.look();
+  [nowMs, follower.highWatermark] = [1_000, 100];
+  metrics.look();
+  nowMs = 400_000;
+  assert.deepEqual(lag(), [[100, 400]]);
+
+  // The leader is first queried now, so it proves only that the record exists now.
+  [follower.startOffset, follower.toldStartOffset] = [100, -1];
+  metrics.remoteEnd = () => ({ startOffset: 0, highWatermark: 100, readableSince: () => nowMs });
+  assert.deepEqual(lag(), [[100, 400]]);
+});
