@@ -110,8 +110,10 @@ export class Cluster {
    */
   get forSlowRequests(): Cluster {
     if (this.#closed) return this;
-    const bootstrap = [...this.options.bootstrap, ...this.#brokers.values()];
-    return this.#second ??= new Cluster({ ...this.options, bootstrap });
+    return this.#second ??= new Cluster({
+      ...this.options,
+      bootstrap: [...this.options.bootstrap, ...this.#brokers.values()],
+    });
   }
 
   /** The cached metadata of a topic. */

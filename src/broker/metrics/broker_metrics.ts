@@ -120,10 +120,9 @@ export class BrokerMetrics {
 
   #lag(topic: string, index: number, committed: number, nowMs: number): { lag: number; lagSeconds: number } {
     const partition = this.broker.replicas.find(topic, index);
-    const remote = partition !== undefined && this.#knowsOffsets(partition)
-      ? null
-      : this.remoteEnd(topic, index);
-    const bounds = remote === null ? partition : remote;
+    const isLocal = partition !== undefined && this.#knowsOffsets(partition);
+    const remote = isLocal ? undefined : this.remoteEnd(topic, index);
+    const bounds = isLocal ? partition : remote;
     if (bounds === undefined) return { lag: -1, lagSeconds: -1 };
     const lag = lagAt(committed, bounds.startOffset, bounds.highWatermark);
     if (lag === 0) return { lag, lagSeconds: 0 };

@@ -12,7 +12,7 @@ import { type Endpoint, get, withContext } from "../router.ts";
 import { routes } from "./routes.ts";
 import { RouteServer } from "./serve.ts";
 
-const openApiText = lazily(() => Promise.resolve(jsonText(openApiOf(routes, { version: VERSION }))));
+const openApiText = lazily(() => jsonText(openApiOf(routes, { version: VERSION })));
 
 export const restEndpoints: readonly Endpoint<RestContext>[] = [
   ...routes.map((route): Endpoint<RestContext> => ({
@@ -25,7 +25,7 @@ export const restEndpoints: readonly Endpoint<RestContext>[] = [
   get(
     "/openapi.json",
     [],
-    async () => new Response(await openApiText(), { headers: { "content-type": "application/json" } }),
+    () => new Response(openApiText(), { headers: { "content-type": "application/json" } }),
   ),
 ];
 

@@ -10,7 +10,7 @@ import { pathOf } from "../origin/url.ts";
 import { jsonPieceSteps } from "../json.ts";
 import type { HttpLoad } from "../load.ts";
 import { contentTypeOf, parseJson } from "./body/body.ts";
-import { anybody, type Sender } from "../sender.ts";
+import type { Sender } from "../sender.ts";
 import { MAX_BODY_BYTES } from "./context.ts";
 import type { RestContext } from "./context.ts";
 import { type FieldFault, Problem, problemOf } from "../../admin/problem.ts";
@@ -34,7 +34,7 @@ export class RouteServer {
   async answer(
     request: Request,
     params: Readonly<Record<string, string>>,
-    sender: Sender = anybody,
+    sender: Sender,
   ): Promise<Response> {
     try {
       this.#rest.checkServing();

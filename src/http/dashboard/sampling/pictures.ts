@@ -47,7 +47,6 @@ export async function groupsOf(cluster: Cluster, before: readonly GroupPicture[]
   const found = listed.map(({ groupId, state, type, coordinator }, index): GroupPicture => {
     const description = described.get(groupId);
     const last = old.get(groupId);
-    old.delete(groupId);
     if (lags[index] === null && last !== undefined) return withUnknownLag(last);
     const committed = lags[index] ?? [];
     return {
@@ -73,7 +72,8 @@ export async function groupsOf(cluster: Cluster, before: readonly GroupPicture[]
   // has left the cluster, because the new coordinator could be one of the unreachable brokers.
   const mayExist = ({ coordinator }: GroupPicture) =>
     unreachable.has(coordinator) || unreachable.size > 0 && !cluster.brokers.has(coordinator);
-  const missing = [...old.values()].filter(mayExist);
+  const listedIds = new Set(listed.map(({ groupId }) => groupId));
+  const missing = before.filter((one) => !listedIds.has(one.groupId) && mayExist(one));
   if (missing.length === 0) return found;
   return [...found, ...missing.map(withUnknownLag)].sort((a, b) => a.groupId < b.groupId ? -1 : 1).slice(
     0,
