@@ -8,9 +8,11 @@
 import { createHash } from "node:crypto";
 import { basename, dirname, resolve } from "node:path";
 import { messageOf } from "../src/core/errors.ts";
+import { buildDashboard } from "./build/dashboard.ts";
+import { BUNDLE_ADDON, BUNDLE_ENTRY, bundleForDeno } from "./build/deno_bundle.ts";
+import { buildConstants } from "./build/sources.ts";
 import { type Ran, root, runProgram } from "./checks/check.ts";
-import { BUNDLE_ADDON, BUNDLE_ENTRY, bundleForDeno } from "./deno_bundle.ts";
-import { BUN_VERSION, bunCommand } from "./runtimes.ts";
+import { BUN_VERSION, bunPath } from "./runtimes.ts";
 import { tryFeatures, tryOneRecord } from "./trial/main.ts";
 
 type Compiler = "deno" | "bun";
@@ -63,11 +65,11 @@ function problemOf(trial: Promise<void>): Promise<string | null> {
  * called often while starting is not called after that. A broker must not take settings from a .env or bunfig.toml
  * where it is started. Native addons of stream programs are loaded from their packages, which needs package.json.
  */
-function bunBuild({ output, target }: Build, more: readonly string[] = []): Promise<Ran> {
-  const [command, ...first] = bunCommand();
-  return runProgram(command, [
-    ...first,
-    ...["build", "main.ts", "--compile", "--outfile", output],
+async function bunBuild({ output, target }: Build, more: readonly string[] = []): Promise<Ran> {
+  await buildDashboard();
+  return await runProgram(bunPath(), [
+    ...["build", "main.ts", "--compile", "--outfile", output, "--conditions=built"],
+    ...Object.entries(await buildConstants()).flatMap(([name, value]) => ["--define", `${name}=${value}`]),
     ...(target === null ? [] : [`--target=${TARGETS[target].bun}`]),
     ...["--minify", "--bytecode", "--format=esm", "--splitting", "--compile-jit-policy=3"],
     ...["--no-compile-autoload-dotenv", "--no-compile-autoload-bunfig", "--compile-autoload-package-json"],

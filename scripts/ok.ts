@@ -4,6 +4,7 @@
  * none; a name or two run only the checks that begin with them.
  */
 
+import { buildPackage } from "./build/package.ts";
 import { bannedApiCheck } from "./checks/banned_apis.ts";
 import { type Check, type Outcome, programCheck, root, runProgram } from "./checks/check.ts";
 import { configUseCheck } from "./checks/config_use.ts";
@@ -72,16 +73,8 @@ const programChecks: readonly Check[] = [
     "--check",
   ]),
   scriptCheck("lz77", "Run `deno run -A scripts/generate/lz77.ts`.", ["scripts/generate/lz77.ts", "--check"]),
-  scriptCheck("dashboard", "Run `deno run -A scripts/generate/dashboard.ts`.", [
-    "scripts/generate/dashboard.ts",
-    "--check",
-  ]),
   scriptCheck("documents", "Run `deno run -A scripts/generate/docs.ts`.", [
     "scripts/generate/docs.ts",
-    "--check",
-  ]),
-  scriptCheck("stream declarations", "Run `deno run -A scripts/generate/stream_types.ts`.", [
-    "scripts/generate/stream_types.ts",
     "--check",
   ]),
   scriptCheck("completions", "Run `deno run -A scripts/generate/completions.ts`.", [
@@ -136,6 +129,8 @@ if (import.meta.main) {
   const chosen = [...programChecks, ...ownChecks].filter(({ name }) =>
     names.length === 0 || names.some((prefix) => name.startsWith(prefix))
   );
+  // The checks of types read the declarations.
+  await buildPackage();
   let passed = 0;
   for (const [index, finding] of findAll(chosen).entries()) {
     if (report(chosen[index]!, await finding)) passed++;

@@ -1,6 +1,6 @@
 /**
  * The runtimes that tests and scripts start. `npx -y deno@... task test` runs on a machine where no `deno` is on the
- * PATH, so the one that runs this program is used; Bun is taken from the PATH or from npm.
+ * PATH, so the one that runs this program is used.
  */
 
 import npm from "../package.json" with { type: "json" };
@@ -22,9 +22,28 @@ function runs(command: string, args: readonly string[]): boolean {
   }
 }
 
-/** The words that start Bun, such as `["bun"]` or `["npx", "-y", "bun@..."]`. */
-export function bunCommand(): readonly [string, ...string[]] {
-  return runs("bun", ["--version"]) ? ["bun"] : ["npx", "-y", `bun@${BUN_VERSION}`];
+/** Prints the path of the Bun that runs it, if that has the pinned version. */
+const PRINT_BUN = ["--print", `Bun.version === "${BUN_VERSION}" ? process.execPath : ""`];
+
+function findBun(): string {
+  const printed = (command: string, args: string[]) =>
+    new TextDecoder().decode(new Deno.Command(command, { args, stderr: "inherit" }).outputSync().stdout)
+      .trim();
+  const path = (runs("bun", ["--version"]) && printed("bun", PRINT_BUN)) ||
+    printed("npx", ["-y", `bun@${BUN_VERSION}`, ...PRINT_BUN]);
+  if (path === "") throw new Error(`cannot get Bun ${BUN_VERSION} from the PATH or from npm`);
+  return path;
+}
+
+/**
+ * The path of the pinned Bun: that of the PATH if it has this version, and otherwise npm's. Child processes find the
+ * result in a variable, because npx takes a second.
+ */
+export function bunPath(): string {
+  const variable = `BUN_${BUN_VERSION.replaceAll(".", "_")}`;
+  const path = Deno.env.get(variable) ?? findBun();
+  Deno.env.set(variable, path);
+  return path;
 }
 
 /** The words that start a Node as old as package.json allows: that of the PATH, or else npm's. */

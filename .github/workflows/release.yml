@@ -1,4 +1,4 @@
-# A tag such as v0.1.0 becomes a release with executables for every system, a Debian package and a package for npm.
+# A tag such as v0.1.0 becomes a release with executables for every system, a Debian package and two packages for npm.
 # The executables are Bun's, like the one that the tests run. Each file passes the trial on its own system first.
 name: release
 on:
@@ -60,7 +60,7 @@ jobs:
         run: chmod +x "$FILE" && npx -y deno@2.9.6 task trial "$FILE"
       - name: The package for npm
         run: |
-          npm install --global ./dist/*.tgz
+          npm install --global ./dist/sluice-[0-9]*.tgz
           npx -y deno@2.9.6 task trial node "$(npm root --global)/sluice/src/package/sluice.js"
       - name: The install script
         if: runner.os != 'Windows'

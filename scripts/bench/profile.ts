@@ -16,7 +16,7 @@ import { freePort } from "../testing/free_ports.ts";
 import { spawnPeer } from "./peers/peer.ts";
 import { untilProduced } from "./peers/probe.ts";
 import { sleep } from "./peers/process.ts";
-import { bunCommand } from "../runtimes.ts";
+import { bunPath } from "../runtimes.ts";
 import { root } from "../checks/check.ts";
 import { Inspector } from "./inspector.ts";
 import { compileNamed } from "./named_executable.ts";
@@ -170,7 +170,7 @@ async function profileBun(port: number): Promise<void> {
     const name = what === "cpu" ? "cpu.cpuprofile" : "held.heapsnapshot";
     const flags = [`--${what}-prof`, `--${what}-prof-dir=${out}`, `--${what}-prof-name=${name}`];
     const words = executable === null
-      ? [...bunCommand(), "run", ...flags, `${root}main.ts`]
+      ? [bunPath(), "run", ...flags, `${root}main.ts`]
       : ["env", `BUN_OPTIONS=${flags.join(" ")}`, executable];
     const broker = spawnPeer([...words, ...brokerWords(port)], { port, logFile: `${out}/broker.log` });
     await untilProduced(port, TOPIC, 60_000);

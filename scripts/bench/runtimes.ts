@@ -4,7 +4,7 @@
  */
 
 import { root } from "../checks/check.ts";
-import { BUNDLE_ENTRY, bundleForDeno } from "../deno_bundle.ts";
+import { BUNDLE_ENTRY, bundleForDeno } from "../build/deno_bundle.ts";
 import { denoPath } from "../runtimes.ts";
 import { type Program, Session } from "../trial/session.ts";
 

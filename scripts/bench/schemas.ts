@@ -5,7 +5,7 @@
  *     SLUICE_BINARY=dist/sluice deno run -A scripts/bench/schemas.ts [--records 500000] [--runs 3]
  */
 
-import { bunCommand } from "../runtimes.ts";
+import { bunPath } from "../runtimes.ts";
 import { startBroker } from "../testing/start_broker.ts";
 import { numberOption } from "./options.ts";
 import { withChildren } from "./peers/process.ts";
@@ -65,7 +65,7 @@ try {
     Deno.writeFileSync(`${folder}/records`, Uint8Array.fromHex(sized.join("")));
     const own = await secondsOf([binary, "consume", name, "--from", "start", ...place.slice(0, 2)]);
     const library = await secondsOf([
-      ...bunCommand(),
+      bunPath(),
       `${import.meta.dirname}/schema_libraries.ts`,
       name,
       `${folder}/records`,

@@ -1,6 +1,6 @@
 # Three nodes, each broker and controller, behind the name "sluice": kubectl apply -f scripts/deploy/kubernetes.yaml
 #
-# Build the image as sluice:0.1.0 and load it into the cluster, or push it to your registry and name that below.
+# Build the image as sluice:0.2.0 and load it into the cluster, or push it to your registry and name that below.
 # Clients connect to sluice.NAMESPACE.svc:9092. For more brokers raise "replicas": only the first three are
 # controllers, the others find them by the same list.
 apiVersion: v1
@@ -59,7 +59,7 @@ spec:
                   matchLabels: { app: sluice }
       containers:
         - name: sluice
-          image: sluice:0.1.0
+          image: sluice:0.2.0
           imagePullPolicy: IfNotPresent
           # A pod's number is its node id.
           command: ["sh", "-c"]

@@ -7,7 +7,6 @@
 import { configReference } from "../../src/config/document.ts";
 import { metricsReference } from "../../src/metrics/document.ts";
 import { metricAreas } from "../../src/node/http/metric_areas.ts";
-import { ADMIN_TYPES, adminTypes } from "./admin_types.ts";
 import { root } from "../checks/check.ts";
 import { layers } from "../checks/layer_table.ts";
 import { formatted, writeOrCheck } from "./generated_files.ts";
@@ -38,7 +37,7 @@ async function generate(): Promise<Map<string, string>> {
   ]);
   return new Map([
     ...files,
-    ...await formatted(new Map([[GUIDE, filledGuide()], [ADMIN_TYPES, adminTypes()]])),
+    ...await formatted(new Map([[GUIDE, filledGuide()]])),
   ]);
 }
 

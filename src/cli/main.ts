@@ -2,7 +2,7 @@
 
 import { nearest } from "../config/suggest.ts";
 import { UsageError } from "../core/errors.ts";
-import { VERSION } from "../core/version.ts";
+import { BUILD, VERSION } from "../core/version.ts";
 import type { Platform } from "../platform/platform.ts";
 import type { Process } from "../platform/process.ts";
 import { catalog } from "./catalog.ts";
@@ -50,7 +50,9 @@ async function runGroup(group: Group, { path, rest }: Route, context: CliContext
   if (path.length === 1 && (word === "version" || word === "--version" || word === "-V")) {
     await print(
       context,
-      `sluice ${VERSION}\n${rest.includes("--verbose") ? `runtime: ${context.process.runtime}\n` : ""}`,
+      `sluice ${VERSION}\n${
+        rest.includes("--verbose") ? `runtime: ${context.process.runtime}\nbuild: ${BUILD}\n` : ""
+      }`,
     );
     return ExitCode.DONE;
   }

@@ -1,5 +1,13 @@
+/** Which Sluice this is. */
+
+/** The commit that an executable or a package was built from. The build defines it: see scripts/build/sources.ts. */
+declare const SLUICE_COMMIT: string | undefined;
+
 /**
  * The version of Sluice, shown by `--version` and sent to brokers. An automated check ensures that it equals the
  * version in deno.json.
  */
-export const VERSION = "0.1.0";
+export const VERSION = "0.2.0";
+
+/** The version with its commit, such as `0.2.0-940a98e9`; `0.2.0-sources` if the sources run without a build. */
+export const BUILD = `${VERSION}-${typeof SLUICE_COMMIT === "string" ? SLUICE_COMMIT : "sources"}`;

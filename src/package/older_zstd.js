@@ -7,9 +7,10 @@
  * version of the package.
  */
 
-import { readFileSync } from "node:fs";
-import { createRequire } from "node:module";
-import { dirname, join } from "node:path";
+import { Buffer } from "node:buffer";
+import { brotliDecompressSync } from "node:zlib";
+// The build supplies this module: the WebAssembly file, compressed, as Base64.
+import packed from "sluice:zstd.wasm";
 
 const PAGE_BYTES = 65_536;
 /**
@@ -24,8 +25,7 @@ let compiled = null;
 let library = null;
 
 function instantiate() {
-  const folder = dirname(createRequire(import.meta.url).resolve("@bokuweb/zstd-wasm"));
-  compiled ??= new WebAssembly.Module(readFileSync(join(folder, "zstd.wasm")));
+  compiled ??= new WebAssembly.Module(brotliDecompressSync(Buffer.from(packed, "base64")));
   const abort = () => {
     throw new Error("the library has aborted");
   };

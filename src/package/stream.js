@@ -3,7 +3,7 @@
  * example in their tests.
  */
 
-import { load } from "./load.js";
+import { load } from "./entry.cjs";
 
 export const {
   globalTable,
@@ -23,4 +23,4 @@ export const {
   untilTimeLimit,
   untilWindowCloses,
   windowStore,
-} = await load("src/stream/index.ts");
+} = load("stream");

@@ -1,5 +1,6 @@
 /** What the suite needs of the machine and no interface gives: a peer that never answers, a disk that is full. */
 
+import { bunPath } from "../../scripts/runtimes.ts";
 import type { Address } from "../../src/platform/network/network.ts";
 
 /**
@@ -50,17 +51,8 @@ export interface Runtime {
   readonly command: readonly [string, ...string[]];
 }
 
-/** Bun as installed, or else from npm: its own path, so that what is started is Bun and not something before it. */
-function findBun(): string {
-  if (run("bun", "--version")) return "bun";
-  const find = ["--yes", "--package", "bun@1.4.5", "--", "sh", "-c", "command -v bun"];
-  const { success, stdout } = new Deno.Command("npx", { args: find, stderr: "inherit" }).outputSync();
-  if (!success) throw new Error("these tests need Bun: install it, or npm to get it with");
-  return new TextDecoder().decode(stdout).trim();
-}
-
 /** Bun, for the tests that run on both runtimes. */
-export const bun: Runtime = { name: "bun", command: [findBun()] };
+export const bun: Runtime = { name: "bun", command: [bunPath()] };
 
 /** What Sluice runs on. */
 export const runtimes: readonly Runtime[] = [

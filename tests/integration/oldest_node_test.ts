@@ -2,10 +2,12 @@
 
 import assert from "node:assert/strict";
 import kafkajs from "kafkajs";
+import { bundle } from "../../scripts/build/bundle.ts";
+import { entryOf } from "../../scripts/build/package.ts";
 import { runProgram } from "../../scripts/checks/check.ts";
 import { oldestNodeCommand } from "../../scripts/runtimes.ts";
 import npm from "../../package.json" with { type: "json" };
-import { bootstrapOf, startBroker } from "../harness/broker.ts";
+import { bootstrapOf, startBroker, temporaryDirectory } from "../harness/broker.ts";
 import { patientKafkaJs } from "../harness/patient_clients.ts";
 
 const sluice = new URL(`../../${npm.bin["npm/sluice"]}`, import.meta.url).pathname;
@@ -62,10 +64,12 @@ Deno.test("the oldest Node serves a login, a transaction and a consumer group", 
 });
 
 Deno.test("the oldest Node, whose zlib lacks zstd, reads and writes it within bounds", async () => {
+  const folder = temporaryDirectory();
+  Deno.writeTextFileSync(`${folder}/package.json`, '{ "type": "module" }');
+  await bundle({ zstd: entryOf("src/records/compression/zstd.ts") }, { folder });
   const script = `
     import { execFileSync } from "node:child_process";
-    import { load } from ${JSON.stringify(new URL("../../src/package/load.js", import.meta.url))};
-    const { zstdCompress, zstdDecompress } = await load("src/records/compression/zstd.ts");
+    import { zstdCompress, zstdDecompress } from "${folder}/zstd.js";
     const zstd = (flag, input) => execFileSync("zstd", [flag], { input, maxBuffer: Infinity });
     const refusal = (...args) => { try { zstdDecompress(...args); } catch ({ reason }) { return reason; } };
     const text = Buffer.from(Array.from({ length: 100_000 }, (_, index) => index).join());

@@ -9,10 +9,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { bunCommand } from "../../scripts/runtimes.ts";
+import { bunPath } from "../../scripts/runtimes.ts";
 
 const program = fileURLToPath(new URL("./compression_roundtrip.ts", import.meta.url));
-const [bun, ...bunArgs] = bunCommand();
 
 function run(command: string, args: readonly string[]): string {
   const { status, error, stdout, stderr } = spawnSync(command, [...args], { encoding: "utf8" });
@@ -23,7 +22,7 @@ function run(command: string, args: readonly string[]): string {
 
 Deno.test({
   name: "every codec and Kafka's batches work under Bun",
-  fn: () => assert.match(run(bun, [...bunArgs, program]), /records/),
+  fn: () => assert.match(run(bunPath(), [program]), /records/),
 });
 
 Deno.test({
@@ -32,7 +31,7 @@ Deno.test({
     const directory = mkdtempSync(join(tmpdir(), "sluice-compiled-"));
     try {
       const executable = join(directory, "roundtrip");
-      run(bun, [...bunArgs, "build", "--compile", "--outfile", executable, program]);
+      run(bunPath(), ["build", "--compile", "--outfile", executable, program]);
       assert.match(run(executable, []), /records/);
     } finally {
       rmSync(directory, { recursive: true });

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { root, runProgram } from "../../scripts/checks/check.ts";
-import { BUNDLE_ENTRY, bundleForDeno } from "../../scripts/deno_bundle.ts";
+import { BUNDLE_ENTRY, bundleForDeno } from "../../scripts/build/deno_bundle.ts";
 import { denoPath } from "../../scripts/runtimes.ts";
 import { tryFeatures } from "../../scripts/trial/main.ts";
 import { temporaryDirectory } from "../harness/broker.ts";

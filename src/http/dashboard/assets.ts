@@ -2,7 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
-import { bundle } from "./bundle.ts";
+import { files } from "#dashboard";
 
 const PAGE = "index.html";
 
@@ -48,7 +48,7 @@ let assets: ReadonlyMap<string, () => Asset> | undefined;
 function publish(): Map<string, () => Asset> {
   const published = new Map<string, () => Asset>();
   const renamed: (readonly [string, string])[] = [];
-  for (const [name, source] of Object.entries(bundle)) {
+  for (const [name, source] of Object.entries(files)) {
     const text = renamed.reduce(
       (text, [plain, hashed]) => text.replaceAll(`/${plain}"`, `/${hashed}"`),
       source,

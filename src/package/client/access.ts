@@ -83,8 +83,10 @@ export async function clientAccess(
   return { cluster, flags: { ...flags, clientConfig: "" } };
 }
 
+/** The client starts no helper process, because a bundled program has no `sluice` command beside it. */
 export async function commandContext(): Promise<CliContext> {
-  return { platform: await currentPlatform(), process: await currentProcess(), command: "connect" };
+  const { startHelper: _, ...platform } = await currentPlatform();
+  return { platform, process: await currentProcess(), command: "connect" };
 }
 
 async function configsOf({ tls = false, sasl, configs = {} }: ConnectOptions): Promise<[string, string][]> {

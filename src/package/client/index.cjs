@@ -1,13 +1,22 @@
-/**
- * The entry point of `sluice/client`, for `import` and `require`. The client is loaded outside of Jest's sandbox;
- * ../index.cjs explains why.
- */
+/** The entry point of `sluice/client`, for `import`, `require` and bundlers. The client loads at the first call. */
 
-const vm = require("node:vm");
+/** Returns the built client. Returns null in Jest's sandbox, and if the package is not built: see ../entry.cjs. */
+function builtClient() {
+  if (process.getBuiltinModule("node:vm").runInThisContext("process") !== process) return null;
+  try {
+    // Bundlers follow this literal path.
+    return require("../../../dist/package/client/client.js");
+  } catch (error) {
+    if (error.code === "MODULE_NOT_FOUND") return null;
+    throw error;
+  }
+}
 
-const { createRequire } = vm.runInThisContext("process").getBuiltinModule("node:module");
-
-exports.connect = createRequire(__filename)("./loader.cjs").connect;
+exports.connect = async function connect(bootstrap, options) {
+  // Bundlers do not follow this path, which a bundle never needs.
+  const client = builtClient() ?? module.require("../entry.cjs").load("client");
+  return await client.connect(bootstrap, options);
+};
 
 /**
  * Checks the error's name instead of using `instanceof`, because Jest's sandbox and the client do not share their

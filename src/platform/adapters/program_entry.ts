@@ -12,8 +12,10 @@ import { fileURLToPath } from "node:url";
  * `sluice` command.
  */
 export function programEntry(): string | null {
-  const ofPackage = (globalThis as Record<symbol, string | undefined>)[Symbol.for("sluice.command")];
-  if (ofPackage !== undefined) return ofPackage;
+  // All files of the built package are in one folder.
+  if (/\/dist\/package\/sluice\/[^/]+$/.test(import.meta.url)) {
+    return fileURLToPath(new URL("command.js", import.meta.url));
+  }
   const [, root] = /^(.*)\/src\/platform\/adapters\/\w+\.ts$/.exec(import.meta.url) ?? [];
   return root === undefined
     ? null

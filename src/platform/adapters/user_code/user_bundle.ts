@@ -112,12 +112,12 @@ async function bundleByBun(bun: BunBundler, path: string, options: BundleOptions
 }
 
 /**
- * The key of a global function that loads Rolldown. The npm package and Deno's executable each define this function,
- * because only they know where their copy of Rolldown is.
+ * The key of a global function that loads Rolldown. Deno's executable defines this function, because only it knows
+ * where its copy of Rolldown is.
  */
 const loader = Symbol.for("sluice.loadBundler");
 
-function loadRolldown(): Promise<typeof Rolldown> {
+export function loadRolldown(): Promise<typeof Rolldown> {
   const { [loader]: load } = globalThis as { readonly [loader]?: () => Promise<typeof Rolldown> };
   // The module name is in a variable, so that Bun's compiler does not include Rolldown in the executable.
   const name = "rolldown";

@@ -1,7 +1,7 @@
 /** Every text of the dashboard can be read: WCAG 2.2, 1.4.3 wants a contrast of 4.5 between a text and its ground. */
 
 import assert from "node:assert/strict";
-import { bundle } from "../../../../src/http/dashboard/bundle.ts";
+import { files } from "../../../../src/package/dashboard.ts";
 
 const style = Deno.readTextFileSync(
   new URL("../../../../src/http/dashboard/client/style/base.css", import.meta.url),
@@ -53,9 +53,9 @@ Deno.test("texts have a contrast of 4.5 on their grounds, in light and in dark",
 });
 
 Deno.test("both ways to dark have the same colours, which a canvas knows, too", () => {
-  const sheet = bundle["app.css"]!.replaceAll(/\s|"|;(?=\s*\})/g, "");
+  const sheet = files["app.css"]!.replaceAll(/\s|"|;(?=\s*\})/g, "");
   assert.doesNotMatch(sheet, /light-dark\(/);
-  const dark = "--buncss-light:;--buncss-dark:initial";
+  const dark = "--light:;--dark:initial";
   assert(sheet.includes(`@media(prefers-color-scheme:dark){:root{${dark}}}`));
-  assert(sheet.includes(`:root[data-theme=dark]{${dark};color-scheme:dark}`));
+  assert(sheet.includes(`:root[data-theme=dark]{${dark}}`));
 });

@@ -9,9 +9,9 @@
 
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { build, VERSION } from "rolldown";
-import { runtimeName } from "../src/platform/adapters/user_code/user_modules.ts";
-import { root, runProgram } from "./checks/check.ts";
+import { VERSION } from "rolldown";
+import { root, runProgram } from "../checks/check.ts";
+import { bundle } from "./bundle.ts";
 
 export const BUNDLE_ENTRY = "main.js";
 export const BUNDLE_ADDON = "rolldown.node";
@@ -57,25 +57,6 @@ async function copyAddon(folder: string, system: string | null): Promise<void> {
 
 /** Writes the bundle into `folder`, for `system` or else for this one. Throws when an import cannot be resolved. */
 export async function bundleForDeno(folder: string, system: string | null = null): Promise<void> {
-  const entry = join(root, "deno_entry.js");
-  await build({
-    cwd: root,
-    input: entry,
-    platform: "node",
-    tsconfig: false,
-    moduleTypes: { ".md": "text" },
-    plugins: [{
-      name: "deno",
-      resolveId(specifier) {
-        const id = runtimeName(specifier);
-        return id !== null ? { id, external: true } : specifier === entry ? entry : null;
-      },
-      load: (id) => id === entry ? ENTRY : null,
-    }],
-    onLog(_, { code, message }) {
-      if (code === "UNRESOLVED_IMPORT") throw new Error(message);
-    },
-    output: { dir: folder, entryFileNames: BUNDLE_ENTRY, chunkFileNames: "[hash].js", minify: true },
-  });
+  await bundle({ main: ENTRY }, { folder });
   await copyAddon(folder, system);
 }

@@ -1,0 +1,85 @@
+/** Bundles Sluice's sources and libraries into a folder of JavaScript modules. */
+
+import { builtinModules, createRequire } from "node:module";
+import { dirname, join } from "node:path";
+import { brotliCompressSync } from "node:zlib";
+import { build, type Plugin } from "rolldown";
+import { esmExternalRequirePlugin } from "rolldown/plugins";
+import { root } from "../checks/check.ts";
+import { buildDashboard } from "./dashboard.ts";
+import { buildConstants } from "./sources.ts";
+
+/** What src/package/older_zstd.js imports. */
+const ZSTD = "sluice:zstd.wasm";
+
+function packedZstd(): string {
+  const folder = dirname(createRequire(import.meta.url).resolve("@bokuweb/zstd-wasm"));
+  const packed = brotliCompressSync(Deno.readFileSync(join(folder, "zstd.wasm")));
+  return `export default "${packed.toString("base64")}";`;
+}
+
+/** A plugin that supplies modules which are not files. `modules` has their texts by name. */
+function supplying(modules: Readonly<Record<string, string>>): Plugin {
+  const pathOf = (name: string) => join(root, `${name.replaceAll(/\W/g, "_")}.supplied.js`);
+  const texts = new Map(Object.entries(modules).map(([name, text]) => [pathOf(name), text]));
+  const names = new RegExp(`^(${Object.keys(modules).map(RegExp.escape).join("|")})$`);
+  return {
+    name: "supplied modules",
+    resolveId: { filter: { id: names }, handler: pathOf },
+    load: { filter: { id: /\.supplied\.js$/ }, handler: (path) => texts.get(path) },
+  };
+}
+
+interface BundleOptions {
+  readonly folder: string;
+  readonly plugins?: readonly Plugin[];
+  /** The packages that stay outside. */
+  readonly external?: readonly string[];
+  /** More constants, as JavaScript by name. */
+  readonly define?: Readonly<Record<string, string>>;
+}
+
+/**
+ * Writes `NAME.js` into `folder` for each entry point, and beside them what they load later. An entry point is the text
+ * of a module in the root of the repository. Throws when an import cannot be resolved.
+ */
+export async function bundle(
+  entries: Readonly<Record<string, string>>,
+  { folder, plugins = [], define, external = [] }: BundleOptions,
+): Promise<void> {
+  await buildDashboard();
+  const names = Object.keys(entries);
+  await build({
+    cwd: root,
+    input: Object.fromEntries(names.map((name) => [name, `sluice:${name}`])),
+    // For "node", the output would call `createRequire(import.meta.url)`, which fails in a user's CommonJS bundle.
+    platform: "neutral",
+    resolve: {
+      conditionNames: ["built", "module", "node", "import", "default"],
+      mainFields: ["module", "main"],
+    },
+    external: [...external],
+    tsconfig: false,
+    moduleTypes: { ".md": "text" },
+    transform: { define: { ...await buildConstants(), ...define } },
+    plugins: [
+      esmExternalRequirePlugin({ external: [/^(node|bun):/, ...builtinModules] }),
+      supplying({
+        ...Object.fromEntries(names.map((name) => [`sluice:${name}`, entries[name]!])),
+        [ZSTD]: packedZstd(),
+      }),
+      ...plugins,
+    ],
+    onLog(_, { code, message }) {
+      if (code === "UNRESOLVED_IMPORT") throw new Error(message);
+    },
+    output: {
+      dir: folder,
+      // Deno needs the prefix.
+      paths: (name) => builtinModules.includes(name) ? name.replace(/^(node:)?/, "node:") : name,
+      entryFileNames: "[name].js",
+      chunkFileNames: "[hash].js",
+      minify: true,
+    },
+  });
+}

@@ -1,0 +1,98 @@
+/** `sluice/client` alone: small, without dependencies, and fit for the bundlers of serverless functions. */
+
+import assert from "node:assert/strict";
+import { packClient } from "../../../scripts/build/tarballs.ts";
+import { bunPath } from "../../../scripts/runtimes.ts";
+import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
+import { bytesIn, emptyPlace, oldestNode, run } from "./place.ts";
+
+const HANDLER = `import { connect } from "sluice/client";
+  connect(process.argv[2], { compression: "zstd", configs: JSON.parse(process.argv[4] ?? "{}") }).then(async (kafka) => {
+    const topic = process.argv[3];
+    await kafka.admin.createTopic({ topic });
+    await kafka.send(topic, { value: "tea" });
+    for await (const { value } of kafka.consume(topic, { from: "start" })) {
+      console.log(value);
+      break;
+    }
+    await kafka.close();
+  });`;
+
+const esbuild = [
+  "npx",
+  "esbuild",
+  "handler.mjs",
+  "--bundle",
+  "--minify",
+  "--platform=node",
+  "--log-level=warning",
+] as const;
+
+/** For each bundler, the file that it writes into `folder` and its command. */
+const BUNDLERS = {
+  esbuild: (folder: string) => ["handler.cjs", [...esbuild, `--outfile=${folder}/handler.cjs`]] as const,
+  "esbuild-module": (folder: string) =>
+    ["handler.mjs", [...esbuild, "--format=esm", `--outfile=${folder}/handler.mjs`]] as const,
+  webpack: (folder: string) =>
+    ["main.js", [
+      "npx",
+      "webpack",
+      "./handler.mjs",
+      "--target=node",
+      "--mode=none",
+      `--output-path=${folder}`,
+    ]] as const,
+  vite: (folder: string) =>
+    ["handler.mjs", ["npx", "vite", "build", "--ssr=handler.mjs", `--outDir=${folder}`]] as const,
+  bun: (folder: string) =>
+    ["handler.mjs", [
+      bunPath(),
+      "build",
+      "handler.mjs",
+      "--target=node",
+      `--outfile=${folder}/handler.mjs`,
+    ]] as const,
+};
+
+Deno.test("install: the client alone needs no other package and no home, and can be bundled", async (t) => {
+  await using broker = await startBroker();
+  const bootstrap = bootstrapOf(broker.address);
+  const place = emptyPlace();
+  const write = (name: string, text: string) => Deno.writeTextFileSync(`${place.cwd}/${name}`, text);
+  write("package.json", '{ "private": true }');
+  write("handler.mjs", HANDLER);
+  write("vite.config.mjs", "export default { ssr: { noExternal: true } };");
+  await run(["npm", "install", `sluice@file:${await packClient(temporaryDirectory())}`], place);
+  const names = Array.from(Deno.readDirSync(`${place.cwd}/node_modules`), ({ name }) => name);
+  assert.deepEqual(names.filter((name) => !name.startsWith(".")), ["sluice"]);
+  assert(bytesIn(`${place.cwd}/node_modules`) < 3e6);
+
+  const node = await oldestNode(place);
+  const env = { HOME: "/dev/null", XDG_CACHE_HOME: "/dev/null", TMPDIR: "/dev/null" };
+  assert.equal(await run([node, "handler.mjs", bootstrap, "plain"], { ...place, env }), "tea\n");
+
+  await run(
+    ["npm", "install", "esbuild@0.28.2", "webpack@5.114.4", "webpack-cli@6.0.1", "vite@8.4.6"],
+    place,
+  );
+  for (const [name, bundler] of Object.entries(BUNDLERS)) {
+    await t.step(name, async () => {
+      const cwd = temporaryDirectory();
+      const [file, command] = bundler(cwd);
+      await run(command, place);
+      assert.equal(await run([node, file, bootstrap, name], { cwd, env }), "tea\n");
+      if (name !== "esbuild") return;
+      assert(bytesIn(cwd) < 1.5e6, `${bytesIn(cwd)} bytes`);
+      // A store that is neither PEM nor JKS is read as PKCS#12.
+      Deno.writeTextFileSync(`${cwd}/trust.p12`, "0");
+      const configs = JSON.stringify({
+        "ssl.truststore.location": "trust.p12",
+        "ssl.truststore.type": "PKCS12",
+      });
+      await assert.rejects(
+        run([node, file, bootstrap, name, configs], { cwd, env }),
+        /cannot read PKCS#12 key stores; use PEM/,
+      );
+    });
+  }
+});

@@ -1,0 +1,46 @@
+/** What people install from a git URL runs by itself, when the checkout that it came from is gone. */
+
+import assert from "node:assert/strict";
+import { bunPath } from "../../../scripts/runtimes.ts";
+import { tryFeatures } from "../../../scripts/trial/main.ts";
+import { cloneIn, emptyPlace, run } from "./place.ts";
+
+Deno.test("install: npm builds a git URL, and needs the checkout no more", async () => {
+  const place = emptyPlace();
+  const clone = await cloneIn(place);
+  const commit = await run(["git", "rev-parse", "--short=8", "HEAD"], { ...place, cwd: clone });
+  await run(["npm", "install", "--global", `git+file://${clone}`], place);
+  await Deno.remove(clone, { recursive: true });
+  assert.match(
+    await run(["sluice", "--version", "--verbose"], place),
+    new RegExp(`^build: .*-${commit}`, "m"),
+  );
+  await tryFeatures([`${place.cwd}/npm/bin/sluice`]);
+});
+
+Deno.test("install: Bun runs the sources of a git URL, and needs neither the checkout nor Node", async () => {
+  const place = emptyPlace();
+  const clone = await cloneIn(place);
+  await run([bunPath(), "add", "--global", `git+file://${clone}`], place);
+  await Deno.remove(clone, { recursive: true });
+  const sluice = `${place.cwd}/bun/bin/sluice`;
+  Deno.symlinkSync(bunPath(), `${place.cwd}/bun/bin/bun`);
+  const env = { PATH: `${place.cwd}/bun/bin` };
+  assert.match(await run([sluice, "--version", "--verbose"], { ...place, env }), /^sluice .*\nruntime: Bun /);
+  await tryFeatures([sluice], { env });
+
+  const project = { ...place, cwd: `${place.cwd}/bun/install/global` };
+  const program = `const broker = await require("sluice").startBroker();
+    const kafka = await require("sluice/client").connect(broker.bootstrap);
+    console.log((await kafka.send("t", { value: 1 })).offset, typeof require("sluice/stream").table);
+    await kafka.close();
+    await broker.stop();`;
+  assert.equal(await run([bunPath(), "--eval", program], project), "0 function\n");
+  await assert.rejects(run(["node", sluice], place), /is not built.*allow that script, install the tarball/);
+});
+
+Deno.test("install: npx runs a git URL without installing it", async () => {
+  const place = emptyPlace();
+  const clone = await cloneIn(place);
+  assert.match(await run(["npx", "-y", `git+file://${clone}`, "--version"], place), /^sluice \d/);
+});

@@ -1,0 +1,56 @@
+/** Empty folders in which tests install Sluice as people do. */
+
+import assert from "node:assert/strict";
+import { root } from "../../../scripts/checks/check.ts";
+import { oldestNodeCommand } from "../../../scripts/runtimes.ts";
+import { temporaryDirectory } from "../../harness/broker.ts";
+
+export interface Place {
+  /** Where commands run. */
+  readonly cwd: string;
+  readonly env: Readonly<Record<string, string>>;
+}
+
+export async function run([program, ...args]: readonly [string, ...string[]], place: Place): Promise<string> {
+  const child = new Deno.Command(program, { args, ...place, stdin: "null" });
+  const { success, stdout, stderr } = await child.output();
+  const decoder = new TextDecoder();
+  assert(success, `${program} ${args.join(" ")}: ${decoder.decode(stdout)}${decoder.decode(stderr)}`);
+  return decoder.decode(stdout);
+}
+
+/** An empty folder, into which npm and Bun install what they call global. */
+export function emptyPlace(): Place {
+  const cwd = temporaryDirectory();
+  return {
+    cwd,
+    env: {
+      npm_config_audit: "false",
+      npm_config_prefer_offline: "true",
+      npm_config_prefix: `${cwd}/npm`,
+      BUN_INSTALL: `${cwd}/bun`,
+      PATH: `${cwd}/npm/bin:${cwd}/bun/bin:${Deno.env.get("PATH") ?? ""}`,
+    },
+  };
+}
+
+/** A clone that a test may throw away. */
+export async function cloneIn(place: Place): Promise<string> {
+  const clone = `${place.cwd}/checkout`;
+  await run(["git", "clone", "--quiet", root, clone], place);
+  return clone;
+}
+
+/** The path of the oldest Node that the package is for. */
+export async function oldestNode(place: Place): Promise<string> {
+  return (await run([...oldestNodeCommand(), "--print", "process.execPath"], place)).trim();
+}
+
+/** The bytes of all files below a folder. */
+export function bytesIn(folder: string): number {
+  return Array.from(
+    Deno.readDirSync(folder),
+    ({ name, isDirectory }) =>
+      isDirectory ? bytesIn(`${folder}/${name}`) : Deno.lstatSync(`${folder}/${name}`).size,
+  ).reduce((sum, bytes) => sum + bytes, 0);
+}
