@@ -107,14 +107,18 @@ function findAll(chosen: readonly Check[]): Promise<Finding>[] {
 
 /** Prints how a check went; whether it passed. */
 function report(check: Check, { problems, skipped, seconds }: Finding): boolean {
-  const verdict = problems.length > 0 ? "FAILED" : skipped === undefined ? "ok" : `skipped: ${skipped}`;
+  // On CI, everything that a check needs must be there.
+  const isPassed = problems.length === 0 && (skipped === undefined || !Deno.env.get("CI"));
+  const verdict = skipped === undefined
+    ? isPassed ? "ok" : "FAILED"
+    : `${isPassed ? "skipped" : "FAILED"}: ${skipped}`;
   console.log(`${check.name.padEnd(18)}${seconds.toFixed(1).padStart(5)} s  ${verdict}`);
   for (const { at, message } of problems.slice(0, 50)) {
     console.log(indented(at === undefined ? message : `${at}: ${message}`));
   }
   if (problems.length > 50) console.log(`    and ${problems.length - 50} more`);
   if (problems.length > 0) console.log(`    ${check.hint}`);
-  return problems.length === 0;
+  return isPassed;
 }
 
 /** Runs the tests that the command line asks for. */

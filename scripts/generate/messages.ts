@@ -1,7 +1,7 @@
 /**
  * Writes the declarations of all messages from Kafka's definitions, which lie beside the repository in
- * ../shared/kafka-protocol, or where `--from` says: in a folder of them or a checkout of Kafka. `--check` only says what
- * is stale.
+ * ../shared/kafka-protocol, or where `--from` says: in a folder of them or a checkout of Kafka. Without either, they
+ * come from the jars of the Kafka that the tests run. `--check` only says what is stale.
  *
  *     deno run -A scripts/generate/messages.ts --from ../kafka
  */
@@ -10,7 +10,7 @@ import { dirname, relative, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { exists, root } from "../checks/check.ts";
 import { formatted, writeOrCheck } from "./generated_files.ts";
-import { type KafkaMessage, readDefinitions } from "../messages/definitions.ts";
+import { type KafkaMessage, readDefinitions, unpackedDefinitions } from "../messages/definitions.ts";
 import { answeredByBrokers, apiNotes, recordFiles } from "../messages/files.ts";
 import { lowerFirst, renderMessages } from "../messages/render.ts";
 
@@ -145,9 +145,9 @@ function generate(definitions: ReadonlyMap<string, KafkaMessage>): Map<string, s
 
 if (import.meta.main) {
   const { values } = parseArgs({ options: { from: { type: "string" }, check: { type: "boolean" } } });
-  const from = values.from ?? BESIDE;
-  if (values.from === undefined && !exists(BESIDE)) {
-    console.log(`messages: skipped, Kafka's definitions are not beside the repository (${BESIDE})`);
+  const from = values.from ?? (exists(BESIDE) ? BESIDE : await unpackedDefinitions());
+  if (from === null) {
+    console.log(`messages: skipped, Kafka's definitions need Maven or the folder ${BESIDE}`);
   } else {
     writeOrCheck(await formatted(generate(readDefinitions(resolve(root, from)))));
   }

@@ -1,5 +1,8 @@
 /** Reads Kafka's definitions of messages, as far as the wire is concerned. */
 
+import { basename } from "node:path";
+import { root, runProgram } from "../checks/check.ts";
+import { cached, mavenClassPath } from "../testing/java.ts";
 import type { Versions } from "../../src/protocol/versions.ts";
 
 /** A field of a message. */
@@ -48,9 +51,23 @@ export function readDefinitions(folder: string): Map<string, KafkaMessage> {
   for (const path of jsonFiles(folder)) {
     const text = Deno.readTextFileSync(path);
     if (!text.includes('"validVersions"')) continue;
-    const json = text.replace(/^\s*\/\/.*$/gm, "").replace(/\/\/[^"\n]*$/gm, "");
+    const json = text.replace(/("(?:[^"\\]|\\.)*")|\/\/.*|\/\*[^]*?\*\//g, "$1"); // Keeps strings, drops comments.
     const message = JSON.parse(json) as KafkaMessage;
     if (message.validVersions !== "none") messages.set(message.name, message);
   }
   return messages;
+}
+
+/** Unpacks the definitions from Kafka's jars, and returns their folder. Returns null without Maven. */
+export async function unpackedDefinitions(): Promise<string | null> {
+  const classPath = await mavenClassPath(`${root}scripts/golden/pom.xml`);
+  if (classPath === null) return null;
+  return await cached(`definitions ${classPath}`, async (cwd) => {
+    Deno.mkdirSync(cwd);
+    for (const jar of classPath.split(":").filter((path) => /^kafka(?!-streams)/.test(basename(path)))) {
+      const { success, output } = await runProgram("jar", ["xf", jar, "common", "message"], { cwd });
+      if (!success) throw new Error(`cannot unpack ${jar}: ${output}`);
+    }
+    return true;
+  });
 }

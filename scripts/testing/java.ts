@@ -11,7 +11,7 @@ import { root, runProgram } from "../checks/check.ts";
 const CACHE = `${root}node_modules/.cache/java`;
 
 /** Returns the path of a cache entry. `make` writes a missing one; other processes may do that at the same time. */
-async function cached(key: string, make: (path: string) => Promise<boolean>): Promise<string | null> {
+export async function cached(key: string, make: (path: string) => Promise<boolean>): Promise<string | null> {
   const path = `${CACHE}/${createHash("sha256").update(key).digest("hex").slice(0, 16)}`;
   if (existsSync(path)) return path;
   mkdirSync(CACHE, { recursive: true });

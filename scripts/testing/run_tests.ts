@@ -1,6 +1,7 @@
 /** Runs `deno test` and counts what it says. */
 
-import { constants, setPriority } from "node:os";
+import { constants, cpus, setPriority } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
 import { exists, root, runProgram, sourcePaths } from "../checks/check.ts";
 
 /** How many tests passed, failed and were skipped. */
@@ -111,7 +112,7 @@ const BUSY = /^tests\/(fuzz|golden|simulation|unit)\/(?!broker_test|request_limi
 const givesWay = (path: string) => !path.startsWith("tests/unit/");
 
 /** What the sources do on their own runtime; the executable, which may have another, is asked everything. */
-const OF_SOURCES = ["crash", "http", "log_directories", "produce", "protocol", "tail"]
+const OF_SOURCES = ["cli", "crash", "http", "log_directories", "produce", "protocol", "tail"]
   .map((name) => `tests/integration/${name}_test.ts`);
 
 /** Builds the executable that releases have, and runs its trial; its path, or null when that fails. */
@@ -164,24 +165,48 @@ export function lotsOf(files: readonly string[]): Lots<string> {
   };
 }
 
-/** Runs four lots at a time, and says which failed. */
+/** Four lots always run. Two more begin when the processors were idle for this share of a sample. */
+const ENOUGH_IDLE = 0.25;
+const IDLE_SAMPLE_MS = 2_000;
+
+/** Waits, and returns the share of that time in which the processors were idle. */
+async function idleShareOver(ms: number): Promise<number> {
+  const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0);
+  const before = idleMs();
+  await sleep(ms);
+  return (idleMs() - before) / (ms * cpus().length);
+}
+
+/** Runs the lots, as many at a time as keep the processors busy. Says which took longest, and which failed. */
 async function runLots({ busy, waiting }: Lots<Lot>): Promise<TestCounts> {
-  const all: TestCounts[] = [];
-  const failed: string[] = [];
+  const ended: { readonly path: string; readonly seconds: number; readonly counts: TestCounts }[] = [];
+  const run = async (lot: Lot) => {
+    const start = performance.now();
+    const counts = await runOnce(...lot);
+    ended.push({ path: lot[0].at(-1)!, seconds: Math.round((performance.now() - start) / 1000), counts });
+  };
   const work = async (...queues: readonly Lot[][]) => {
     const next = () => queues.find((queue) => queue.length > 0)?.shift();
-    for (let lot = next(); lot !== undefined; lot = next()) {
-      const counts = await runOnce(...lot);
-      all.push(counts);
-      if (counts.failed > 0) failed.push(lot[0].at(-1)!);
+    for (let lot = next(); lot !== undefined; lot = next()) await run(lot);
+  };
+  const workWhenIdle = async () => {
+    while (busy.length + waiting.length > 0) {
+      const lot = await idleShareOver(IDLE_SAMPLE_MS) > ENOUGH_IDLE
+        ? busy.shift() ?? waiting.pop()
+        : undefined;
+      if (lot !== undefined) await run(lot);
     }
   };
   const stop = () => void (busy.length = waiting.length = 0);
   Deno.addSignalListener("SIGTERM", stop);
-  await Promise.all([work(busy, waiting), work(waiting, busy), work(waiting, busy), work(waiting, busy)]);
+  const lanes = [work(busy, waiting), work(waiting, busy), work(waiting, busy), work(waiting, busy)];
+  await Promise.all([...lanes, workWhenIdle(), workWhenIdle()]);
   Deno.removeSignalListener("SIGTERM", stop);
+  const longest = ended.toSorted((a, b) => b.seconds - a.seconds).slice(0, 10);
+  console.log(`longest: ${longest.map(({ path, seconds }) => `${path} ${seconds} s`).join(", ")}`);
+  const failed = ended.filter(({ counts }) => counts.failed > 0).map(({ path }) => path);
   if (failed.length > 0) console.log(`${failures.join("\n")}\nfailed: ${failed.join(" ")}`);
-  return sumOf(all);
+  return sumOf(ended.map(({ counts }) => counts));
 }
 
 /**

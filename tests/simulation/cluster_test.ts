@@ -12,8 +12,8 @@ async function passes(options: RunOptions): Promise<void> {
   assert(finding === null, `${finding?.rule}: ${finding?.detail}\n${replay}`);
 }
 
-/** The gate has thirty minutes. `deno task simulate` runs more seeds. */
-const SEEDS = 20;
+/** `deno task long` runs more seeds. */
+const SEEDS = 40;
 const BATCH = 10;
 
 for (let from = 1; from <= SEEDS; from += BATCH) {

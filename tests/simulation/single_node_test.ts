@@ -14,8 +14,8 @@ async function passes(options: RunOptions): Promise<void> {
   assert(finding === null, `${finding?.rule}: ${finding?.detail}\n${replay}`);
 }
 
-/** The gate has thirty minutes. `deno task simulate` runs more seeds. */
-const SEEDS = 45;
+/** `deno task long` runs more seeds. */
+const SEEDS = 90;
 const BATCH = 15;
 
 for (let from = 1; from <= SEEDS; from += BATCH) {

@@ -146,7 +146,8 @@ for (
       'import { stream } from "sluice/stream"; stream("in").to("out");',
     );
     const line = `echo '{ "value": { "tea": 1 } }' | node_modules/.bin/sluice stream test app.ts`;
-    assert.match(await run(["sh", "-c", line], { ...place, env }), /"tea"/);
+    const { topic, value } = JSON.parse(await run(["sh", "-c", line], { ...place, env }));
+    assert.deepEqual([topic, JSON.parse(value)], ["out", { tea: 1 }]);
   });
 }
 

@@ -1,0 +1,31 @@
+/**
+ * `deno task long`: the runs that take too long for the gate, one after the other. They take hours. Ends with the line
+ * "N passed, N failed", which counts the runs.
+ */
+
+import { root } from "./checks/check.ts";
+import { summaryLine } from "./testing/run_tests.ts";
+
+const SEEDS = 300;
+const DAY_MS = 86_400_000;
+/** Each day has seeds of its own. */
+const from = Math.floor(Date.now() / DAY_MS) * SEEDS;
+
+/** The tasks, with their arguments. */
+const RUNS: readonly (readonly string[])[] = [
+  ["simulate", "--seeds", String(SEEDS), "--from", String(from)],
+  ["simulate", "--seeds", String(SEEDS), "--from", String(from), "--nodes", "1"],
+  ["crash"],
+  ["chaos"],
+  ["mutate", "--jobs", String(navigator.hardwareConcurrency), "--out", "tests/simulator/MUTATIONS.md"],
+];
+
+const failed: string[] = [];
+for (const words of RUNS) {
+  const { success } = await new Deno.Command(Deno.execPath(), { args: ["task", ...words], cwd: root }).spawn()
+    .status;
+  if (!success) failed.push(words.join(" "));
+}
+for (const line of failed) console.log(`failed: deno task ${line}`);
+console.log(summaryLine({ passed: RUNS.length - failed.length, failed: failed.length, skipped: 0 }));
+Deno.exit(failed.length > 0 ? 1 : 0);
