@@ -36,6 +36,11 @@ const streamTable = {
   "processing.guarantee": choice("As --guarantee.", "exactly_once_v2", {
     choices: ["at_least_once", "exactly_once_v2"],
   }),
+  "repartition.sort.max.bytes": long(
+    "The memory for records that wait to be sorted by time.",
+    null,
+    POSITIVE,
+  ),
   "request.timeout.ms": int("The request timeout.", null, POSITIVE),
   "retry.backoff.ms": int("The initial back-off before a retry.", null, POSITIVE),
   "session.timeout.ms": int("As --session-timeout.", null, POSITIVE),

@@ -98,6 +98,7 @@ export class LocalRun {
   }
 
   async #settle(): Promise<void> {
+    for (const task of this.#tasks) await task.prepare();
     while (true) {
       const next = this.#waiting.takeFirst();
       if (next === undefined) {

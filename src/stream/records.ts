@@ -1,6 +1,7 @@
 /** The types of the records that a stream task reads and writes. */
 
 import type { Long } from "../core/bytes/long.ts";
+import { smallCopyOf } from "./serdes/small_bytes.ts";
 
 export interface Header {
   readonly key: string;
@@ -50,4 +51,15 @@ export interface SinkRecord {
   readonly partitionKey?: Uint8Array | undefined;
   /** The program's custom partitioner. It returns the record's partition, given the partition `count`. */
   readonly partitioner?: ((count: number) => number) | undefined;
+}
+
+/** Copies a record for a short wait. That is necessary because a serde may use its bytes again. */
+export function heldRecord(record: SinkRecord): SinkRecord {
+  const { key, value, partitionKey } = record;
+  return {
+    ...record,
+    key: key && smallCopyOf(key),
+    value: value && smallCopyOf(value),
+    partitionKey: partitionKey && smallCopyOf(partitionKey),
+  };
 }

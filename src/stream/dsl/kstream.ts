@@ -1,7 +1,7 @@
 /** A stream of records. */
 
 import { UsageError } from "../../core/errors.ts";
-import type { MakeStep } from "../graph/node.ts";
+import type { Node } from "../graph/node.ts";
 import { serdeAt } from "../serdes/schemas.ts";
 import { serdeAfter } from "../serdes/serde.ts";
 import { type AsyncOptions, mappingLater } from "../steps/asynchronous.ts";
@@ -106,6 +106,7 @@ export class KStream<K, V> {
     return this.#then(
       {
         kind: "mapAsync",
+        waits: true,
         code: mapper,
         make: mappingLater(mapper, checked("mapAsync", options, ASYNC_OPTIONS)),
       },
@@ -120,6 +121,7 @@ export class KStream<K, V> {
     return this.#then(
       {
         kind: "mapValuesAsync",
+        waits: true,
         code: mapper,
         make: mappingLater(mapped, checked("mapValuesAsync", options, ASYNC_OPTIONS)),
       },
@@ -335,6 +337,9 @@ export class KStream<K, V> {
       make,
       serdes,
       ...(typeof topic === "string" ? { sink: { name: checkedTopic(topic) } } : {}),
+      // The schemas of a topic that a record names are loaded when that record arrives.
+      ...typeof topic !== "string" && (serdes.keySerde.beforeWriting ?? serdes.valueSerde.beforeWriting) &&
+        { waits: true },
     });
   }
 
@@ -361,14 +366,14 @@ export class KStream<K, V> {
    * - "content": it may modify the key or value object in place.
    */
   #then<K2, V2>(
-    operator: { readonly kind: string; readonly code: unknown; readonly make: MakeStep },
+    operator: Pick<Node, "make" | "waits"> & { readonly kind: string; readonly code: unknown },
     ...changed: ("key" | "value" | "content")[]
   ): KStream<K2, V2> {
-    const { kind, code, make } = operator;
+    const { kind, code } = operator;
     if (typeof code !== "function") {
       throw new UsageError(`${kind}: invalid argument of type ${typeof code}; expected a function`);
     }
-    return this.#after(this[parts].program.add([this[parts].node], { kind, code, make }), ...changed);
+    return this.#after(this[parts].program.add([this[parts].node], { ...operator, code }), ...changed);
   }
 
   #after<K2, V2>(node: StreamParts["node"], ...changed: ("key" | "value" | "content")[]): KStream<K2, V2> {

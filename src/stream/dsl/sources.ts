@@ -6,7 +6,7 @@ import type { TopicName } from "../graph/node.ts";
 import { currentProgram, type Program } from "../graph/program.ts";
 import { serdeAt } from "../serdes/schemas.ts";
 import { type AnySerde, innerOf, type NamedTypes, type SerdeName, serdeOf } from "../serdes/serde.ts";
-import { checkedTopic, reading, type ReadingOptions } from "../steps/topics.ts";
+import { checkedTopic, extracting, reading, type ReadingOptions } from "../steps/topics.ts";
 import { keyValueStore } from "../stores/key_value_store.ts";
 import { GlobalKTable } from "./global_ktable.ts";
 import { KStream } from "./kstream.ts";
@@ -62,7 +62,12 @@ function read(topic: string | RegExp, options: SourceOptions): StreamParts {
     ...serdes,
     program,
     label: isPattern ? topic.source.replace(/[^\w-]+/g, "") || "pattern" : topic,
-    node: program.add([], { source: name, serdes, make: reading({ ...serdes, timestampOf }) }),
+    node: program.add([], {
+      source: name,
+      serdes,
+      make: reading({ ...serdes, timestampOf }),
+      ...timestampOf && { timeOf: extracting(serdes, timestampOf) },
+    }),
     topics: [name],
     // Marks a pattern source for repartitioning. A pattern may match several topics, so equal keys may be in different
     // partitions.

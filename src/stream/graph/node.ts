@@ -1,6 +1,6 @@
 /** The graph of operators that a program declares, and the steps that tasks compile from it. */
 
-import type { Header } from "../records.ts";
+import type { Header, SourceRecord } from "../records.ts";
 import type { Serdes } from "../serdes/serde.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import type { TaskParts } from "../task/task_parts.ts";
@@ -51,6 +51,12 @@ export interface Node {
   readonly code?: object | undefined;
   /** Set if the operator runs user code that may depend on stream time. */
   readonly hasTimers?: true;
+  /** Set if the operator joins the records of a stream with the current rows of a table. */
+  readonly looksUp?: true;
+  /** Set if a record may wait in the operator while the task goes on, as for an asynchronous call. */
+  readonly waits?: true;
+  /** Set for a source that extracts the time of a record from its content. Throws if the record is invalid. */
+  readonly timeOf?: (topic: string, record: SourceRecord) => number;
   /** The topic that the operator reads, if the operator is a source. */
   readonly source?: TopicName;
   /** The topic that the operator writes to. Omitted if the topic is chosen per record. */

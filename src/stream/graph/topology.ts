@@ -73,10 +73,7 @@ export interface StoreDescription {
 export interface Changelog {
   /** The topic name, in the form `APPLICATION-STORE-changelog`. */
   readonly topic: string;
-  /**
-   * The minimum retention of a windowed store's changelog, which uses `cleanup.policy=compact,delete`. Null for a
-   * changelog that is only compacted.
-   */
+  /** How long the store keeps a row, in milliseconds of stream time; null for a store whose rows never expire. */
   readonly retentionMs: number | null;
   /** How long records must stay uncompacted (`min.compaction.lag.ms`), for a store that keeps earlier values. */
   readonly historyMs?: number;

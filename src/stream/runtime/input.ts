@@ -3,14 +3,11 @@
 import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { Deque } from "../../core/collections/deque.ts";
+import type { SourceRecord } from "../records.ts";
 
 export class Input implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
-  /** The next record for the task; null if none is buffered. It is a reused view, which {@link advance} overwrites. */
-  head: FetchedRecord | null = null;
-  /** The next offset to process. The task has received all records below it. */
-  offset: number;
   committed: number;
   /** The leader epoch of the last record that was fetched; -1 when not known. It is committed with the offset. */
   leaderEpoch = -1;
@@ -18,47 +15,86 @@ export class Input implements TopicPartition {
   isPaused = false;
   /** The size of the fetched records that wait here, in bytes. */
   sizeBytes = 0;
+  /** The end offset of the partition, as of the last fetch. */
+  endOffset: number;
   readonly #chunks = new Deque<FetchedRecords>();
   #records: Iterator<FetchedRecord, void> | null = null;
-  /** The end offset of the partition, as of the last fetch. */
-  #endOffset: number;
+  #head: FetchedRecord | null = null;
+  #offset: number;
+  /** The offset at which the consumer goes on. */
+  #fetchOffset: number;
 
-  constructor({ topic, partition }: TopicPartition, offset: number, endOffset: number) {
+  constructor({ topic, partition }: TopicPartition, offset: number) {
     this.topic = topic;
     this.partition = partition;
-    this.offset = offset;
-    this.committed = offset;
-    this.#endOffset = endOffset;
+    this.committed =
+      this.endOffset =
+      this.#offset =
+      this.#fetchOffset =
+        offset;
   }
 
-  /** Whether the buffer is empty although the broker has more records. */
-  get isBehind(): boolean {
-    return this.head === null && this.offset < this.#endOffset;
+  /** The next record for the task; null if none is buffered. It is a reused view, which {@link advance} overwrites. */
+  get head(): SourceRecord | null {
+    return this.#head;
+  }
+
+  /** The offset to commit. The task has received all records below it. */
+  get offset(): number {
+    return this.#offset;
+  }
+
+  /** Whether there is a head, and no record that is still to be fetched can go before it. */
+  get isHeadFirst(): boolean {
+    return this.#head !== null;
+  }
+
+  /** The warning to give if the head has arrived after its turn. */
+  get problem(): string | null {
+    return null;
+  }
+
+  /** The fetched records among which the head is. */
+  get chunk(): FetchedRecords | undefined {
+    return this.#chunks.first();
+  }
+
+  /** Whether each record below `offset` has been processed, or is considered by {@link head}. */
+  hasRead(offset: number): boolean {
+    return (this.#head?.offset ?? this.#fetchOffset) >= offset;
   }
 
   add(fetched: FetchedRecords): void {
     this.#chunks.pushLast(fetched);
     this.leaderEpoch = fetched.leaderEpoch;
     this.sizeBytes += fetched.sizeBytes;
-    const isCreatedAgain = fetched.fromOffset < this.offset;
-    this.#endOffset = isCreatedAgain ? fetched.endOffset : Math.max(this.#endOffset, fetched.endOffset);
-    if (this.head === null) this.#open();
+    this.#fetchOffset = fetched.nextOffset;
+    this.endOffset = Math.max(fetched.endOffset, fetched.nextOffset);
+    if (this.#head === null) this.#open();
+  }
+
+  /** Called when the consumer goes on at another offset, because its records were deleted. */
+  onReset(offset: number): void {
+    this.#fetchOffset = offset;
   }
 
   /** Moves to the next record. Call it after the task has received {@link head}. */
   advance(): void {
-    this.offset = this.head!.offset + 1;
+    this.#offset = this.#head!.offset + 1;
     const { value } = this.#records!.next();
-    if (value) this.head = value;
-    else this.#close();
+    if (value) this.#head = value;
+    else this.#finishChunk();
   }
 
-  #close(): void {
+  /** Frees the memory that the input shares with others. */
+  close(): void {}
+
+  #finishChunk(): void {
     const done = this.#chunks.takeFirst()!;
     this.sizeBytes -= done.sizeBytes;
     // Advances to the end of the fetched range, because transaction markers and aborted records also take up offsets.
-    this.offset = done.nextOffset;
-    this.head = null;
+    this.#offset = done.nextOffset;
+    this.#head = null;
     this.#records = null;
     this.#open();
   }
@@ -68,7 +104,7 @@ export class Input implements TopicPartition {
     if (next === undefined) return;
     this.#records = next.records();
     const { value } = this.#records.next();
-    if (value) this.head = value;
-    else this.#close();
+    if (value) this.#head = value;
+    else this.#finishChunk();
   }
 }

@@ -16,8 +16,9 @@ import { RegistryOutage } from "../serdes/schemas.ts";
 import { hasStores, internalTopics, topicsRead, type Topology } from "../graph/topology.ts";
 import { Application } from "./state/application.ts";
 import { StuckError } from "./output/failures.ts";
-import { prepareTopics } from "./topics/internal_topics.ts";
+import { endRetention, prepareTopics } from "./topics/internal_topics.ts";
 import { LateRecords } from "./late_records.ts";
+import { OrderPlan } from "./order/plan.ts";
 import { ProblemCounts } from "./problem_counts.ts";
 import { defaultStreamOptions, type StreamOptions } from "./options.ts";
 import { taskCount } from "./topics/partition_counts.ts";
@@ -182,6 +183,8 @@ export class StreamInstance {
     for (const topic of topicsRead(topology)) if (!internal.has(topic)) await cluster.topic(topic);
     const application = new Application(cluster, topology, { isAccepted: acceptsStateChanges });
     await application.check();
+    await endRetention(cluster, topology);
+    for (const warning of new OrderPlan(topology).warnings()) cluster.options.logger.warn(warning);
     return application;
   }
 

@@ -50,6 +50,8 @@ export interface StreamOptions {
   readonly cleanupDelayMs: number;
   /** `statestore.cache.max.bytes`: the memory for the caches of all stores on disk. */
   readonly cacheBytes: number;
+  /** `repartition.sort.max.bytes`: the memory for the records that wait to be sorted by time. */
+  readonly sortBytes: number;
   /** The memory limit for in-memory stores, including those of standby copies, in bytes. */
   readonly stateBytes: number;
   /** The name under which the instance serves queries of its stores; null when it serves none. */
@@ -84,6 +86,7 @@ export const defaultStreamOptions: Omit<StreamOptions, "topology"> = {
   directory: null,
   cleanupDelayMs: 600_000,
   cacheBytes: DEFAULT_CACHE_BYTES,
+  sortBytes: 134_217_728,
   stateBytes: DEFAULT_LIMIT_BYTES,
   instanceName: null,
   standbyReplicas: 0,

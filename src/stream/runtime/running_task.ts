@@ -1,4 +1,4 @@
-/** Runs a task: gives it the records of its partitions in the order of their timestamps. */
+/** Runs a task: gives it the records of its partitions in the order of their times. */
 
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import type { OffsetToCommit } from "../../client/group/group_offsets.ts";
@@ -6,14 +6,13 @@ import type { Clock } from "../../platform/platform.ts";
 import type { Task } from "../task/task.ts";
 import type { Subtopology } from "../graph/topology.ts";
 import type { Input } from "./input.ts";
+import type { Lane } from "./order/lane.ts";
+import { Merge } from "./order/merge.ts";
+import { mayOvertake, type OrderPlan } from "./order/plan.ts";
+import { SortedInput } from "./order/sorted_input.ts";
 import type { LocalState } from "./state/local_state.ts";
 import type { TableFill } from "./state/table_fill.ts";
 
-/**
- * If a source has records that are not fetched yet, a task waits this long for them (`max.task.idle.ms`). Then the task
- * continues with its other sources.
- */
-const MAX_WAIT_MS = 500;
 /**
  * The maximum number of records that a task processes before it checks whether its time slice is over. It checks sooner
  * if records are slow.
@@ -25,6 +24,9 @@ export interface RunningTaskParts {
   readonly local: LocalState;
   readonly fill: TableFill;
   readonly inputs: readonly Input[];
+  readonly plan: OrderPlan;
+  /** Whether all records come from one partition, so that no other partition can hold stream time back. */
+  readonly hasOneSource?: boolean;
   /**
    * Whether the initial offsets must be committed even if no record is processed. This is needed when the task starts
    * at the end of its topics. Otherwise a restart would begin at the new end and skip records.
@@ -59,9 +61,17 @@ export class RunningTask {
   readonly inputs: readonly Input[];
   readonly #clock: Clock;
   readonly #busy: () => Promise<void> | null;
-  #waitingSinceMs: number | null = null;
+  readonly merge: Merge;
+  /** The only lane, if its records need neither merging nor a look at their times. */
+  readonly #plainLane: Lane | null;
+  readonly #mayOvertake: boolean;
+  #lastLane: Lane | null = null;
+  /** The time up to which the task's inputs have all records of the upstream tasks; see stream_time.ts. */
+  #timeLimitMs = -1;
+  readonly #hasOneSource: boolean;
+  #isPrepared = false;
 
-  constructor({ task, local, fill, inputs, mustCommit, clock, busy }: RunningTaskParts) {
+  constructor({ task, local, fill, inputs, plan, hasOneSource, mustCommit, clock, busy }: RunningTaskParts) {
     this.local = local;
     this.#fill = fill;
     this.#committedMarks = mustCommit ? "" : task.marks;
@@ -70,6 +80,11 @@ export class RunningTask {
     this.inputs = inputs;
     this.#clock = clock;
     this.#busy = busy;
+    this.merge = new Merge(task, inputs, plan);
+    this.#hasOneSource = hasOneSource === true;
+    const isPlain = inputs.length === 1 && !(inputs[0] instanceof SortedInput) && !local.state.isTimeHeld;
+    this.#plainLane = isPlain ? this.merge.lanes[0]! : null;
+    this.#mayOvertake = inputs.length > 1 && mayOvertake(task.subtopology);
   }
 
   /** The task's name in the format of Kafka Streams, such as `0_3`. */
@@ -93,6 +108,8 @@ export class RunningTask {
       await this.#busy();
       return true;
     }
+    if (!this.#isPrepared) await this.task.prepare();
+    this.#isPrepared = true;
     let nowMs = this.#clock.monotonicMs();
     const endMs = nowMs + sliceMs;
     this.task.tick(this.#clock.wallMs());
@@ -101,11 +118,18 @@ export class RunningTask {
       let busy: Promise<void> | null = null;
       let [last, count]: [Input | null, number] = [null, 0];
       while (count < this.#recordsPerLook && busy === null) {
-        const input = this.#next();
-        isEmpty = input === null;
-        if (input === null) break;
+        const lane = this.#next();
+        isEmpty = lane === null;
+        if (lane === null) break;
+        if (lane instanceof Promise) {
+          await lane;
+          break;
+        }
+        const { input } = lane;
         const pending = this.task.process(input.topic, input.head!);
         if (pending !== undefined) await pending;
+        const problem = lane === this.#plainLane ? null : this.merge.pass(lane);
+        if (problem !== null) this.task.warn(problem);
         this.#lastOffset = input.head!.offset;
         input.advance();
         last = input;
@@ -182,25 +206,24 @@ export class RunningTask {
     this.stall = null;
   }
 
-  /**
-   * Returns the source with the earliest record. Returns null if there is no record, or if an earlier record may still
-   * arrive (KIP-695).
-   */
-  #next(): Input | null {
-    const { inputs } = this;
-    if (inputs.length === 1) return inputs[0]!.head === null ? null : inputs[0]!;
-    let first: Input | null = null;
-    let isWaiting = false;
-    for (const input of inputs) {
-      if (input.head === null) isWaiting ||= input.isBehind;
-      else if (first === null || input.head.timestamp < first.head!.timestamp) first = input;
+  /** Lets stream time advance to `limitMs`, as soon as the records before that time have left the inputs. */
+  raiseTimeLimit(limitMs: number): void {
+    this.#timeLimitMs = Math.max(this.#timeLimitMs, limitMs);
+    this.task.raiseTimeLimit(Math.min(this.#timeLimitMs, this.merge.earliestMs));
+  }
+
+  /** Returns the lane whose head goes next; null if there is none for now, or a promise to wait for first. */
+  #next(): Lane | Promise<void> | null {
+    if (this.#plainLane !== null) return this.#plainLane.input.head === null ? null : this.#plainLane;
+    const lane = this.merge.next();
+    if (lane instanceof Promise) return lane;
+    if (lane === null) {
+      if (this.task.work.isIdle) this.raiseTimeLimit(-1);
+      return null;
     }
-    if (first === null || !isWaiting) {
-      this.#waitingSinceMs = null;
-      return first;
-    }
-    const nowMs = this.#clock.monotonicMs();
-    this.#waitingSinceMs ??= nowMs;
-    return nowMs - this.#waitingSinceMs < MAX_WAIT_MS ? null : first;
+    if (this.#mayOvertake && lane !== this.#lastLane && !this.task.work.isIdle) return this.task.settle();
+    this.#lastLane = lane;
+    this.task.raiseTimeLimit(this.#hasOneSource ? lane.timeMs : Math.min(this.#timeLimitMs, lane.timeMs));
+    return lane;
   }
 }

@@ -22,6 +22,9 @@ import { GlobalReader } from "./state/global_reader.ts";
 import type { LateRecords } from "./late_records.ts";
 import type { ProblemCounts } from "./problem_counts.ts";
 import type { StreamOptions } from "./options.ts";
+import { withOrderedVariants } from "./order/assignors.ts";
+import { OrderPlan } from "./order/plan.ts";
+import { WaitingTasks } from "./order/waiting_tasks.ts";
 import { Outbox } from "./output/outbox.ts";
 import { Partitioners } from "./topics/partitioners.ts";
 import type { RunningTask, Stall } from "./running_task.ts";
@@ -90,6 +93,8 @@ export class Session {
   stall: Stall | null = null;
   readonly #parts: SessionParts;
   readonly #time: StreamTime;
+  readonly #waiting: WaitingTasks;
+  #writesOrder = false;
   readonly #partitioners: Partitioners;
   #timeTimer: Timer | null = null;
   #hasGlobals = false;
@@ -120,7 +125,11 @@ export class Session {
   private constructor(
     clusters: StreamClusters,
     options: StreamOptions,
-    parts: SessionParts & { readonly consumer: GroupConsumer; readonly writer: Writer },
+    parts: SessionParts & {
+      readonly consumer: GroupConsumer;
+      readonly writer: Writer;
+      readonly plan: OrderPlan;
+    },
   ) {
     this.#parts = parts;
     this.#clusters = clusters;
@@ -133,6 +142,13 @@ export class Session {
     const state = { cluster: clusters.writes, topology, memory, directory, limits: parts.limits };
     const committed = (places: readonly TopicPartition[]) => parts.consumer.committed(places);
     this.#time = new StreamTime({ cluster: clusters.writes, topology, idleTimeoutMs, committed });
+    this.#waiting = new WaitingTasks({
+      cluster: clusters.writes,
+      topology,
+      committed,
+      merges: () => this.#tasks.ready().map(({ merge }) => merge),
+      onWatermarks: () => void this.#workOnAll().catch((error) => this.#fail(error)),
+    });
     this.#partitioners = new Partitioners(clusters.writes, topology);
     this.#globals = new GlobalTables(topology, memory);
     this.#standbys = options.standbyReplicas === 0 ? null : new Standbys({
@@ -146,6 +162,8 @@ export class Session {
       outbox,
       consumer: parts.consumer,
       state,
+      plan: parts.plan,
+      writesOrder: () => this.#writesOrder,
       late: parts.late,
       problems: parts.problems,
       stepTimeoutMs: Math.floor(STEP_SHARE * parts.writer.timeoutMs),
@@ -176,14 +194,18 @@ export class Session {
       lags: () => session!.#standbys!.lags(),
       onPlan: (plan: StandbyPlan) => session!.#plan = plan,
     };
+    // The group uses the standby assignor only when all members support it.
+    const assignors = [
+      ...options.standbyReplicas === 0 ? [] : [standbyAssignor(topology, ofStandbys)],
+      taskAssignor(topology, ofTasks),
+    ];
+    const plan = new OrderPlan(topology);
     const consumer: GroupConsumer = new GroupConsumer(clusters.reads, {
       groupId,
       topics: [...new Set(topology.subtopologies.flatMap(({ sources }) => sources))],
-      // The group uses the standby assignor only when all members support it.
-      assignors: [
-        ...options.standbyReplicas === 0 ? [] : [standbyAssignor(topology, ofStandbys)],
-        taskAssignor(topology, ofTasks),
-      ],
+      assignors: plan.hasOrderedTopics
+        ? withOrderedVariants(assignors, (isOrdered) => session!.#writesOrder = isOrdered)
+        : assignors,
       startAt: { at: options.startAt },
       rebalanceTimeoutMs: options.rebalanceTimeoutMs,
       autoCommitIntervalMs: null,
@@ -196,17 +218,7 @@ export class Session {
         maxBytes: MAX_FETCHED_BYTES,
         maxBufferedBytes: MAX_FETCHED_BYTES,
         ...options.fetcher,
-        onReset: ({ topic, partition }, offset, newOffset) =>
-          clusters.reads.options.logger.warn(
-            "records of a source topic were deleted before the program had read them",
-            {
-              topic,
-              partition,
-              offset,
-              newOffset,
-              reason: `${topic}-${partition} has no offset ${offset}; continuing at offset ${newOffset}`,
-            },
-          ),
+        onReset: (place, offset, newOffset) => session!.#onReset(place, offset, newOffset),
       },
       listener: {
         onJoining: () => session!.#exclusive(() => session!.#onJoining()),
@@ -225,7 +237,7 @@ export class Session {
         timeoutMs: options.transactionTimeoutMs,
       })
       : atLeastOnceWriter(clusters.writes, consumer, options.producer);
-    return session = new Session(clusters, options, { ...parts, consumer, writer });
+    return session = new Session(clusters, options, { ...parts, consumer, writer, plan });
   }
 
   /** Resolves after {@link close}. Throws the error that ended the session. */
@@ -260,6 +272,7 @@ export class Session {
     this.#timer?.cancel();
     this.#stuckTimer?.cancel();
     this.#timeTimer?.cancel();
+    this.#waiting.close();
     this.#globalReader?.close();
     this.#standbys?.close();
     const late = this.#clusters.writes.options.timers.after(STEPS_TIMEOUT_MS, () => this.#tasks.interrupt());
@@ -330,6 +343,16 @@ export class Session {
     if (!this.#tasks.isRestoring(running)) await this.#work(running);
   }
 
+  #onReset(place: TopicPartition, offset: number, newOffset: number): void {
+    const { topic, partition } = place;
+    this.#tasks.of(place)?.inputs.find((input) => input.topic === topic)?.onReset(newOffset);
+    const reason = `${topic}-${partition} has no offset ${offset}; continuing at offset ${newOffset}`;
+    this.#clusters.reads.options.logger.warn(
+      "records of a source topic were deleted before the program had read them",
+      { topic, partition, offset, newOffset, reason },
+    );
+  }
+
   /**
    * Runs a task for one time slice, and pauses the sources that have too many buffered bytes. Returns whether the task
    * has more records.
@@ -337,6 +360,7 @@ export class Session {
   async #work(running: RunningTask): Promise<boolean> {
     const hasMore = await this.#runFor(TURN_MS, running);
     if (!this.#isOver) this.#time.apply(running);
+    if (running.merge.isWaiting) this.#waiting.attend();
     for (const input of running.inputs) {
       const mustPause = input.sizeBytes > MAX_WAITING_BYTES;
       if (mustPause && !input.isPaused) this.#consumer.pause(input);
@@ -463,15 +487,19 @@ export class Session {
     const { timers } = this.#clusters.reads.options;
     const delayMs = isBusy ? 0 : Math.min(TICK_MS, this.#options.commitIntervalMs);
     this.#timer = timers.after(delayMs, () => {
-      const run = this.#exclusive(async () => {
-        if (this.#isOver) return false;
-        let hasMore = false;
-        for (const running of this.#tasks.ready()) hasMore = await this.#work(running) || hasMore;
-        await this.#commits.runIfDue();
-        this.#parts.late.tell();
-        return hasMore;
-      });
-      run.then((hasMore) => this.#setTimer(hasMore), (error) => this.#fail(error));
+      this.#workOnAll().then((hasMore) => this.#setTimer(hasMore), (error) => this.#fail(error));
+    });
+  }
+
+  /** Gives each task a turn; resolves with whether there is more to do. */
+  #workOnAll(): Promise<boolean> {
+    return this.#exclusive(async () => {
+      if (this.#isOver) return false;
+      let hasMore = false;
+      for (const running of this.#tasks.ready()) hasMore = await this.#work(running) || hasMore;
+      await this.#commits.runIfDue();
+      this.#parts.late.tell();
+      return hasMore;
     });
   }
 }

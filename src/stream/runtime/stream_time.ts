@@ -13,13 +13,10 @@
  * upstream tasks produced up to those times.
  */
 
-import type { Cluster } from "../../client/cluster.ts";
-import type { CommittedOffset } from "../../client/group/group_offsets.ts";
-import { keyOf } from "../../client/group/topic_partitions.ts";
-import type { TopicPartition } from "../../client/leaders.ts";
-import { EARLIEST, findOffsets, LATEST } from "../../client/offsets.ts";
+import { findOffsets, LATEST } from "../../client/offsets.ts";
 import { markIn } from "../task/marks.ts";
-import { internalTopics, type Subtopology, type Topology } from "../graph/topology.ts";
+import { internalTopics, type Subtopology } from "../graph/topology.ts";
+import { isBehind, positionsIn, type ProgressParts } from "./order/progress.ts";
 import type { RunningTask } from "./running_task.ts";
 import { heldSubtopologies, upstreamOf, usesTime } from "./topics/upstream.ts";
 
@@ -37,11 +34,8 @@ const IDLE_MS = 1_000;
  */
 const MAX_WAITING = 1_000;
 
-interface StreamTimeParts {
-  readonly cluster: Cluster;
-  readonly topology: Topology;
+interface StreamTimeParts extends ProgressParts {
   readonly idleTimeoutMs: number | null;
-  readonly committed: (places: readonly TopicPartition[]) => Promise<readonly CommittedOffset[]>;
 }
 
 /** The progress of an upstream task, according to its last commit. */
@@ -129,12 +123,14 @@ export class StreamTime {
     if (followed === undefined) return;
     const { waiting, quiet, clockMs } = followed;
     const isRead = (ends: ReadonlyMap<string, number>) =>
-      running.inputs.every(({ topic, offset }) => !this.#internal.has(topic) || offset >= ends.get(topic)!);
+      running.inputs.every((input) =>
+        !this.#internal.has(input.topic) || input.hasRead(ends.get(input.topic)!)
+      );
     // Does not advance the time while asynchronous steps are running, because their results may have earlier
     // timestamps.
     if (!running.task.work.isIdle) return;
     while (waiting.length > 0 && isRead(waiting[0]!.ends)) {
-      running.task.raiseTimeLimit(waiting.shift()!.limitMs);
+      running.raiseTimeLimit(waiting.shift()!.limitMs);
     }
     if (quiet?.offsets === offsetsOf(running) && clockMs > running.task.streamTimeMs) {
       running.task.advanceTo(clockMs);
@@ -190,28 +186,13 @@ export class StreamTime {
   }
 
   async #progressOf(subtopology: Subtopology): Promise<Progress[]> {
-    const { cluster } = this.#parts;
-    const places: TopicPartition[] = [];
-    for (const topic of subtopology.sources) {
-      for (const { index } of (await cluster.topic(topic)).partitions) {
-        places.push({ topic, partition: index });
-      }
-    }
-    const committed = new Map((await this.#parts.committed(places)).map((one) => [keyOf(one), one]));
-    const offsetOf = (place: TopicPartition) => Number(committed.get(keyOf(place))?.offset ?? 0);
     const isHeld = this.#held.has(subtopology);
-    const read = places.filter(({ topic }) => !isHeld || !this.#internal.has(topic));
-    const ends = await findOffsets(cluster, read, { timestamp: LATEST, isolation: "read_committed" });
-    const endOf = new Map(read.map((place, index) => [place, ends[index]!]));
-    const unread = read.filter((place) => offsetOf(place) < endOf.get(place)!);
-    // Also checks the start offsets. If retention has deleted all unread records, the task is not behind.
-    const starts = await findOffsets(cluster, unread, { timestamp: EARLIEST });
-    const behind = new Set(unread.filter((place, index) => starts[index]! < endOf.get(place)!));
-    return [...Map.groupBy(places, ({ partition }) => partition).values()].map((ofTask) => {
-      const marks = ofTask.map((place) => committed.get(keyOf(place))?.metadata).find((text) => text) ?? "";
+    const positions = await positionsIn(this.#parts, subtopology.sources);
+    return [...Map.groupBy(positions, ({ partition }) => partition).values()].map((ofTask) => {
+      const marks = ofTask.find(({ marks }) => marks)?.marks ?? "";
       const timeMs = markIn(marks, "time");
       return {
-        isBehind: ofTask.some((place) => behind.has(place)),
+        isBehind: ofTask.some((one) => isBehind(one) && !(isHeld && this.#internal.has(one.topic))),
         timeMs,
         latestMs: Math.max(timeMs, markIn(marks, "sent")),
         limitMs: isHeld ? markIn(marks, "limit") : null,

@@ -5,7 +5,6 @@ import type { GroupConsumer } from "../../client/group/member/group_consumer.ts"
 import type { TopicPartitions } from "../../client/group/consumer_protocol.ts";
 import { flatten, keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
-import { findOffsets, LATEST } from "../../client/offsets.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { GlobalTables } from "../task/global_tables.ts";
 import { type Failure, type LateRecord, Task } from "../task/task.ts";
@@ -16,6 +15,8 @@ import { lateReason, type LateRecords } from "./late_records.ts";
 import type { ProblemCounts } from "./problem_counts.ts";
 import { LocalState, type StateParts } from "./state/local_state.ts";
 import type { StreamOptions } from "./options.ts";
+import type { OrderPlan } from "./order/plan.ts";
+import { SortedInput, type SortMemory } from "./order/sorted_input.ts";
 import type { Outbox } from "./output/outbox.ts";
 import { restoreStores } from "./state/restore.ts";
 import { RunningTask, type Stall } from "./running_task.ts";
@@ -30,6 +31,9 @@ interface TasksParts {
   readonly consumer: GroupConsumer;
   readonly globals: GlobalTables;
   readonly state: StateParts;
+  readonly plan: OrderPlan;
+  /** Whether all members of the group know order headers. */
+  readonly writesOrder: () => boolean;
   readonly late: LateRecords;
   readonly problems: ProblemCounts;
   /** How long an asynchronous step may take, in milliseconds. */
@@ -57,8 +61,11 @@ export class Tasks {
   readonly #byPlace = new Map<string, RunningTask>();
   readonly #restoring = new Set<RunningTask>();
 
+  readonly #sortMemory: SortMemory;
+
   constructor(parts: TasksParts) {
     this.#parts = parts;
+    this.#sortMemory = { limitBytes: parts.options.sortBytes, usedBytes: 0 };
   }
 
   /** The task that reads a partition. */
@@ -85,7 +92,7 @@ export class Tasks {
       const places = flatten(added).filter(({ topic }) => subtopology.sources.includes(topic));
       for (const [partition, ofTask] of Map.groupBy(places, (place) => place.partition)) {
         this.#checkNew(subtopology, partition);
-        const inputs = await this.#inputsOf(ofTask);
+        const inputs = ofTask.map((place) => new Input(place, consumer.position(place) ?? 0));
         for (const input of inputs) input.leaderEpoch = committed.get(keyOf(input))?.leaderEpoch ?? -1;
         // The task's saved timestamps are in the metadata of its committed offsets. Any source partition will do,
         // because all have the same metadata. Only a newly added source has none.
@@ -166,7 +173,10 @@ export class Tasks {
   }
 
   #forget(running: RunningTask): void {
-    for (const input of running.inputs) this.#byPlace.delete(keyOf(input));
+    for (const input of running.inputs) {
+      this.#byPlace.delete(keyOf(input));
+      input.close();
+    }
     this.#restoring.delete(running);
   }
 
@@ -183,19 +193,14 @@ export class Tasks {
     this.#parts.options.onState?.(this.#restoring.size > 0 ? "restoring" : "running");
   }
 
-  /**
-   * Creates the inputs of a task. Looks up end offsets only if the task has several sources. Such a task needs them to
-   * merge its sources in timestamp order.
-   */
-  async #inputsOf(places: readonly TopicPartition[]): Promise<Input[]> {
-    const { clusters, consumer } = this.#parts;
-    const query = { timestamp: LATEST, isolation: "read_committed" } as const;
-    const ends = places.length === 1 ? [] : await findOffsets(clusters.writes, places, query);
-    return places.map((place, index) => new Input(place, consumer.position(place) ?? 0, ends[index] ?? 0));
+  /** Whether any of `topics` has several partitions. The session has looked all of them up before it began. */
+  #isSpread(topics: readonly string[]): boolean {
+    return topics.some((topic) => this.#parts.clusters.writes.known(topic)?.partitions.length !== 1);
   }
 
-  #start({ subtopology, partition, inputs, marks }: NewTask): void {
-    const { clusters, options, outbox, state, globals, standbys, stepTimeoutMs } = this.#parts;
+  #start({ subtopology, partition, inputs: unsorted, marks }: NewTask): void {
+    const { clusters, options, outbox, state, globals, standbys, stepTimeoutMs, plan, writesOrder } =
+      this.#parts;
     const { clock, timers } = clusters.reads.options;
     const local = standbys?.take(`${subtopology.id}_${partition}`) ??
       new LocalState(state, subtopology, partition);
@@ -208,7 +213,12 @@ export class Tasks {
       state: local.state,
       host: {
         send: (topic, record) => outbox.send(topic, record),
-        check: (topic, record) => state.limits.check(topic, record),
+        accept(topic, record) {
+          state.limits.check(topic, record);
+          return outbox.withPartition(topic, record);
+        },
+        isOrdered: plan.hasWaits ? (topic) => plan.isOrdered(topic) && writesOrder() : undefined,
+        endsAtFailure: options.deadLetterTopic === null,
         failed: (failure) => this.#onFailure(failure, partition),
         late: (late) => this.#onLate(late, partition),
         warn: (problem) => this.#parts.problems.add(problem, partition),
@@ -216,7 +226,16 @@ export class Tasks {
         stepTimeoutMs,
       },
     });
+    const inputs = unsorted.map((input) =>
+      plan.isOrdered(input.topic) && this.#isSpread(plan.sourcesOfWriters(input.topic))
+        ? new SortedInput(input, local.state.marks, this.#sortMemory)
+        : input
+    );
+    const { upstream, isAfterLoop } = plan.of(inputs[0]!.topic);
     const running = new RunningTask({
+      plan,
+      hasOneSource: inputs.length === 1 && !isAfterLoop && upstream.every(({ length }) => length === 1) &&
+        !this.#isSpread(upstream.flat()),
       task,
       local,
       fill: new TableFill(clusters.writes, local.state, { stores: subtopology.stores, inputs }),

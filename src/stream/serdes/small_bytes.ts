@@ -22,6 +22,12 @@ export function roomFor(length: number): Uint8Array<ArrayBuffer> {
   return shared.subarray(usedBytes - length, usedBytes);
 }
 
+export function smallCopyOf(bytes: Uint8Array): Uint8Array {
+  const copy = roomFor(bytes.length);
+  copy.set(bytes);
+  return copy;
+}
+
 /** The UTF-8 bytes of `text`. */
 export function bytesOfText(text: string): Uint8Array<ArrayBuffer> {
   if (text.length > LARGEST_BYTES) return encodeUtf8(text);

@@ -8,7 +8,7 @@ import { NO_AGGREGATE, NULL_KEY } from "../task/record_problems.ts";
 import type { AnySerde } from "../serdes/serde.ts";
 import type { TaskParts } from "../task/task_parts.ts";
 import { checkedPair } from "./pairs.ts";
-import { madeBefore, passMade, type TableState } from "./tables.ts";
+import { madeBefore, type TableState } from "./tables.ts";
 
 // deno-lint-ignore no-explicit-any -- The types are those of the stream that the step is for.
 export type Adder = (aggregate: any, value: any, key: any) => unknown;
@@ -113,7 +113,6 @@ export const regrouping = (
   keySerde: AnySerde,
 ): MakeStep =>
 (task, next) => {
-  const each = task.guarded(next);
   const selected = (value: unknown, key: unknown, { isNew = false } = {}) => {
     const made = value === null ? null : select(value, key);
     const pair = made === null ? null : checkedPair(made, "groupBy");
@@ -123,12 +122,11 @@ export const regrouping = (
   return changeStep((key, change, timestamp, headers) => {
     if (change.isLate) return;
     const previous = madeBefore(() => selected(change.previous, key));
-    passMade(() => selected(change.next, key, { isNew: true }), (now) => {
-      if (previous !== null && now !== null && isSameKey(previous[0], now[0], keySerde)) {
-        return each(now[0], { next: now[1], previous: previous[1] }, timestamp, headers);
-      }
-      if (previous !== null) each(previous[0], { next: null, previous: previous[1] }, timestamp, headers);
-      if (now !== null) each(now[0], { next: now[1], previous: null }, timestamp, headers);
-    });
+    const now = selected(change.next, key, { isNew: true });
+    if (previous !== null && now !== null && isSameKey(previous[0], now[0], keySerde)) {
+      return next(now[0], { next: now[1], previous: previous[1] }, timestamp, headers);
+    }
+    if (previous !== null) next(previous[0], { next: null, previous: previous[1] }, timestamp, headers);
+    if (now !== null) next(now[0], { next: now[1], previous: null }, timestamp, headers);
   });
 };

@@ -7,7 +7,8 @@ import { Deque } from "../../core/collections/deque.ts";
 import { UsageError } from "../../core/errors.ts";
 import { type Duration, msOf } from "../dsl/groups/windows.ts";
 import type { MakeStep } from "../graph/node.ts";
-import { type Header, ownedRecord, type SourceRecord } from "../records.ts";
+import type { Header } from "../records.ts";
+import type { Origin } from "../task/task_parts.ts";
 import { checkedPair } from "./pairs.ts";
 
 export interface AsyncOptions {
@@ -21,8 +22,7 @@ export interface AsyncOptions {
 }
 
 interface Waiting {
-  readonly source: SourceRecord;
-  readonly topic: string;
+  readonly origin: Origin;
   readonly timestamp: number;
   readonly headers: readonly Header[];
   readonly start: () => Promise<readonly [unknown, unknown]>;
@@ -82,10 +82,10 @@ const mappingInOrder = (
   };
   const giveOut = () => {
     for (let first = queue.first(); first !== undefined && first.outcome !== null; first = queue.first()) {
-      const { source, topic, timestamp, headers, outcome } = first;
+      const { origin, timestamp, headers, outcome } = first;
       queue.takeFirst();
       startedCount--;
-      task.resume(topic, source, () => {
+      task.resume(origin, () => {
         if ("error" in outcome) throw outcome.error;
         next(outcome.pair[0] ?? null, outcome.pair[1] ?? null, timestamp, headers);
       });
@@ -95,16 +95,18 @@ const mappingInOrder = (
   };
 
   return (key, value, timestamp, headers) => {
-    const source = ownedRecord(task.source);
-    queue.pushLast({
-      source,
-      topic: task.sourceTopic,
+    const origin = task.origin();
+    const waiting: Waiting = {
+      origin,
       timestamp,
-      headers: headers === task.source.headers ? source.headers : headers,
+      headers: headers === task.source.headers ? origin.source.headers : headers,
       start: async () => checkedPair(await mapper(value, key), "mapAsync"),
       outcome: null,
+    };
+    task.afterwards(() => {
+      queue.pushLast(waiting);
+      task.work.change(1, queue.size === concurrency ? 1 : 0);
+      startMore();
     });
-    task.work.change(1, queue.size === concurrency ? 1 : 0);
-    startMore();
   };
 };

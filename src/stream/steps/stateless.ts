@@ -39,25 +39,21 @@ export const selectingKeys =
     next(settled(mapper(value, key), "selectKey or groupBy") ?? null, value, timestamp, headers);
 
 export const flatMapping =
-  (mapper: Code<Iterable<readonly [unknown, unknown]>>): MakeStep => (task, next) => {
-    const each = task.guarded(next);
-    return (key, value, timestamp, headers) => {
-      const made = settled(mapper(value, key), "flatMap");
-      for (const one of made) {
-        const pair = checkedPair(one, "flatMap");
-        each(pair[0] ?? null, pair[1] ?? null, timestamp, headers);
-      }
-    };
-  };
-
-export const flatMappingValues = (mapper: Code<Iterable<unknown>>): MakeStep => (task, next) => {
-  const each = task.guarded(next);
-  return (key, value, timestamp, headers) => {
-    for (const one of settled(mapper(value, key), "flatMapValues")) {
-      each(key, one ?? null, timestamp, headers);
+  (mapper: Code<Iterable<readonly [unknown, unknown]>>): MakeStep =>
+  (_, next) =>
+  (key, value, timestamp, headers) => {
+    for (const one of settled(mapper(value, key), "flatMap")) {
+      const pair = checkedPair(one, "flatMap");
+      next(pair[0] ?? null, pair[1] ?? null, timestamp, headers);
     }
   };
-};
+
+export const flatMappingValues =
+  (mapper: Code<Iterable<unknown>>): MakeStep => (_, next) => (key, value, timestamp, headers) => {
+    for (const one of settled(mapper(value, key), "flatMapValues")) {
+      next(key, one ?? null, timestamp, headers);
+    }
+  };
 
 export const peeking = (look: Code<void>): MakeStep => (_, next) => (key, value, timestamp, headers) => {
   settled(look(value, key), "peek or foreach");

@@ -76,23 +76,10 @@ export interface Derivation {
 }
 
 /**
- * Computes a row with `make` and gives it to `pass`. If `make` throws, `pass` gets null, which removes the old row
- * downstream. The error is then rethrown.
- */
-export function passMade<T>(make: () => T | null, pass: (made: T | null) => void): void {
-  let made: T | null = null;
-  try {
-    made = make();
-  } finally {
-    pass(made);
-  }
-}
-
-/**
  * Recomputes the previous value of a derived row by calling `make`.
  *
  * Returns null if `make` throws. In that case `make` also threw when it first computed this value, so no row was
- * created.
+ * created. Earlier releases of Sluice have kept such values in the upstream table.
  */
 export function madeBefore<T>(make: () => T | null): T | null {
   try {
@@ -116,19 +103,18 @@ export const deriving = (state: TableState, { open, isFilter }: Derivation): Mak
   const derive = open(task);
   return changeStep((key, change, timestamp, headers) => {
     const valueOf = (value: unknown) => derive(value, key, timestamp, headers) ?? null;
-    passMade(() => valueOf(change.next), (value) => {
-      const previous = !state.sendsPrevious
-        ? null
-        : rows === null
-        ? madeBefore(() => valueOf(change.previous))
-        : rows.get(key)?.value ?? null;
-      if (state.sendsPrevious && isFilter && value === null && previous === null) return;
-      rows?.put(key, value, timestamp);
-      // If this step has a store, it clears the `isLate` flag. The store is not versioned, so even an out-of-order
-      // change becomes the current value.
-      const isLate = rows === null && change.isLate === true;
-      next(key, changeOf(value, previous, isLate), timestamp, headers);
-    });
+    const value = valueOf(change.next);
+    const previous = !state.sendsPrevious
+      ? null
+      : rows === null
+      ? madeBefore(() => valueOf(change.previous))
+      : rows.get(key)?.value ?? null;
+    if (state.sendsPrevious && isFilter && value === null && previous === null) return;
+    rows?.put(key, value, timestamp);
+    // If this step has a store, it clears the `isLate` flag. The store is not versioned, so even an out-of-order
+    // change becomes the current value.
+    const isLate = rows === null && change.isLate === true;
+    next(key, changeOf(value, previous, isLate), timestamp, headers);
   });
 };
 

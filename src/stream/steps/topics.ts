@@ -5,7 +5,7 @@ import { topicNameProblem } from "../../core/topic_names.ts";
 import { SCHEMA_HEADERS } from "../../schemas/wire_format.ts";
 import type { MakeStep, Step, TopicName } from "../graph/node.ts";
 import { lossCheckOf } from "../task/record_problems.ts";
-import type { Header } from "../records.ts";
+import type { Header, SourceRecord } from "../records.ts";
 import { type AnySerde, missingFor, type Serdes } from "../serdes/serde.ts";
 import type { TaskParts } from "../task/task_parts.ts";
 import { typeOf } from "../serdes/values.ts";
@@ -47,6 +47,16 @@ function readerOf(task: TaskParts, serde: AnySerde) {
     return value;
   };
 }
+
+/** Returns the function that extracts the time of a record for {@link Node.timeOf}. */
+export const extracting =
+  ({ keySerde, valueSerde }: Serdes, timestampOf: NonNullable<ReadingOptions["timestampOf"]>) =>
+  (topic: string, { key, value, timestamp, headers }: SourceRecord): number =>
+    value === null ? Number(timestamp) : checkedTime(timestampOf(
+      valueSerde.deserialize(value, topic, headers),
+      key === null ? null : keySerde.deserialize(key, topic, headers),
+      Number(timestamp),
+    ));
 
 export const reading = (serdes: ReadingOptions): MakeStep => (task, next) => {
   const { keySerde, valueSerde, timestampOf } = serdes;
@@ -133,6 +143,8 @@ export const writing = (
     });
   };
   if (!keySerde.beforeWriting && !valueSerde.beforeWriting) return write;
+  if (fixed !== null && !hasSourceKey) task.preload(() => keySerde.beforeWriting?.(fixed));
+  if (fixed !== null && !hasSourceValue) task.preload(() => valueSerde.beforeWriting?.(fixed));
   return whenReady(task, write, (key, value) => {
     const topic = topicOf(value, key);
     const ofKey = hasSourceKey || key === null ? null : keySerde.beforeWriting?.(topic) ?? null;

@@ -2,12 +2,10 @@
 
 import { Deque } from "../../core/collections/deque.ts";
 import type { Step } from "../graph/node.ts";
-import { ownedRecord, type SourceRecord } from "../records.ts";
-import type { TaskParts } from "../task/task_parts.ts";
+import type { Origin, TaskParts } from "../task/task_parts.ts";
 
 interface Held {
-  readonly source: SourceRecord;
-  readonly topic: string;
+  readonly origin: Origin;
   readonly record: Parameters<Step>;
 }
 
@@ -27,7 +25,7 @@ export function whenReady(
   const goOn = async (firstMissing: Promise<void>) => {
     let missing: Promise<void> | null = firstMissing;
     for (let first = held.first(); first !== undefined; first = held.first()) {
-      const { topic, source, record } = first;
+      const { origin, record } = first;
       let failure: { readonly error: unknown } | null = null;
       try {
         while (missing !== null) {
@@ -37,7 +35,7 @@ export function whenReady(
       } catch (error) {
         failure = { error };
       }
-      task.resume(topic, source, () => {
+      task.resume(origin, () => {
         if (failure !== null) throw failure.error;
         step(...record);
       });
@@ -49,7 +47,8 @@ export function whenReady(
   return (key, value, timestamp, headers) => {
     const missing = held.size > 0 ? null : before(key, value, timestamp, headers);
     if (held.size === 0 && missing === null) return step(key, value, timestamp, headers);
-    const source = ownedRecord(task.source);
+    const origin = task.origin();
+    const { source } = origin;
     // The key and value may point into the source record's buffer, which is valid only during this call. In that case
     // they are copied before they are queued.
     const owned = (one: unknown) =>
@@ -60,17 +59,14 @@ export function whenReady(
         : one === task.source.value
         ? source.value
         : one;
-    held.pushLast({
-      source,
-      topic: task.sourceTopic,
-      record: [
-        owned(key),
-        owned(value),
-        timestamp,
-        headers === task.source.headers ? source.headers : headers,
-      ],
+    const ownHeaders = headers === task.source.headers ? source.headers : headers;
+    const record: Held["record"] = [owned(key), owned(value), timestamp, ownHeaders];
+    // Nobody waits for the promise if the record fails. Otherwise `goOn` gets its error.
+    missing?.catch(() => {});
+    task.afterwards(() => {
+      held.pushLast({ origin, record });
+      task.work.change(1, 1);
+      if (held.size === 1) void goOn(missing ?? Promise.resolve());
     });
-    task.work.change(1, 1);
-    if (missing !== null) void goOn(missing);
   };
 }

@@ -15,7 +15,7 @@ export interface StoreParts {
   rows(keyOf?: (id: string) => Uint8Array): Rows;
   /** Returns the store's mutable counters, which are saved together with its rows. `first` has their initial values. */
   totals<T extends Record<string, number>>(first: T): T;
-  /** Writes a record to the changelog at once. */
+  /** Writes a record to the changelog without waiting for the next commit. */
   changed(key: Uint8Array, value: Uint8Array | null, timestamp: number): void;
   /** Throws when a row is too large for the changelog. */
   checkSize(id: string, held: Held | null): void;
@@ -38,7 +38,7 @@ export interface StoreSpec<S extends Store = Store> {
   readonly layout: string;
   /** Set if stream time determines which rows the store keeps. */
   readonly isTimed?: true;
-  /** The minimum time that the changelog must keep a record, in milliseconds. Null means forever. */
+  /** How long the store keeps a row, in milliseconds of stream time. Null means forever. */
   readonly retentionMs: number | null;
   /** How long the changelog must keep the earlier values of a key, in addition to the latest value. */
   readonly historyMs?: number;

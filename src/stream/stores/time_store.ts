@@ -126,7 +126,7 @@ export class TimeStore<K, V> implements Store {
   /** Sets a row, or removes it if `value` is null. Returns false if the row is too old for the store. */
   put(key: K, row: { time: number; second?: number; value: V | null; timestamp: number }): boolean {
     const { time, second = 0, value, timestamp } = row;
-    this.#advance(time);
+    this.#advance(time, "put");
     if (time < this.#firstHeld) return false;
     const id = this.#idOf(this.keys.idOf(key), time, second);
     const held = this.#values.heldOf(value);
@@ -165,7 +165,7 @@ export class TimeStore<K, V> implements Store {
       throw new UsageError(`invalid timestamp ${time} in a window key`);
     }
     const second = secondBytes === 4 ? view.getInt32(8) : Number(view.getBigInt64(8));
-    this.#advance(time);
+    this.#advance(time, "set");
     if (time < this.#firstHeld) return;
     const id = this.#idOf(idOfBytes(key.subarray(0, keyBytes)), time, second);
     const held = this.#values.restored(value);
@@ -255,16 +255,19 @@ export class TimeStore<K, V> implements Store {
     this.#times.set(id.slice(at) + id.slice(PREFIX_LENGTH, at), held === null ? null : "", 0);
   }
 
-  /** Advances the store's observed time to `time`, and removes the rows that have expired. */
-  #advance(time: number): void {
+  /**
+   * Advances the store's observed time to `time`, and removes the rows that have expired. With "put", the removals go to
+   * the changelog. The brokers cannot expire rows themselves, because their clock is not the stream time.
+   */
+  #advance(time: number, how: "put" | "set"): void {
     const totals = this.#totals;
     if (time <= totals.observedMs) return;
     totals.observedMs = Math.max(totals.observedMs, Math.min(time, this.#parts.timeLimitMs()));
     if (this.#firstHeld <= totals.firstMs) return;
-    for (const [keyId, time, second] of this.#places(0, this.#firstHeld - 1)) {
-      const id = this.#idOf(keyId, time, second);
-      this.#index(id, time, null);
-      this.#rows.set(id, null, 0);
+    for (const [keyId, rowTime, second] of this.#places(0, this.#firstHeld - 1)) {
+      const id = this.#idOf(keyId, rowTime, second);
+      this.#index(id, rowTime, null);
+      this.#rows[how](id, null, rowTime);
     }
   }
 }

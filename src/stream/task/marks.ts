@@ -94,6 +94,11 @@ export class Marks {
     }
   }
 
+  /** Returns a record for the changelog of `store` that changes nothing. */
+  lastRecordOf(store: string): readonly [key: Uint8Array, value: Uint8Array] {
+    return [KEY, encodeUtf8(this.#logged.get(store) ?? "{}")];
+  }
+
   /** For each store name, the saved timestamps (marks) that are in the store's changelog, as JSON text. */
   get logged(): Readonly<Record<string, string>> {
     return Object.fromEntries(this.#logged);

@@ -27,6 +27,11 @@ export class OperatorTime {
     return this.#now.ms;
   }
 
+  /** Whether the operator has seen a time that the limit has kept it from reaching. */
+  get isHeldBack(): boolean {
+    return this.#seen.ms > this.#now.ms;
+  }
+
   /** Advances the operator's stream time to a record's timestamp, but not beyond the task's limit on stream time. */
   see(timestamp: number): void {
     if (timestamp <= this.#seen.ms) return;

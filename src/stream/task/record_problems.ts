@@ -8,6 +8,19 @@ export const NULL_KEY = "a record with a null key is dropped by a grouping, a ta
   "filter such records first, or give them a key";
 export const NO_AGGREGATE = "an aggregator returned undefined, which deletes the row; " +
   "return the new aggregate, or null to delete the row without this warning";
+/** How far the times of two topics may be apart without a warning, in milliseconds. Producers and clocks differ. */
+export const TOLERANCE_MS = 1_000;
+
+export const NEWER_GLOBAL_ROW =
+  "a record was joined with a row of a global table that is newer than the record, so the result depends on " +
+  "when the program ran; join with table() to get the row of the record's time";
+export const OVERTAKEN =
+  "a record arrived after newer records of another topic or partition had been processed, so the results " +
+  "may differ from those of a run that finds all input at its start";
+export const SORT_FULL =
+  "records of a repartition topic were processed out of the order of their times, because the buffer that " +
+  "sorts them was full; raise repartition.sort.max.bytes";
+
 const ROUNDED_JSON = 'a JSON integer beyond 2^53 is rounded; use the serde "json-bigint" to keep all digits';
 const ROUNDED_LONG = 'a long beyond 2^53 is rounded; use the serde "bytes" to keep the exact value';
 const NOT_UTF8 =

@@ -7,46 +7,49 @@ import { assert } from "../../core/assert.ts";
 import { UsageError } from "../../core/errors.ts";
 import { toNumber } from "../../core/bytes/long.ts";
 import { AsyncWork } from "./async_work.ts";
+import { Attempts, type Failure, noRecord } from "./attempts.ts";
+import { mayFailPartly } from "../graph/flow.ts";
+import { orderHeader, orderIn } from "./order_header.ts";
 import { GlobalTables } from "./global_tables.ts";
 import { asJson } from "../serdes/key_form.ts";
 import type { Node, Step, TopicName } from "../graph/node.ts";
 import { OperatorTime } from "./operator_time.ts";
-import type { SinkRecord, SourceRecord } from "../records.ts";
-import { type AnySerde, isOfJson, keyInForm } from "../serdes/serde.ts";
+import { heldRecord, ownedRecord, type SinkRecord, type SourceRecord } from "../records.ts";
+import { type AnySerde, isOfJson, keyInForm, missingFor } from "../serdes/serde.ts";
 import type { KeyValueStore } from "../stores/key_value_store.ts";
 import { StateMemory } from "../stores/rows/memory.ts";
 import type { Store, StoreSpec } from "../stores/store.ts";
+import { RegistryOutage } from "../serdes/schemas.ts";
 import { endsTask, TaskError } from "./task_error.ts";
-import type { Mark, TaskParts } from "./task_parts.ts";
+import type { Mark, Origin, TaskParts } from "./task_parts.ts";
 import { TaskState } from "./task_state.ts";
 import { Timers } from "./timers.ts";
 import { internalTopics, readersOf, type Subtopology, topicOf, type Topology } from "../graph/topology.ts";
 
-/**
- * A record that could not be parsed, or that made the program throw. A failure can also come from a wall-clock timer.
- * The topic is then empty, the offset is -1, and the timestamp is the timer's time.
- */
-export interface Failure {
-  readonly topic: string;
-  readonly record: SourceRecord;
-  readonly error: unknown;
-}
+export type { Failure };
 
 /** The interface through which a task sends records and reports problems to the code that runs it. */
 export interface TaskHost {
   /** Sends a record to a sink topic, a repartition topic or a changelog. */
   send(topic: string, record: SinkRecord): void;
-  /** Called when a record fails. If the callback returns, the record is skipped. If it throws, the task ends. */
+  /**
+   * Called when a record has failed, and its changes are undone. If the callback returns, the record is skipped. If it
+   * throws, the task ends.
+   */
   failed(failure: Failure): void;
+  /** Set if {@link failed} always throws. The task then saves the work of being able to undo a record. */
+  readonly endsAtFailure?: boolean;
   /** Called for a record that arrived too late for a window, a join or a versioned table. */
   late?(late: LateRecord): void;
   /** Reports a problem with a record as a warning. The record does not count as failed. */
   warn?(problem: RecordProblem): void;
   /**
-   * Throws if a topic would reject an output record. The error then counts as a failure of the source record that
-   * produced it.
+   * Returns an output record as {@link send} will get it. Throws if its topic would reject it; the error then counts as
+   * a failure of the source record that produced it.
    */
-  check?(topic: string, record: SinkRecord): void;
+  accept?(topic: string, record: SinkRecord): SinkRecord;
+  /** Whether records for `topic` get the order header. Without this function, the task keeps no track of the order. */
+  readonly isOrdered?: ((topic: string) => boolean) | undefined;
   /** How long the host waits for an asynchronous step, in milliseconds. */
   readonly stepTimeoutMs?: number;
   /** Calls `act` after a delay on the real clock. */
@@ -83,15 +86,18 @@ export interface TaskOptions {
   readonly globals?: GlobalTables;
 }
 
+/** The name under which a task commits its place in the order of the input. */
+export const ORDER_MARK = "order";
+
 const NO_HEADERS: SinkRecord["headers"] = [];
 
-const noRecord = (timestamp: number): SourceRecord => ({
-  offset: -1,
-  timestamp,
-  key: null,
-  value: null,
-  headers: NO_HEADERS,
-});
+/** How a task reads one of its topics. */
+interface TaskInput {
+  readonly step: Step;
+  readonly isInternal: boolean;
+  /** The source operator that extracts the time of the records, if there is one. */
+  readonly timed: Node | undefined;
+}
 
 export class Task implements TaskParts {
   readonly partition: number;
@@ -110,11 +116,18 @@ export class Task implements TaskParts {
   /** Whether the current record was reported as late. */
   #isLate = false;
   readonly #steps = new Map<Node, Step>();
-  readonly #inputs = new Map<string, Step>();
+  readonly #inputs = new Map<string, TaskInput>();
   readonly #timers = { stream: new Timers(), wall: new Timers() };
   readonly #globals: GlobalTables;
   readonly work = new AsyncWork();
-  #end: { readonly error: unknown } | null = null;
+  readonly #attempts: Attempts;
+  readonly #preloads: (() => Promise<void> | null | undefined)[] = [];
+  /** The task's place in the order of the input: the largest time of the records that it has read. */
+  readonly #order: Mark;
+  /** The value that `#order` had for the current record. */
+  #orderMs = -1;
+  /** Whether the current record came with an order header. */
+  #hasOrder = false;
 
   constructor(topology: Topology, options: TaskOptions) {
     this.partition = options.partition;
@@ -129,7 +142,11 @@ export class Task implements TaskParts {
       new TaskState(this.subtopology.stores, options.memory ?? new StateMemory(), topology);
     this.#state.onChange = (topic, key, value, timestamp) =>
       this.#host.send(topic, { key, value, timestamp, headers: NO_HEADERS, partition: this.partition });
+    this.#state.wallMs = () => this.wallMs;
     this.#state.marks.takeCommitted(options.marks ?? "");
+    const journal = this.#host.endsAtFailure ? null : this.#state.journal;
+    this.#attempts = new Attempts(journal, (failure) => this.#host.failed(failure));
+    this.#order = this.#host.isOrdered ? this.mark(ORDER_MARK) : { ms: -1 };
     this.#time = this.time("time");
     this.#time.onAdvance = () => this.#timers.stream.run(this.#time.ms);
   }
@@ -147,6 +164,37 @@ export class Task implements TaskParts {
     for (const node of this.subtopology.nodes) if (node.source !== undefined) this.#stepOf(node);
   }
 
+  /** Starts the task, and loads what its steps will need, so that no record has to wait halfway. */
+  async prepare(): Promise<void> {
+    this.start();
+    for (const load of this.#preloads.splice(0)) {
+      // Other errors come again with the first record that needs the schema, and there may never be such a record.
+      await load()?.catch((error) => error instanceof RegistryOutage && Promise.reject(error));
+    }
+  }
+
+  /**
+   * Returns the time by which a record of a source is merged with those of other sources, or a promise if a schema must
+   * be loaded first. Returns -1 for an invalid record, which then fails at once.
+   */
+  timeOf(topic: string, record: SourceRecord): number | Promise<void> {
+    const { timeOf, serdes } = this.#inputOf(topic).timed ?? {};
+    if (timeOf === undefined) {
+      return (this.#internal.has(topic) ? orderIn(record.headers) : null) ?? toNumber(record.timestamp);
+    }
+    try {
+      return missingFor(serdes!, topic, record) ?? timeOf(topic, record);
+    } catch (error) {
+      if (endsTask(error)) throw error;
+      return -1;
+    }
+  }
+
+  /** Whether the program extracts the time of the records of `topic` from their content. */
+  extractsTime(topic: string): boolean {
+    return this.#inputOf(topic).timed !== undefined;
+  }
+
   /**
    * Processes a record of a source. Returns a promise only when the queue of an asynchronous step is full: the next
    * record must wait for the promise.
@@ -155,15 +203,16 @@ export class Task implements TaskParts {
     this.#check();
     this.start();
     this.#isLate = false;
-    const step = this.#inputs.get(topic) ?? this.#inputOf(topic);
+    const { step, isInternal } = this.#inputOf(topic);
     this.source = record;
     this.sourceTopic = topic;
     const timestamp = toNumber(record.timestamp);
-    try {
-      step(record.key, record.value, timestamp, record.headers);
-    } catch (error) {
-      this.#failed(error);
-    }
+    const all = record.headers;
+    const orderMs = isInternal ? orderIn(all) : null;
+    const headers = orderMs === null ? all : all.length === 1 ? NO_HEADERS : all.slice(0, -1);
+    this.#hasOrder = orderMs !== null;
+    this.#reach(orderMs ?? -1);
+    this.#attempts.run(() => step(record.key, record.value, timestamp, headers), this.#blameSource);
     this.#timers.stream.run(this.streamTimeMs);
     return this.work.isFull ? this.work.untilReady(this.#check) : undefined;
   }
@@ -182,8 +231,8 @@ export class Task implements TaskParts {
    */
   raiseTimeLimit(limitMs: number): void {
     if (limitMs <= this.#state.timeLimitMs) return;
-    this.mark("limit").ms = limitMs;
-    this.#catchUp(-1);
+    this.#state.marks.of("limit").ms = limitMs;
+    for (const time of this.#times.values()) if (time.isHeldBack) return this.#catchUp(-1);
   }
 
   /** Advances the stream time of all operators to `timeMs` without a record. Used when the source topics are idle. */
@@ -195,11 +244,7 @@ export class Task implements TaskParts {
   #catchUp(leastMs: number): void {
     this.#withoutRecord();
     for (const time of [...this.#times.values()].reverse()) {
-      try {
-        time.catchUp(leastMs);
-      } catch (error) {
-        this.#failed(error);
-      }
+      this.#attempts.run(() => time.catchUp(leastMs), this.#blameSource);
     }
   }
 
@@ -212,6 +257,7 @@ export class Task implements TaskParts {
     this.start();
     this.source = noRecord(this.wallMs);
     this.sourceTopic = "";
+    this.#reach(-1);
   }
 
   /** Applies a changelog record to a store. Call it in changelog order, before the first {@link process}. */
@@ -222,8 +268,13 @@ export class Task implements TaskParts {
   /** Resolves when all records have been processed: offsets may be committed then. */
   async flush(): Promise<void> {
     this.#check();
-    await this.work.untilIdle(this.#check);
+    await this.settle();
     this.#state.log(this.wallMs);
+  }
+
+  /** Resolves when no record waits in a step. */
+  settle(): Promise<void> {
+    return this.work.untilIdle(this.#check);
   }
 
   /** The saved times that another instance needs to continue this task. They are committed with the task's offsets. */
@@ -237,7 +288,7 @@ export class Task implements TaskParts {
    */
   interrupt(): void {
     if (this.work.isIdle) return;
-    this.#end ??= {
+    this.#attempts.end ??= {
       error: new TaskError(
         `partition ${this.partition}: the task was interrupted, because an asynchronous step did not finish`,
       ),
@@ -247,7 +298,7 @@ export class Task implements TaskParts {
 
   /** Ends the task and returns its stores, still open, so that they can become a standby copy. */
   release(): TaskState {
-    this.#end ??= { error: new Error("the task is closed") };
+    this.#attempts.end ??= { error: new Error("the task is closed") };
     this.work.cancelTimers();
     this.#state.onChange = () => {};
     this.#state.marks.follow();
@@ -274,7 +325,7 @@ export class Task implements TaskParts {
   }
 
   mark(name: string): Mark {
-    return this.#state.marks.of(name);
+    return this.#state.journal.watch(this.#state.marks.of(name));
   }
 
   time(name: string): OperatorTime {
@@ -291,11 +342,14 @@ export class Task implements TaskParts {
       throw new UsageError(`invalid record timestamp ${timestamp}; expected a time in 1970 or later`);
     }
     this.#time.see(timestamp);
+    if (!this.#hasOrder) this.#reach(timestamp);
   }
 
   late(store: string, timeMs: number): void {
-    if (!this.#isLate) this.#host.late?.({ topic: this.sourceTopic, record: this.source, store, timeMs });
+    if (this.#isLate) return;
     this.#isLate = true;
+    const late = { topic: this.sourceTopic, record: this.source, store, timeMs };
+    this.afterwards(() => this.#host.late?.(late));
   }
 
   warn(problem: string): void {
@@ -324,96 +378,96 @@ export class Task implements TaskParts {
   }
 
   schedule(everyMs: number, clock: "stream" | "wall", act: (nowMs: number) => void): () => void {
-    return this.#timers[clock].add(clock === "stream" ? 0 : this.wallMs + everyMs, everyMs, (nowMs) => {
-      try {
-        act(nowMs);
-      } catch (error) {
-        this.#failed(error);
-      }
-    });
+    return this.#timers[clock].add(
+      clock === "stream" ? 0 : this.wallMs + everyMs,
+      everyMs,
+      (nowMs) => this.#attempts.runTimer(() => act(nowMs), nowMs),
+    );
   }
 
-  send(topic: string, record: SinkRecord): void {
-    this.#host.check?.(topic, record);
-    this.#host.send(topic, record);
+  send(topic: string, given: SinkRecord): void {
+    const ordered = this.#host.isOrdered?.(topic)
+      ? { ...given, headers: [...given.headers, orderHeader(this.#orderMs)] }
+      : given;
+    const record = this.#host.accept?.(topic, ordered) ?? ordered;
+    if (!this.#state.journal.isOpen) return this.#host.send(topic, record);
+    const copy = heldRecord(record);
+    this.afterwards(() => this.#host.send(topic, copy));
   }
 
-  resume(topic: string, record: SourceRecord, act: () => void): void {
-    const [formerTopic, former] = [this.sourceTopic, this.source];
+  preload(load: () => Promise<void> | null | undefined): void {
+    this.#preloads.push(load);
+  }
+
+  afterwards(effect: () => void): void {
+    this.#state.journal.afterwards(effect);
+  }
+
+  origin(): Origin {
+    return { topic: this.sourceTopic, source: ownedRecord(this.source), orderMs: this.#orderMs };
+  }
+
+  resume({ topic, source, orderMs }: Origin, act: () => void): void {
+    if (this.#attempts.end !== null) return;
     this.sourceTopic = topic;
-    this.source = record;
+    this.source = source;
+    this.#orderMs = orderMs;
     this.#isLate = false;
     try {
-      if (this.#end === null) act();
-    } catch (error) {
-      this.#note(error);
-    }
-    this.sourceTopic = formerTopic;
-    this.source = former;
-  }
-
-  guarded(step: Step): Step {
-    return (key, value, timestamp, headers) => {
-      try {
-        step(key, value, timestamp, headers);
-      } catch (error) {
-        this.#failed(error);
-      }
-    };
-  }
-
-  #failed(error: unknown): void {
-    // Does not report an error twice. An error that ends the task is rethrown through all upstream steps, and each of
-    // them calls this method.
-    if (this.#end !== null) throw this.#end.error;
-    try {
-      if (endsTask(error)) throw error;
-      this.#host.failed({ topic: this.sourceTopic, record: this.source, error });
-    } catch (end) {
-      this.#end = { error: end };
-      throw end;
-    }
-  }
-
-  /**
-   * Reports a failure to the code that runs this task, and never throws. If the failure ends the task, the next call
-   * into the task throws the error.
-   */
-  #note(error: unknown): void {
-    try {
-      this.#failed(error);
+      this.#attempts.run(act, () => ({ topic, record: source, isPartial: mayFailPartly(this.subtopology) }));
     } catch {
+      // The task has ended. The next call into it throws the error.
       this.work.wake();
     }
   }
 
+  separate(step: Step, options?: { readonly isOfTable: boolean }): Step {
+    return this.#attempts.separate(step, options);
+  }
+
+  guarded(step: Step): Step {
+    return this.#attempts.guarded(step);
+  }
+
+  #reach(orderMs: number): void {
+    if (orderMs > this.#order.ms) this.#order.ms = orderMs;
+    this.#orderMs = this.#order.ms;
+  }
+
+  readonly #blameSource = () => ({ topic: this.sourceTopic, record: this.source });
+
   readonly #check = (): void => {
-    if (this.#end !== null) throw this.#end.error;
+    if (this.#attempts.end !== null) throw this.#attempts.end.error;
   };
 
-  #inputOf(topic: string): Step {
+  #inputOf(topic: string): TaskInput {
+    const known = this.#inputs.get(topic);
+    if (known !== undefined) return known;
     const readers = readersOf(this.#topology, this.subtopology, topic);
     assert(readers.length > 0, `no source of the task reads ${topic}`);
-    const step = this.#all(readers.map((node) => this.#stepOf(node)));
-    this.#inputs.set(topic, step);
-    return step;
+    const input = {
+      step: allOf(readers.map((node) => this.#stepOf(node))),
+      isInternal: this.#internal.has(topic),
+      timed: readers.find(({ timeOf }) => timeOf !== undefined),
+    };
+    this.#inputs.set(topic, input);
+    return input;
   }
 
   #stepOf(node: Node): Step {
     const made = this.#steps.get(node);
     if (made !== undefined) return made;
     const each = node.children.map((child) => this.#stepOf(child));
-    const step = node.make(this, this.#all(each), each);
+    const step = node.make(this, allOf(each), each);
     this.#steps.set(node, step);
     return step;
   }
+}
 
-  /** Combines several steps into one that calls each of them. If one fails, the others still get the record. */
-  #all(steps: readonly Step[]): Step {
-    if (steps.length === 1) return steps[0]!;
-    const guarded = steps.map((step) => this.guarded(step));
-    return (key, value, timestamp, headers) => {
-      for (const step of guarded) step(key, value, timestamp, headers);
-    };
-  }
+/** Combines several steps into one that calls each of them. */
+function allOf(steps: readonly Step[]): Step {
+  if (steps.length === 1) return steps[0]!;
+  return (key, value, timestamp, headers) => {
+    for (const step of steps) step(key, value, timestamp, headers);
+  };
 }

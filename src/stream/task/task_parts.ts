@@ -12,8 +12,15 @@ import type { Store, StoreSpec } from "../stores/store.ts";
  * A timestamp that is committed together with the task's offsets. An instance that takes over the task continues with
  * this value. The initial value is -1.
  */
-export interface Mark {
-  ms: number;
+export type Mark = { ms: number };
+
+/** Where a record that waits in a step came from. */
+export interface Origin {
+  readonly topic: string;
+  /** A copy of the source record. */
+  readonly source: SourceRecord;
+  /** The record's place in the order of the input; see order_header.ts. */
+  readonly orderMs: number;
 }
 
 export interface TaskParts {
@@ -58,11 +65,19 @@ export interface TaskParts {
   schedule(everyMs: number, clock: "stream" | "wall", act: (nowMs: number) => void): () => void;
   send(topic: string, record: SinkRecord): void;
   readonly work: AsyncWork;
+  /** Has the task load something, such as the schema of a sink, before its first record. */
+  preload(load: () => Promise<void> | null | undefined): void;
+  /** Runs `effect` unless the current record fails. */
+  afterwards(effect: () => void): void;
+  /** Returns what {@link resume} needs to continue the current record later. */
+  origin(): Origin;
   /** Runs `act`, which continues the processing of an earlier record. If `act` throws, that record counts as failed. */
-  resume(topic: string, record: SourceRecord, act: () => void): void;
+  resume(origin: Origin, act: () => void): void;
   /**
-   * Wraps a step so that an error is reported as a failed record, and the caller can continue with other records. The
-   * wrapper throws only if the error must end the task.
+   * Wraps a step for results that were held back, such as closed windows. Such a result fails on its own. If it failed
+   * the record that has advanced the time, it would fail every later record, too.
    */
+  separate(step: Step, options?: { readonly isOfTable: boolean }): Step;
+  /** Wraps a step that the user's code calls. An error fails the record, and the user's code cannot catch it. */
   guarded(step: Step): Step;
 }

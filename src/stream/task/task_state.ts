@@ -6,19 +6,23 @@
 import { messageOf, UsageError } from "../../core/errors.ts";
 import type { Database } from "../../platform/database.ts";
 import { KeyForm } from "../serdes/key_form.ts";
+import { Journal } from "./journal.ts";
 import { Marks } from "./marks.ts";
 import type { SourceRecord } from "../records.ts";
 import { bytesOfHeld, type Held } from "../stores/rows/cell.ts";
 import { bytesOfId } from "../stores/rows/key_codec.ts";
 import type { KeyValueStore } from "../stores/key_value_store.ts";
 import type { StateMemory } from "../stores/rows/memory.ts";
-import { Rows } from "../stores/rows/rows.ts";
+import { type LogRow, Rows } from "../stores/rows/rows.ts";
 import type { Store, StoreParts } from "../stores/store.ts";
 import { endsTask } from "./task_error.ts";
 import type { StoreDescription } from "../graph/topology.ts";
 
 /** A callback that writes the change of a row to the changelog `topic`. */
 export type OnChange = (topic: string, key: Uint8Array, value: Uint8Array | null, timestamp: number) => void;
+
+/** Far below the day by which the changelog of a history stays uncompacted for longer than the history. */
+const PROTECTION_INTERVAL_MS = 3_600_000;
 
 type Row = Pick<SourceRecord, "key" | "value" | "timestamp">;
 
@@ -37,10 +41,15 @@ export interface StateSummary {
 }
 
 export class TaskState {
+  readonly journal: Journal = new Journal();
   readonly marks: Marks;
   readonly isTimeHeld: boolean;
   /** Called when a row of a store changes, to write the change to the store's changelog topic. */
   onChange: OnChange = () => {};
+  /** Returns the time of the task's clock. */
+  wallMs: () => number = () => 0;
+  /** For each store with a history, when its changelog last got a record of the present. */
+  readonly #protectedMs = new Map<string, number>();
   readonly #stores = new Map<string, Store>();
   readonly #changelogs: ReadonlyMap<string, string>;
   /** The rows of all stores, by the name of their database table. */
@@ -129,23 +138,38 @@ export class TaskState {
     for (const rows of this.#rows.values()) rows.close();
   }
 
+  /**
+   * Keeps the brokers from compacting the history of a backlog. `min.compaction.lag.ms` goes by the timestamps of the
+   * records, and spares everything from the first recent record on. So old versions follow a record of the present.
+   */
+  #protectHistory(store: string, timestamp: number): void {
+    const nowMs = this.wallMs();
+    if (Math.max(timestamp, this.#protectedMs.get(store) ?? 0) > nowMs - PROTECTION_INTERVAL_MS) return;
+    this.#protectedMs.set(store, nowMs);
+    this.onChange(this.#changelogs.get(store)!, ...this.marks.lastRecordOf(store), nowMs);
+  }
+
   #partsOf(
     { name, changelog: { topic } }: StoreDescription,
     memory: StateMemory,
     { keyForm = new KeyForm(), maxRowBytes }: StateOptions,
   ): StoreParts {
     const maxBytes = maxRowBytes?.(topic) ?? Infinity;
-    const changed: StoreParts["changed"] = (key, value, timestamp) =>
-      this.onChange(topic, key, value, timestamp);
+    const { journal } = this;
     return {
       keyForm,
-      changed,
+      changed: (key, value, timestamp) =>
+        journal.afterwards(() => {
+          this.#protectHistory(name, timestamp);
+          this.onChange(topic, key, value, timestamp);
+        }),
       rows: (keyOf = bytesOfId) => {
-        const rows = new Rows(name, memory, (id, value, timestamp) => changed(keyOf(id), value, timestamp));
+        const log: LogRow = (id, value, timestamp) => this.onChange(topic, keyOf(id), value, timestamp);
+        const rows = new Rows(name, memory, log, journal);
         this.#rows.set(`${this.#rows.size} ${name}`, rows);
         return rows;
       },
-      totals: (first) => this.#totals[name] = first,
+      totals: (first) => this.#totals[name] = journal.watch(first),
       timeLimitMs: () => this.timeLimitMs,
       checkSize(id: string, held: Held | null) {
         const length = held === null || typeof held === "number" ? 0 : held.length;

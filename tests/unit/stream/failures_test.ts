@@ -1,11 +1,11 @@
-/** Code of a program that throws: its record fails, and nothing else is lost. */
+/** Code of a program that throws: its record fails without a trace, and nothing else is lost. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import { stream, table } from "../../../src/stream/index.ts";
+import { encodeUtf8, textOf } from "../../../src/core/bytes/bytes.ts";
+import { store, stream, table, untilWindowCloses } from "../../../src/stream/index.ts";
 import { declared } from "../../../src/stream/graph/program.ts";
 import { topologyOf } from "../../../src/stream/graph/subtopologies.ts";
-import { Task } from "../../../src/stream/task/task.ts";
+import { type Failure, Task } from "../../../src/stream/task/task.ts";
 import { tolerantRun } from "./tolerant_run.ts";
 
 function accept(value: string): string {
@@ -13,36 +13,113 @@ function accept(value: string): string {
   return value;
 }
 
-Deno.test("a pair that a joiner refuses keeps no other pair back", async () => {
+Deno.test("a record whose result is refused is not counted, and is in no other sink", async () => {
+  const run = await tolerantRun(() => {
+    const orders = stream<number>("in");
+    orders.to("copies");
+    orders.groupByKey().reduce((sum, one) => sum + one).toStream()
+      .peek((sum) => void accept(sum === 11 ? "bad" : "")).to("totals");
+  });
+  for (const total of [1, 10, 100]) await run.give("in", "a", total);
+  assert.deepEqual(run.written("totals"), ["a 1", "a 101"]);
+  assert.deepEqual(run.written("copies"), ["a 1", "a 100"]);
+  assert.deepEqual(run.written("app-in-reduce-changelog"), ["a 1", "a 1", "a 101"]);
+  assert.deepEqual(run.reasons(), ["refused"]);
+});
+
+Deno.test("a record of which one part fails has no results, even if the processor catches errors", async () => {
+  const run = await tolerantRun(() => {
+    stream<string[]>("in").process<string, string, { seen: ReturnType<typeof store<string>> }>(
+      ({ stores: { seen }, forward }) => ({ key, value }) => {
+        for (const word of value.filter((word) => seen.get(word) === null)) {
+          seen.put(word, key);
+          try {
+            forward({ key, value: word });
+          } catch {
+            assert.fail("the processor has seen the error");
+          }
+        }
+      },
+      { stores: { seen: store<string>({ history: 10 }) } },
+    ).mapValues(accept).to("out");
+  });
+  await run.give("in", "a", ["one", "bad", "two"]);
+  await run.give("in", "b", ["one", "two"]);
+  assert.deepEqual(run.written("out"), ['b "one"', 'b "two"']);
+  assert.deepEqual(run.written("app-in-process-seen-changelog"), ['one "b"', 'two "b"']);
+  assert.deepEqual(run.reasons(), ["refused"]);
+});
+
+Deno.test("a record that fails does not move the time, so that it closes and expires no window", async () => {
+  const run = await tolerantRun(() => {
+    stream<string>("in").groupByKey().window(10).reduce((all, one) => all + accept(one), "")
+      .toStream((_, { start }) => String(start)).to("out");
+  });
+  for (const [value, time] of [["x", 1], ["bad", 500], ["y", 2]] as const) {
+    await run.give("in", "a", value, time);
+  }
+  assert.deepEqual(run.written("out").map((line) => line.split(" ")[1]), ['"x"', '"xy"']);
+});
+
+Deno.test("a closed window that is refused fails on its own, and not the record that has closed it", async () => {
+  const run = await tolerantRun(() => {
+    stream<string>("in").groupByKey().window(10).reduce((all, one) => all + one, "")
+      .suppress(untilWindowCloses()).toStream((_, { key }) => key).mapValues((all) => accept(all!))
+      .to("out", { key: "text" });
+  });
+  for (
+    const [key, value, time] of [["a", "bad", 1], ["b", "x", 2], ["a", "y", 15], ["a", "z", 25]] as const
+  ) {
+    await run.give("in", key, value, time);
+  }
+  assert.deepEqual(run.written("out"), ['b "x"', 'a "y"']);
+  const [{ topic, record }, ...others] = run.failures as [Failure];
+  assert.deepEqual([topic, others], ["", []]);
+  assert.deepEqual([record.key, record.value].map((bytes) => JSON.parse(textOf(bytes!)!)), [
+    { key: "a", start: 0, end: 10 },
+    "bad",
+  ]);
+});
+
+Deno.test("a record that a joiner refuses is not kept for later partners", async () => {
   const run = await tolerantRun(() => {
     stream<string>("left")
       .leftJoin(stream<string>("right"), (one, other) => `${accept(one)}+${other}`, { within: 5 })
       .to("out");
   });
-  await run.give("left", "a", "bad", 1);
+  await run.give("right", "a", "x", 1);
+  await run.give("left", "a", "bad", 2);
   await run.give("left", "a", "good", 2);
-  await run.give("right", "a", "x", 3);
-  assert.deepEqual(run.written("out"), ['a "good+x"']);
+  await run.give("right", "a", "y", 3);
+  assert.deepEqual(run.written("out"), ['a "good+x"', 'a "good+y"']);
   assert.deepEqual(run.reasons(), ["refused"]);
-
   // The time for a partner ends with a record that has one itself.
   await run.give("left", "b", "bad", 10);
   await run.give("right", "c", "y", 14);
   await run.give("left", "c", "good", 18);
-  assert.deepEqual(run.written("out").slice(1), ['c "good+y"']);
+  assert.deepEqual(run.written("out").slice(2), ['c "good+y"']);
   assert.deepEqual(run.reasons(), ["refused", "refused"]);
 });
 
-Deno.test("a row that the program refuses leaves its group, and the next one of its key counts", async () => {
+Deno.test("a change that the program refuses leaves the row as it was, and the next one counts", async () => {
   const run = await tolerantRun(() => {
-    table<string>("in").groupBy((value) => ["all", accept(value)]).count().to("grouped");
-    table<string>("in").mapValues(accept).groupBy((value) => ["all", value]).count().to("mapped");
+    table<string>("in").mapValues(accept).groupBy((value) => [value, value]).count().to("out", {
+      key: "text",
+    });
   });
   for (const value of ["good", "bad", "better"]) await run.give("in", "a", value);
-  for (const topic of ["grouped", "mapped"]) {
-    assert.deepEqual(run.written(topic), ["all 1", "all 0", "all 1"], topic);
-  }
-  assert.deepEqual(run.reasons(), ["refused", "refused"]);
+  assert.deepEqual(run.written("out"), ["good 1", "good 0", "better 1"]);
+  assert.deepEqual(run.reasons(), ["refused"]);
+});
+
+Deno.test("a record that fails after an asynchronous step says so if earlier steps may have applied it", async () => {
+  const later = (value: unknown) => Promise.resolve(accept(String(value)));
+  const run = await tolerantRun(() => {
+    stream<string>("plain").filter(() => true).mapValuesAsync(later).to("out");
+    stream<string>("kept").toTable().toStream().mapValuesAsync(later).to("out");
+  });
+  for (const topic of ["plain", "kept"]) await run.give(topic, "a", "bad");
+  assert.deepEqual(run.failures.map(({ isPartial }) => isPartial), [false, true]);
 });
 
 Deno.test("a timer that throws is not the failure of a record", async () => {
@@ -67,17 +144,17 @@ Deno.test("asynchronous code is refused where nothing would wait for it", async 
   const later = () => Promise.reject(new Error("nobody hears of it"));
   const untyped = later as () => never;
   const run = await tolerantRun(() => {
-    stream("in").foreach(later);
-    stream("in").process(() => later);
-    stream("in").mapValues(later).filter((value) => value !== null).to("out");
-    stream("in").filter(untyped).to("out");
-    stream("in").filterNot(untyped).to("out");
-    stream("in").split().branch(untyped).to("out");
-    stream("in").map(untyped).to("out");
-    stream("in").flatMapValues(untyped).to("out");
-    stream("in").groupByKey().reduce(untyped, 0).to("out");
+    stream("in0").foreach(later);
+    stream("in1").process(() => later);
+    stream("in2").mapValues(later).filter((value) => value !== null).to("out");
+    stream("in3").filter(untyped).to("out");
+    stream("in4").filterNot(untyped).to("out");
+    stream("in5").split().branch(untyped).to("out");
+    stream("in6").map(untyped).to("out");
+    stream("in7").flatMapValues(untyped).to("out");
+    stream("in8").groupByKey().reduce(untyped, 0).to("out");
   });
-  await run.give("in", "a", "x");
+  for (let index = 0; index < 9; index++) await run.give(`in${index}`, "a", "x");
   assert.deepEqual(run.written("out"), []);
   assert.deepEqual(run.reasons().map((reason) => /^(.*) is a promise, .*mapValuesAsync/.exec(reason)?.[1]), [
     "the result of peek or foreach",

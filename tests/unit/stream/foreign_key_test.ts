@@ -36,12 +36,26 @@ Deno.test("an answer that comes after its row names another one is dropped", asy
   assert.deepEqual(run.written("out").slice(2), ['a "Ann"', 'a "Ann"']);
 });
 
-Deno.test("a row for which the program throws has no result any more, until it changes", async () => {
+Deno.test("a change for which the program throws leaves the result as it was", async () => {
   const run = await tolerantRun(() => named().to("out"));
   await run.give("customers", "1", "Ann");
   for (const customer of ["1", "bad", "1"]) await run.give("orders", "a", { customer });
-  assert.deepEqual(run.written("out"), ['a "Ann"', "a null", 'a "Ann"']);
+  assert.deepEqual(run.written("out"), ['a "Ann"', 'a "Ann"']);
   assert.deepEqual(run.reasons(), ["refused"]);
+});
+
+Deno.test("a response that removes a result counts although the row has changed again", async () => {
+  for (const [customer, last] of [["3", "a null"], ["2", 'a "Ben"']]) {
+    const run = await tolerantRun(() => named().to("out"));
+    await run.give("customers", "1", "Ann");
+    await run.give("customers", "2", "Ben");
+    for (const customer of ["1", "nobody"]) await run.give("orders", "a", { customer });
+    const removal = run.records.findLast(({ topic }) => topic.endsWith("-response-repartition"))!;
+    await run.give("orders", "a", { customer });
+    const count = run.written("out").length;
+    await run.again(removal);
+    assert.deepEqual([run.written("out")[count], run.written("out").at(-1)], ["a null", last]);
+  }
 });
 
 Deno.test("subscriptions have the partitions of the other table, and answers those of the first", async () => {

@@ -11,16 +11,15 @@ const untyped = (value: unknown) => value as any;
 Deno.test("an object with a key and a value, as in Kafka Streams, is not taken for a pair", async () => {
   const pair = untyped((value: unknown, key: unknown) => ({ key, value }));
   const run = await tolerantRun(() => {
-    stream("in").map(pair).to("out");
-    stream("in").flatMap(untyped(() => [{ key: "a", value: 1 }])).to("out");
-    stream("in").mapAsync(untyped(() => Promise.resolve({ key: "a", value: 1 }))).to("out");
-    table("in").groupBy(pair).count().to("out");
+    stream("map").map(pair).to("out");
+    stream("flatMap").flatMap(untyped(() => [{ key: "a", value: 1 }])).to("out");
+    stream("mapAsync").mapAsync(untyped(() => Promise.resolve({ key: "a", value: 1 }))).to("out");
+    table("groupBy").groupBy(pair).count().to("out");
   });
-  await run.give("in", "a", 1);
+  const operators = ["map", "flatMap", "groupBy", "mapAsync"];
+  for (const operator of operators) await run.give(operator, "a", 1);
   assert.deepEqual(run.written("out"), []);
-  const refusals = ["map", "flatMap", "groupBy", "mapAsync"].map((operator) =>
-    `${operator}: the function must return a pair [key, value]`
-  );
+  const refusals = operators.map((operator) => `${operator}: the function must return a pair [key, value]`);
   assert.deepEqual(run.reasons().sort(), refusals.sort());
 });
 

@@ -27,7 +27,9 @@ interface WindowAggregate<K, A> {
 
 /** Returns how long after its end a window still accepts late records, in milliseconds. */
 function closesAfter(windows: Windows): number {
-  return windows.kind === "session" ? windows.gapMs + windows.graceMs : windows.graceMs;
+  if (windows.kind === "session") return windows.gapMs + windows.graceMs;
+  // A sliding window includes its end.
+  return windows.kind === "sliding" ? windows.graceMs + 1 : windows.graceMs;
 }
 
 function retentionOf(windows: Windows): number {

@@ -49,7 +49,8 @@ export function joinByForeignKey(
     kind,
     make: subscribing(join, { foreignKeySerde, valueSerde }),
   });
-  program.add([subscriptions], { sink: asked, make: writing(asked, askedSerdes) });
+  const subscribe = writing(asked, askedSerdes);
+  program.add([subscriptions], { sink: asked, make: subscribe });
   const answers = [
     program.add([program.add([], { source: asked, make: reading(askedSerdes) })], {
       kind,
@@ -68,7 +69,7 @@ export function joinByForeignKey(
   const node = program.add([source], {
     kind,
     stores: [...ofLeft.stores],
-    make: joiningAnswers(ofLeft, join, valueSerde),
+    make: joiningAnswers(ofLeft, join, { valueSerde, subscribe }),
   });
   return tableOf(
     {

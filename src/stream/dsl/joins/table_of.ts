@@ -156,7 +156,8 @@ export function joinTable(
   const node = program.add([placed.node], {
     kind: isLeft ? "leftJoin" : "join",
     stores: [...view.stores],
-    make: joiningRows(view, { join: how.at(-1)!, isLeft, keyOf }),
+    ...!isGlobal && { looksUp: true },
+    make: joiningRows(view, { join: how.at(-1)!, isLeft, isGlobal, keyOf }),
   });
   return {
     ...placed,

@@ -12,8 +12,9 @@ export class RecordFailure extends Error {
   override readonly name = "RecordFailure";
 
   constructor({ topic, record, error }: Failure, partition: number) {
+    const what = (record.key ?? record.value) === null ? "a timer" : "a delayed result";
     const place = topic === ""
-      ? `a timer of partition ${partition}`
+      ? `${what} of partition ${partition}`
       : `${topic}-${partition} at offset ${record.offset}`;
     super(`${place}: ${messageOf(error)}`, { cause: error });
   }
@@ -57,7 +58,7 @@ const MAX_TEXT_LENGTH = 8_192;
  * The header `omitted` says which parts of the original record were dropped.
  */
 export function deadLetter(
-  { topic, record, error }: Failure,
+  { topic, record, error, isPartial }: Failure,
   partition: number,
   fits: (record: SinkRecord) => boolean,
 ): SinkRecord {
@@ -68,6 +69,7 @@ export function deadLetter(
     topic,
     partition: String(partition),
     offset: String(record.offset),
+    ...isPartial && { partial: "steps before the asynchronous one may already have applied this record" },
   };
   const letter = (texts: Record<string, string>, { key, value, headers }: Omit<SinkRecord, "timestamp">) => ({
     key,

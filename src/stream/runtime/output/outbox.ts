@@ -25,17 +25,14 @@ export class Outbox {
     this.#writer = writer;
   }
 
-  /**
-   * Sends a record. The caller may reuse the record's bytes after the call.
-   *
-   * A custom partitioner runs during this call if the topic's metadata is already known. An error from the partitioner
-   * is then thrown to the caller.
-   */
-  send(topic: string, given: SinkRecord): void {
-    const isKnown = given.partitioner !== undefined && this.#cluster.known(topic) !== undefined;
-    const record = isKnown
-      ? { ...given, partition: this.#placed(topic, given).partition, partitioner: undefined }
-      : given;
+  /** Runs the record's custom partitioner if the topic's metadata is already known, so that its errors come now. */
+  withPartition(topic: string, record: SinkRecord): SinkRecord {
+    if (record.partitioner === undefined || this.#cluster.known(topic) === undefined) return record;
+    return { ...record, partition: this.#placed(topic, record).partition, partitioner: undefined };
+  }
+
+  /** Sends a record. The caller may reuse the record's bytes after the call. */
+  send(topic: string, record: SinkRecord): void {
     this.isUsed = true;
     if (this.#sending === null && this.#isReadyFor(topic, record)) {
       // The writer's `send` returns a promise only if the writer is not ready. It is ready here, so there is nothing to

@@ -1,13 +1,14 @@
 /** Creates the internal topics of an application: repartition topics and changelogs. */
 
-import { topicConfigValues } from "../../../client/admin/configs.ts";
+import { ErrorCode, errorInfo } from "../../../protocol/error_codes.ts";
+import { alterConfigs, ResourceType, topicConfigValues } from "../../../client/admin/configs.ts";
 import { createMissingTopics, type NewTopic } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { type Changelog, internalTopics, topicsRead, type Topology } from "../../graph/topology.ts";
 import { countPartitions, type PartitionCounts, taskCount } from "./partition_counts.ts";
 
-/** Extra changelog retention for windowed and versioned stores, to allow for clock differences. */
+/** How much longer than its history the changelog of a versioned store stays uncompacted, because clocks differ. */
 const EXTRA_RETENTION_MS = 86_400_000;
 
 /** The default of `max.message.bytes`. */
@@ -26,19 +27,37 @@ const repartitionConfigs: Configs = [
   ["message.timestamp.type", "CreateTime"],
 ];
 
-function changelogConfigs({ retentionMs, historyMs }: Changelog): Configs {
-  const common: Configs = [
+function changelogConfigs({ historyMs }: Changelog): Configs {
+  return [
+    ["cleanup.policy", "compact"],
     ["message.timestamp.type", "CreateTime"],
     ...historyMs === undefined
       ? []
       : [["min.compaction.lag.ms", String(historyMs + EXTRA_RETENTION_MS)] as const],
   ];
-  if (retentionMs === null) return [["cleanup.policy", "compact"], ...common];
-  return [
-    ["cleanup.policy", "compact,delete"],
-    ["retention.ms", String(retentionMs + EXTRA_RETENTION_MS)],
-    ...common,
-  ];
+}
+
+/**
+ * Turns off the retention that earlier releases of Sluice gave the changelogs of windows and joins. It goes by the
+ * timestamps of the records, so it deleted the open windows of a backlog. A retention that the user has set stays.
+ */
+export async function endRetention(cluster: Cluster, { subtopologies }: Topology): Promise<void> {
+  const timed = subtopologies.flatMap(({ stores }) => stores).map(({ changelog }) => changelog)
+    .filter(({ retentionMs }) => retentionMs !== null);
+  const retentions = await topicConfigValues(cluster, timed.map(({ topic }) => topic), "retention.ms");
+  for (const { topic: name, retentionMs } of timed) {
+    if (retentions.get(name) !== String(retentionMs! + EXTRA_RETENTION_MS)) continue;
+    const changes = [{ name: "cleanup.policy", value: "compact" }, { name: "retention.ms", value: null }];
+    const { errorCode, errorMessage } = await alterConfigs(
+      cluster,
+      { type: ResourceType.TOPIC, name },
+      changes,
+    );
+    if (errorCode === ErrorCode.NONE) continue;
+    cluster.options.logger.warn(`retention may delete open windows from changelog "${name}"`, {
+      reason: `cannot set cleanup.policy=compact: ${errorMessage ?? errorInfo(errorCode).name}`,
+    });
+  }
 }
 
 /**

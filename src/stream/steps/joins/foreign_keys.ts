@@ -16,7 +16,7 @@ import type { Answer, Subscription } from "../../stores/subscription_serdes.ts";
 import type { SubscriptionStore } from "../../stores/subscription_store.ts";
 import { isSameKey } from "../aggregates.ts";
 import type { Joiner } from "./stream_joins.ts";
-import { madeBefore, passMade } from "../tables.ts";
+import { madeBefore } from "../tables.ts";
 
 export interface ForeignKeyJoin {
   readonly foreignKeyOf: (value: unknown, key: unknown) => unknown;
@@ -38,20 +38,24 @@ const hashOf = (value: unknown, serde: AnySerde) => value === null ? "" : murmur
 export const subscribing =
   ({ foreignKeyOf, isLeft }: ForeignKeyJoin, { foreignKeySerde, valueSerde }: SubscribingSerdes): MakeStep =>
   (task, next) => {
-    const each = task.guarded(next);
     const named = (value: unknown, key: unknown) => value === null ? null : foreignKeyOf(value, key) ?? null;
     return changeStep((key, change, timestamp, headers) => {
       if (change.isLate || (change.next === null && change.previous === null)) return;
-      const subscriber = { key, partition: task.partition, hash: hashOf(change.next, valueSerde) };
+      const hash = hashOf(change.next, valueSerde);
+      // The end of a subscription has the hash of a deleted row, because the row may be deleted before the response.
       const send = (foreignKey: unknown, how: Pick<Subscription, "isMade" | "needsAnswer">) =>
-        each(foreignKey, { ...subscriber, ...how }, timestamp, headers);
+        next(
+          foreignKey,
+          { key, partition: task.partition, hash: how.isMade ? hash : "", ...how },
+          timestamp,
+          headers,
+        );
       const previous = madeBefore(() => named(change.previous, key));
-      passMade(() => named(change.next, key), (now) => {
-        const isGone = previous !== null && (now === null || !isSameKey(previous, now, foreignKeySerde));
-        const isMade = now !== null || isLeft;
-        if (isGone) send(previous, { isMade: false, needsAnswer: !isMade });
-        if (isMade) send(now, { isMade, needsAnswer: isGone || isLeft });
-      });
+      const now = named(change.next, key);
+      const isGone = previous !== null && (now === null || !isSameKey(previous, now, foreignKeySerde));
+      const isMade = now !== null || isLeft;
+      if (isGone) send(previous, { isMade: false, needsAnswer: !isMade });
+      if (isMade) send(now, { isMade, needsAnswer: isGone || isLeft });
     });
   };
 
@@ -74,32 +78,44 @@ export const answeringSubscriptions =
 /** When a row of the right table changes, sends its new value to each left row whose foreign key refers to it. */
 export const answeringChanges = (store: SubscriptionStoreSpec): MakeStep => (task, next) => {
   const subscriptions = task.store(store);
-  const each = task.guarded(next);
+
   return changeStep((foreignKey, change, timestamp, headers) => {
     if (foreignKey === null || change.isLate) return;
     for (const [key, subscriber] of subscriptions.of(foreignKey)) {
-      each(key, { ...subscriber, value: change.next }, timestamp, headers);
+      next(key, { ...subscriber, value: change.next }, timestamp, headers);
     }
   });
 };
 
+interface AnswerOptions {
+  readonly valueSerde: AnySerde;
+  /** The step that writes a subscription to its topic. */
+  readonly subscribe: MakeStep;
+}
+
 /**
- * Joins each subscription response with its left row. Drops the response if the left row has changed since it
- * subscribed.
+ * Joins each subscription response with its left row.
+ *
+ * A stale response is dropped, except one that removes the result of an inner join. No other response may ever do that,
+ * because the newer subscription is answered only if its row exists. If that row does exist, its response may have come
+ * first, so the left row subscribes again.
  */
 export const joiningAnswers =
-  (view: View, { join, isLeft }: ForeignKeyJoin, valueSerde: AnySerde): MakeStep => (task, next) => {
+  (view: View, { join, isLeft, foreignKeyOf }: ForeignKeyJoin, options: AnswerOptions): MakeStep =>
+  (task, next) => {
     const look = view.open(task);
+    const subscribe = options.subscribe(task, next, []);
     return (key, answer, timestamp, headers) => {
-      const { hash, value } = answer as Answer;
-      const row = look(key);
-      if (hashOf(row === null ? null : row.value, valueSerde) !== hash) return;
-      passMade(
-        () =>
-          row === null || (value === null && !isLeft)
-            ? null
-            : settled(join(row.value, value, key), "join") ?? null,
-        (made) => next(key, made, timestamp, headers),
-      );
+      const { hash: askedHash, value } = answer as Answer;
+      const row = look(key)?.value ?? null;
+      const hash = hashOf(row, options.valueSerde);
+      const isRemoval = value === null && !isLeft;
+      if (hash !== askedHash && (!isRemoval || row === null)) return;
+      const joined = row === null || isRemoval ? null : settled(join(row, value, key), "join");
+      next(key, joined ?? null, timestamp, headers);
+      const foreignKey = hash === askedHash ? null : foreignKeyOf(row, key) ?? null;
+      if (foreignKey === null) return;
+      const again: Subscription = { key, partition: task.partition, hash, isMade: true, needsAnswer: false };
+      subscribe(foreignKey, again, timestamp, headers);
     };
   };

@@ -115,15 +115,14 @@ export const joiningStreams = (join: StreamJoin, side: JoinSide): MakeStep => (t
   const ownUnmatched = side.unmatched && task.store(side.unmatched);
   const othersUnmatched = other.unmatched && task.store(other.unmatched);
   const observed = task.time(`${join.left.store.name}.time`);
-  // Handles errors separately for each pair of records. If the joiner throws for one pair, the other pairs are still
-  // joined.
-  const each = task.guarded((key, pair, timestamp, headers) => {
+  const each: Step = (key, pair, timestamp, headers) => {
     const [left, right] = pair as ReturnType<typeof pairOf>;
     next(key, settled(join.join(left, right, key), "join") ?? null, timestamp, headers);
-  });
+  };
+  const alone = task.separate(each);
   const due = task.mark(`${join.left.store.name}.due`);
-  const release = releasing(join, task, each);
-  if (side.isLeft) observed.onAdvance = () => releaseAll(join, task, { nowMs: observed.ms, next: each });
+  const release = releasing(join, task, alone);
+  if (side.isLeft) observed.onAdvance = () => releaseAll(join, task, { nowMs: observed.ms, next: alone });
 
   return (key, value, timestamp, headers) => {
     observed.see(timestamp);

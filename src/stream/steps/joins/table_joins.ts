@@ -2,27 +2,29 @@
 
 import { changeStep, type View } from "../../dsl/parts.ts";
 import type { MakeStep } from "../../graph/node.ts";
-import { NULL_KEY } from "../../task/record_problems.ts";
+import { NEWER_GLOBAL_ROW, NULL_KEY, TOLERANCE_MS } from "../../task/record_problems.ts";
 import { settled } from "../../promises.ts";
 import type { Timed } from "../../stores/rows/cell.ts";
 import type { Joiner } from "./stream_joins.ts";
-import { madeBefore, passMade, type TableState } from "../tables.ts";
+import { madeBefore, type TableState } from "../tables.ts";
 
 export interface StreamTableJoin {
   readonly join: Joiner;
   /** Whether records without a matching row are passed on, too. */
   readonly isLeft: boolean;
+  readonly isGlobal: boolean;
   /** Returns the key of the table row to look up for a record. */
   readonly keyOf: (value: unknown, key: unknown) => unknown;
 }
 
 export const joiningRows =
-  (view: View, { join, isLeft, keyOf }: StreamTableJoin): MakeStep => (task, next) => {
+  (view: View, { join, isLeft, isGlobal, keyOf }: StreamTableJoin): MakeStep => (task, next) => {
     const look = view.open(task);
     return (key, value, timestamp, headers) => {
       if (value === null) return;
       const rowKey = keyOf(value, key) ?? null;
       const row = rowKey === null ? null : look(rowKey, timestamp);
+      if (isGlobal && row !== null && row.timestamp > timestamp + TOLERANCE_MS) task.warn(NEWER_GLOBAL_ROW);
       if (row !== null) next(key, settled(join(value, row.value, key), "join") ?? null, timestamp, headers);
       else if (isLeft) next(key, settled(join(value, null, key), "leftJoin") ?? null, timestamp, headers);
       else if (key === null && rowKey === null) task.warn(NULL_KEY);
@@ -89,10 +91,7 @@ export const joiningTables =
       };
       const previous = state.sendsPrevious ? madeBefore(() => valueOf(change.previous)) : null;
       const latest = Math.max(timestamp, partner?.timestamp ?? -1);
-      passMade(
-        () => valueOf(change.next),
-        (value) => next(key, { next: value, previous }, latest, headers),
-      );
+      next(key, { next: valueOf(change.next), previous }, latest, headers);
     });
   };
 

@@ -40,8 +40,7 @@ interface OpenWindows {
   readonly observed: OperatorTime;
   /** Reports the current record as late. */
   readonly late: () => void;
-  /** Passes a result downstream. If a downstream step fails, the remaining results are still passed on. */
-  readonly each: Step;
+
   /** Emits the final result of each window that ends before `beforeMs` and has not been emitted yet. */
   readonly close: (beforeMs: number, headers: readonly Header[]) => void;
 }
@@ -56,14 +55,13 @@ export function openWindows(
   { spanMs, windowOf, isTimedByEnd, next }: WindowForm & { readonly next: Step },
 ): OpenWindows {
   const rows = task.store(store);
-  const each = task.guarded(next);
+  const each = task.separate(next, { isOfTable: true });
   const suffix = member === 0 ? "" : member;
   const observed = task.time(`${store.name}.time${suffix}`);
   const closed = task.mark(`${store.name}.closed${suffix}`);
   return {
     rows,
     observed,
-    each,
     late: () => task.late(store.name, observed.ms),
     close(beforeMs, headers) {
       const last = beforeMs - 1 - spanMs;

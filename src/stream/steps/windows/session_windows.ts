@@ -19,7 +19,7 @@ export const aggregatingSessions = (
   aggregation: SessionAggregation,
 ): MakeStep =>
 (task, next) => {
-  const { rows, observed, each, close, late } = openWindows(task, state, {
+  const { rows, observed, close, late } = openWindows(task, state, {
     spanMs: 0,
     windowOf: (key, { time, second }) => ({ key, start: second, end: time }),
     isTimedByEnd: true,
@@ -52,12 +52,12 @@ export const aggregatingSessions = (
         rows.put(key, { time: session.time, second: session.second, value: null, timestamp });
         if (onClose) continue;
         const change = { next: null, previous: state.sendsPrevious ? session.value : null };
-        each({ key, start: session.second, end: session.time }, change, session.time, headers);
+        next({ key, start: session.second, end: session.time }, change, session.time, headers);
       }
       aggregate = added(aggregate, value, key);
       const previous = state.sendsPrevious ? rows.get(key, end, start)?.value ?? null : null;
       rows.put(key, { time: end, second: start, value: aggregate, timestamp });
-      if (!onClose) each({ key, start, end }, { next: aggregate, previous }, end, headers);
+      if (!onClose) next({ key, start, end }, { next: aggregate, previous }, end, headers);
     } else late();
   };
 };

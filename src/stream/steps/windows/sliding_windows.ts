@@ -86,7 +86,7 @@ export const aggregatingSlidingWindows = (
   aggregation: Aggregation,
 ): MakeStep =>
 (task, next) => {
-  const { rows, observed, each, close, late } = openWindows(task, state, {
+  const { rows, observed, close, late } = openWindows(task, state, {
     spanMs: differenceMs,
     windowOf: (key, { time }) => ({ key, start: time, end: time + differenceMs }),
     isTimedByEnd: false,
@@ -100,7 +100,7 @@ export const aggregatingSlidingWindows = (
       const previous = state.sendsPrevious ? rows.get(key, start)?.value ?? null : null;
       rows.put(key, { time: start, value, timestamp });
       if (onClose) return;
-      each({ key, start, end: start + differenceMs }, { next: value, previous }, timestamp, headers);
+      next({ key, start, end: start + differenceMs }, { next: value, previous }, timestamp, headers);
     },
     add(record, start, former) {
       if (start + differenceMs < observed.ms - graceMs) return;

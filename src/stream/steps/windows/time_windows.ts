@@ -12,7 +12,7 @@ export const aggregatingWindows = (
   aggregation: Aggregation,
 ): MakeStep =>
 (task, next) => {
-  const { rows, observed, each, close, late } = openWindows(task, state, {
+  const { rows, observed, close, late } = openWindows(task, state, {
     spanMs: sizeMs - 1,
     windowOf: (key, { time }) => ({ key, start: time, end: time + sizeMs }),
     isTimedByEnd: false,
@@ -37,7 +37,7 @@ export const aggregatingWindows = (
       rows.put(key, { time: start, value: aggregate, timestamp });
       if (onClose) continue;
       const change = { next: aggregate, previous: state.sendsPrevious ? previous : null };
-      each({ key, start, end: start + sizeMs }, change, timestamp, headers);
+      next({ key, start, end: start + sizeMs }, change, timestamp, headers);
     }
     if (onClose) close(closedMs, headers);
   };

@@ -5,6 +5,7 @@
 
 import type { Table } from "../../../platform/database.ts";
 import { roomFor } from "../../serdes/small_bytes.ts";
+import type { Journal } from "../../task/journal.ts";
 import { bytesOfHeld, type Cell, type Held, heldBytes } from "./cell.ts";
 import { bytesOfId, idOfBytes } from "./key_codec.ts";
 import type { StateMemory } from "./memory.ts";
@@ -71,6 +72,7 @@ export class Rows {
   readonly #store: string;
   readonly #memory: StateMemory;
   readonly #logRow: LogRow;
+  readonly #journal: Journal | null;
   #table: Table | null = null;
   #entries = new Map<string, Entry>();
   /** Whether all rows are in memory. */
@@ -94,7 +96,8 @@ export class Rows {
   #owner: number | null = null;
   usedBytes = 0;
 
-  constructor(store: string, memory: StateMemory, logRow: LogRow) {
+  constructor(store: string, memory: StateMemory, logRow: LogRow, journal: Journal | null = null) {
+    this.#journal = journal;
     this.#store = store;
     this.#memory = memory;
     this.#logRow = logRow;
@@ -135,6 +138,7 @@ export class Rows {
    * changelog.
    */
   put(id: string, held: Held | null, timestamp: number): void {
+    if (this.#journal?.isOpen) this.#noteUndo(id, "put");
     const entry = this.#change(id, held, timestamp);
     if (!entry.isUnlogged) this.#unlogged.push(entry);
     entry.isUnlogged = held !== null || entry.wasLogged || !entry.isUnlogged;
@@ -144,6 +148,7 @@ export class Rows {
 
   /** Sets a row without writing the change to the changelog. */
   set(id: string, held: Held | null, timestamp: number): void {
+    if (this.#journal?.isOpen) this.#noteUndo(id, "set");
     const former = this.#entries.get(id);
     if (former?.isUnlogged) this.#log(former);
     const entry = this.#change(id, held, timestamp);
@@ -218,6 +223,11 @@ export class Rows {
     this.#unlogged = [];
     this.#unsaved = [];
     this.#memory.caches.delete(this);
+  }
+
+  #noteUndo(id: string, how: "put" | "set"): void {
+    const { held = null, timestamp = 0 } = this.get(id) ?? {};
+    this.#journal!.onUndo(() => this[how](id, held, timestamp));
   }
 
   /** Whether an uncached row is known to be absent from the disk too. If so, the disk look-up can be skipped. */

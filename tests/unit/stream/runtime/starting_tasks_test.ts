@@ -9,6 +9,7 @@ import { FetchedRecords } from "../../../../src/client/consumer/fetched.ts";
 import { GlobalTables } from "../../../../src/stream/task/global_tables.ts";
 import { stream } from "../../../../src/stream/index.ts";
 import { declared } from "../../../../src/stream/graph/program.ts";
+import { OrderPlan } from "../../../../src/stream/runtime/order/plan.ts";
 import { Input } from "../../../../src/stream/runtime/input.ts";
 import { LateRecords } from "../../../../src/stream/runtime/late_records.ts";
 import { ProblemCounts } from "../../../../src/stream/runtime/problem_counts.ts";
@@ -55,6 +56,8 @@ async function withTasks(
     problems: new ProblemCounts(cluster.options.logger),
     stepTimeoutMs: Infinity,
     standbys: null,
+    plan: new OrderPlan(topology),
+    writesOrder: () => true,
     onError: (error) => errors.push(error),
   });
   try {
@@ -112,7 +115,7 @@ Deno.test("a task that loses one of its topics does not leave the records of the
 
 Deno.test("a topic that was created again is not waited for up to its former end", () => {
   const place = { topic: "in", partition: 0 };
-  const input = new Input(place, 1000, 1000);
+  const input = new Input(place, 1000);
   const builder = new BatchBuilder({ baseOffset: 0 });
   builder.append({ timestamp: 1000, key: null, value: encodeUtf8("1") });
   const records = builder.build();
@@ -121,5 +124,5 @@ Deno.test("a topic that was created again is not waited for up to its former end
   );
   input.advance();
   assert.equal(input.offset, 1);
-  assert.ok(!input.isBehind);
+  assert.equal(input.endOffset, 1);
 });

@@ -125,7 +125,7 @@ Deno.test("values are read with the schema that they name, and written with that
     ["a", 'bills-value {"customer":"ann","total":"14"}'],
   ]);
   assert.deepEqual(run.read("letters").map(([, value]) => value).join(""), "annann");
-  assert.deepEqual(registry.asked, [1, "bills-value"]);
+  assert.deepEqual(registry.asked, ["bills-value", 1]);
 });
 
 Deno.test("a header may name the schema, and goes with the bytes that it describes only", async () => {
@@ -191,8 +191,6 @@ Deno.test("records fail with the reason when a schema is missing or does not fit
     run.reasons.sort(),
     [
       noSubject,
-      noSubject,
-      "Cannot read properties of null (reading 'customer')",
       "Cannot read properties of null (reading 'total')",
       "the registry has no schema 9, which the value refers to",
       'the value does not match the schema of "out-value": the value is {"customer":"x","total":1}, ' +

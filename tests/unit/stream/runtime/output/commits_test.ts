@@ -7,6 +7,7 @@ import { ErrorCode } from "../../../../../src/protocol/error_codes.ts";
 import { stream } from "../../../../../src/stream/index.ts";
 import { declared } from "../../../../../src/stream/graph/program.ts";
 import { Commits } from "../../../../../src/stream/runtime/output/commits.ts";
+import { OrderPlan } from "../../../../../src/stream/runtime/order/plan.ts";
 import { Input } from "../../../../../src/stream/runtime/input.ts";
 import { LocalState } from "../../../../../src/stream/runtime/state/local_state.ts";
 import { defaultStreamOptions } from "../../../../../src/stream/runtime/options.ts";
@@ -63,7 +64,8 @@ Deno.test("what only timers have sent is committed with offsets, so that the gro
       task: new Task(topology, { subtopology, partition: 3, host, wallMs: 0 }),
       local,
       fill: new TableFill(cluster, local.state, { stores: [], inputs: [] }),
-      inputs: [new Input({ topic: "in", partition: 3 }, 5, 5)],
+      inputs: [new Input({ topic: "in", partition: 3 }, 5)],
+      plan: new OrderPlan(topology),
       clock,
       busy: () => null,
     });

@@ -1,0 +1,85 @@
+/** Follows records through a topology: from operator to operator, and through the topics that the program writes. */
+
+import type { Node } from "./node.ts";
+import { readersOf, type Subtopology, topicOf, type Topology } from "./topology.ts";
+
+/** Returns `first` and everything that `nextOf` leads to from there. */
+export function reachable<T>(first: Iterable<T>, nextOf: (one: T) => Iterable<T>): Set<T> {
+  const found = new Set(first);
+  for (const one of found) for (const next of nextOf(one)) found.add(next);
+  return found;
+}
+
+/** Returns `nodes` and the operators after them in their subtopology. */
+export const nodesFrom = (nodes: Iterable<Node>): Node[] => [...reachable(nodes, (node) => node.children)];
+
+/**
+ * Whether a record can have changed a store or have other results by the time that it fails after a wait. Other records
+ * are processed during the wait, so these cannot be undone.
+ */
+export function mayFailPartly({ nodes }: Subtopology): boolean {
+  return nodes.some((node) => {
+    const leavesTraces = node.children.length > 1 || node.kind?.startsWith("flatMap") || node.hasTimers ||
+      (node.stores.length > 0 && !node.looksUp);
+    return leavesTraces && nodesFrom(node.children).some(({ waits }) => waits);
+  });
+}
+
+export class Flow {
+  readonly #topology: Topology;
+  /** All topics that tasks read. */
+  readonly #topics: readonly string[];
+
+  constructor(topology: Topology) {
+    this.#topology = topology;
+    this.#topics = topology.subtopologies.flatMap(({ sources }) => sources);
+  }
+
+  /** The subtopology that reads `topic`. */
+  readerOf(topic: string): Subtopology {
+    return this.#topology.subtopologies.find(({ sources }) => sources.includes(topic))!;
+  }
+
+  /** The operators that the records of `topic` pass in the subtopology that reads it. */
+  nodesOf(topic: string): Node[] {
+    return nodesFrom(readersOf(this.#topology, this.readerOf(topic), topic));
+  }
+
+  /** The topics that tasks read, and to which records of `topic` are written next. */
+  after(topic: string): string[] {
+    const { applicationId } = this.#topology;
+    const written = this.nodesOf(topic).flatMap(({ sink }) => sink ? topicOf(applicationId, sink) : []);
+    return this.#topics.filter((one) => written.includes(one));
+  }
+
+  /** The topics whose records are written to `topic` next. */
+  before(topic: string): string[] {
+    return this.#topics.filter((one) => this.after(one).includes(topic));
+  }
+
+  /** `topic` and all topics that its records can reach. */
+  descendantsOf(topic: string): string[] {
+    return [...reachable([topic], (one) => this.after(one))];
+  }
+
+  /** The topics whose records can reach `topic`. */
+  ancestorsOf(topic: string): string[] {
+    return [...reachable(this.before(topic), (one) => this.before(one))];
+  }
+
+  /** The largest number of topics that a record passes before it reaches `topic`, without passing one twice. */
+  depthOf(topic: string, passed: readonly string[] = []): number {
+    const path = [...passed, topic];
+    const earlier = this.before(topic).filter((one) => !path.includes(one));
+    return Math.max(0, ...earlier.map((one) => 1 + this.depthOf(one, path)));
+  }
+
+  /** Whether the tasks that write `topic` depend on the tasks that read it, as in a foreign-key join. */
+  isInLoop(topic: string): boolean {
+    const later = reachable(
+      [this.readerOf(topic)],
+      ({ sources }) => sources.flatMap((one) => this.after(one)).map((one) => this.readerOf(one)),
+    );
+    return this.before(topic).some((one) => later.has(this.readerOf(one)));
+  }
+}

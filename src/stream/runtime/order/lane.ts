@@ -1,0 +1,141 @@
+/** An input as the merge sees it: the time of its next record, and what is known of the records still to come. */
+
+import type { FetchedRecord, FetchedRecords } from "../../../client/consumer/fetched.ts";
+import { Deque } from "../../../core/collections/deque.ts";
+import type { SourceRecord } from "../../records.ts";
+import type { Task } from "../../task/task.ts";
+import { endsTask } from "../../task/task_error.ts";
+import type { Input } from "../input.ts";
+import type { InputPlan } from "./plan.ts";
+
+/** The statement that an input has no records before a time, other than those below an offset. */
+export interface Watermark {
+  /** The time; Infinity if all upstream tasks had processed all their input. */
+  readonly ms: number;
+  readonly offset: number;
+  /**
+   * The end offsets that the task's inputs had before the cluster was asked. The statement is of use only for records
+   * below these, because a later record may have been written after a record that the cluster did not have yet.
+   */
+  readonly ends: readonly number[];
+}
+
+/** The maximum number of watermarks that wait until the input has been read up to their offset. */
+const MAX_WAITING = 1_000;
+
+/** The first record with a value after a tombstone, and the iterator that has found it. */
+interface LookAhead {
+  readonly chunk: FetchedRecords;
+  readonly records: Iterator<FetchedRecord, void>;
+  offset: number;
+  timeMs: number;
+}
+
+export class Lane {
+  readonly input: Input;
+  readonly plan: InputPlan;
+  /** The position of the input among those of its task. */
+  readonly index: number;
+  /** The largest time of the records that the task has received from this input. */
+  passedMs = -1;
+  readonly #task: Task;
+  readonly #waiting = new Deque<Watermark>();
+  /** The latest watermarks that are in effect: one with a time, and one for all times. */
+  #timed: Watermark | null = null;
+  #complete: Watermark | null = null;
+  /** The offset of the record whose time is `#timeMs`. */
+  #timedOffset = -1;
+  #timeMs = -1;
+  #ahead: LookAhead | null = null;
+
+  constructor(task: Task, input: Input, { plan, index }: Pick<Lane, "plan" | "index">) {
+    this.#task = task;
+    this.input = input;
+    this.plan = plan;
+    this.index = index;
+  }
+
+  /** The time of the head, once {@link readTime} has returned null. */
+  get timeMs(): number {
+    return this.#timeMs;
+  }
+
+  /** Finds the time of the head. Returns a promise if a schema must be loaded first. */
+  readTime(): Promise<void> | null {
+    const { head, topic } = this.input;
+    if (head === null || head.offset === this.#timedOffset) return null;
+    this.#timedOffset = head.offset;
+    const time = this.plan.isInLoop ? -1 : this.#task.timeOf(topic, head);
+    if (typeof time === "number") {
+      this.#timeMs = this.isHeadUntimed ? Math.min(time, this.#timeAfter(head)) : time;
+      return null;
+    }
+    // A record whose schema is unknown goes first, and fails when the task reads it.
+    this.#timeMs = -1;
+    return time.then(() => void (this.#timedOffset = -1), (error) => {
+      if (endsTask(error)) throw error;
+    });
+  }
+
+  /** Whether the head is a tombstone of a topic whose times are in its values. */
+  get isHeadUntimed(): boolean {
+    return this.#task.extractsTime(this.input.topic) && this.input.head!.value === null;
+  }
+
+  add(watermark: Watermark): void {
+    const waiting = this.#waiting;
+    // An end offset shrinks when the partition has lost records. The former one may then never be reached.
+    while ((waiting.last()?.offset ?? -1) > watermark.offset || waiting.size >= MAX_WAITING) {
+      waiting.takeLast();
+    }
+    waiting.pushLast(watermark);
+  }
+
+  /** Whether no record that this input has still to read can go before the head of `other`, which may be this lane. */
+  allows(other: Lane): boolean {
+    if (this.input.isHeadFirst) return true;
+    while (this.#waiting.size > 0 && this.input.hasRead(this.#waiting.first()!.offset)) {
+      const watermark = this.#waiting.takeFirst()!;
+      if (watermark.ms === Infinity) this.#complete = watermark;
+      else this.#timed = watermark;
+    }
+    return this.#covers(this.#complete, other) || this.#covers(this.#timed, other);
+  }
+
+  /** Whether the head of this lane goes before a record of `other` that has the time `ms`. */
+  isBefore(other: Lane, ms: number): boolean {
+    if (this.#timeMs !== ms) return this.#timeMs < ms;
+    return this.plan.rank === other.plan.rank ? this.index <= other.index : this.plan.rank < other.plan.rank;
+  }
+
+  #covers(watermark: Watermark | null, other: Lane): boolean {
+    return watermark !== null && other.input.head!.offset < watermark.ends[other.index]! &&
+      other.isBefore(this, watermark.ms);
+  }
+
+  /**
+   * Returns the time of the next record with a value. A tombstone is at most as new as that record. Its own timestamp
+   * alone would hold back the rest of a topic that was imported long after its events.
+   */
+  #timeAfter({ offset }: SourceRecord): number {
+    const chunk = this.input.chunk!;
+    if (this.#ahead?.chunk !== chunk) {
+      this.#ahead = { chunk, records: chunk.records(), offset: -1, timeMs: -1 };
+    }
+    const ahead = this.#ahead;
+    while (ahead.offset <= offset) {
+      const { value: record } = ahead.records.next();
+      if (!record) {
+        ahead.offset = Infinity;
+        ahead.timeMs = chunk.nextOffset < this.input.endOffset ? -1 : Infinity;
+      } else if (record.offset > offset && record.value !== null) {
+        const time = this.#task.timeOf(this.input.topic, record);
+        // The error comes again when that record is the head.
+        if (typeof time !== "number") time.catch(() => {});
+        ahead.offset = record.offset;
+        ahead.timeMs = typeof time === "number" ? time : -1;
+      }
+    }
+    return ahead.timeMs;
+  }
+}

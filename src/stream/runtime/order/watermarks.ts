@@ -1,0 +1,72 @@
+/**
+ * Asks the cluster for the watermarks that let waiting tasks go on.
+ *
+ * A topic that others write needs only its end offset. A topic that the program writes also depends on the upstream
+ * tasks, which commit only after their output is stored. Their commits give two kinds of watermarks:
+ * - In a backlog: each upstream task that is behind writes nothing before the time that it has committed.
+ * - Otherwise: all upstream tasks have processed the records that they had when the wait began. This holds soon under
+ *   any traffic, so that a record with a timestamp in the future does not wait for that time.
+ */
+
+import { keyOf } from "../../../client/group/topic_partitions.ts";
+import { markIn } from "../../task/marks.ts";
+import { ORDER_MARK } from "../../task/task.ts";
+import type { Lane, Watermark } from "./lane.ts";
+import type { Merge } from "./merge.ts";
+import { endOffsets, isBehind, type Position, positionsIn, type ProgressParts } from "./progress.ts";
+
+/** A wait for the records that the upstream topics had at its beginning, on their way from stage to stage. */
+interface Barrier {
+  readonly ends: Watermark["ends"];
+  stage: number;
+  /** The offsets up to which the topics of the current stage must be processed, by partition. */
+  targets: ReadonlyMap<string, number> | null;
+}
+
+export class Watermarks {
+  readonly #parts: ProgressParts;
+  readonly #barriers = new WeakMap<Lane, Barrier>();
+
+  constructor(parts: ProgressParts) {
+    this.#parts = parts;
+  }
+
+  /** Gives new watermarks to the lanes of `merges`. It changes no task, so it may run at any time. */
+  async look(merges: readonly Merge[]): Promise<void> {
+    const asked = merges.flatMap(({ lanes }) => {
+      const ends = lanes.map(({ input }) => input.endOffset);
+      return lanes.map((lane) => ({ lane, ends }));
+    });
+    // Each stage is read after the one before it, so that it has all that the commits of that one have written.
+    const stagesOf = new Map<string, Position[][]>();
+    for (const { lane: { input: { topic }, plan } } of asked) {
+      if (stagesOf.has(topic)) continue;
+      const stages: Position[][] = [];
+      for (const topics of plan.upstream) stages.push(await positionsIn(this.#parts, topics));
+      stagesOf.set(topic, stages);
+    }
+    const offsets = await endOffsets(this.#parts, asked.map(({ lane }) => lane.input));
+    for (const [index, { lane, ends }] of asked.entries()) {
+      const [stages, offset] = [stagesOf.get(lane.input.topic)!, offsets[index]!];
+      const ms = stages.flat().filter(isBehind)
+        .reduce((least, { marks }) => Math.min(least, markIn(marks, ORDER_MARK)), Infinity);
+      const barrier = this.#barriers.get(lane) ?? { ends, stage: 0, targets: null };
+      if (ms === Infinity || isPassed(barrier, stages)) {
+        this.#barriers.delete(lane);
+        lane.add({ ms: Infinity, offset, ends: ms === Infinity ? ends : barrier.ends });
+      } else this.#barriers.set(lane, barrier);
+      if (ms >= 0 && ms < Infinity && !lane.plan.isAfterLoop) lane.add({ ms, offset, ends });
+    }
+  }
+}
+
+/** Moves a barrier through the stages that have reached it. Returns whether it has passed the last one. */
+function isPassed(barrier: Barrier, stages: readonly (readonly Position[])[]): boolean {
+  for (const positions of stages.slice(barrier.stage)) {
+    const targets = barrier.targets ??= new Map(positions.map((one) => [keyOf(one), one.endOffset]));
+    if (positions.some((one) => isBehind(one) && one.offset < (targets.get(keyOf(one)) ?? 0))) return false;
+    barrier.stage++;
+    barrier.targets = null;
+  }
+  return true;
+}

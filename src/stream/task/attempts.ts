@@ -1,0 +1,124 @@
+/** Runs the pieces of a task's work so that each one succeeds completely, or fails without a trace. */
+
+import type { Change, Step } from "../graph/node.ts";
+import type { SourceRecord } from "../records.ts";
+import { bytesOfText } from "../serdes/small_bytes.ts";
+import { jsonOf } from "../serdes/values.ts";
+import type { Journal } from "./journal.ts";
+import { endsTask } from "./task_error.ts";
+
+/**
+ * A record that could not be parsed, or that made the program throw.
+ *
+ * A timer can fail, too, and so can a result that was held back, such as a closed window. The topic is then empty and
+ * the offset is -1. The record has the key and the value of the result as JSON.
+ */
+export interface Failure {
+  readonly topic: string;
+  readonly record: SourceRecord;
+  readonly error: unknown;
+  /** Set if the record failed after an asynchronous step, and may have had other results before. */
+  readonly isPartial?: boolean;
+}
+
+/** Returns what is to blame when an attempt fails. */
+type Blame = () => Omit<Failure, "error">;
+
+export const noRecord = (timestamp: number): SourceRecord => ({
+  offset: -1,
+  timestamp,
+  key: null,
+  value: null,
+  headers: [],
+});
+
+/** Returns a key or value as JSON; null if it has no such form, which may be the very reason why it has failed. */
+function jsonOrNull(value: unknown): Uint8Array | null {
+  try {
+    return value === null ? null : bytesOfText(jsonOf(value));
+  } catch {
+    return null;
+  }
+}
+
+export class Attempts {
+  /** The error that has ended the task. */
+  end: { readonly error: unknown } | null = null;
+  readonly #journal: Journal | null;
+  readonly #report: (failure: Failure) => void;
+  /** The error that a {@link guarded} step has kept from the user's code in the current attempt. */
+  #hidden: { readonly error: unknown } | null = null;
+  #isInTimer = false;
+
+  /** `journal` is null if each failure ends the task, so that nothing needs undoing. */
+  constructor(journal: Journal | null, report: (failure: Failure) => void) {
+    this.#journal = journal;
+    this.#report = report;
+  }
+
+  /** Runs `act`. If it throws, undoes its changes and reports the failure. Throws only when the task has ended. */
+  run(act: () => void, blame: Blame): void {
+    const outer = this.#hidden;
+    this.#hidden = null;
+    const savepoint = this.#journal?.begin();
+    try {
+      act();
+    } catch (error) {
+      if (this.#hidden === null || endsTask(error)) this.#hidden = { error };
+    }
+    const failure = this.#hidden as Attempts["end"];
+    this.#hidden = outer;
+    try {
+      if (this.end !== null) throw this.end.error;
+      if (failure === null) return this.#journal?.commit();
+      if (endsTask(failure.error)) throw failure.error;
+      this.#journal?.rollBack(savepoint!);
+      const failed = { ...blame(), ...failure };
+      if (this.#journal === null) this.#report(failed);
+      else this.#journal.afterwards(() => this.#report(failed));
+    } catch (error) {
+      throw (this.end ??= { error }).error;
+    }
+  }
+
+  /** Runs the function of a timer. Each record that it forwards fails on its own. */
+  runTimer(act: () => void, nowMs: number): void {
+    this.#within(true, () => this.run(act, () => ({ topic: "", record: noRecord(nowMs) })));
+  }
+
+  separate(step: Step, { isOfTable = false } = {}): Step {
+    return (key, value, timestamp, headers) => {
+      const record = () => ({
+        ...noRecord(timestamp),
+        key: jsonOrNull(key),
+        value: jsonOrNull(isOfTable ? (value as Change<unknown>).next : value),
+      });
+      this.#within(
+        false,
+        () => this.run(() => step(key, value, timestamp, headers), () => ({ topic: "", record: record() })),
+      );
+    };
+  }
+
+  guarded(step: Step): Step {
+    const separate = this.separate(step);
+    return (key, value, timestamp, headers) => {
+      if (this.#isInTimer) return separate(key, value, timestamp, headers);
+      try {
+        if (this.#hidden === null) step(key, value, timestamp, headers);
+      } catch (error) {
+        this.#hidden ??= { error };
+      }
+    };
+  }
+
+  #within(isInTimer: boolean, act: () => void): void {
+    const former = this.#isInTimer;
+    this.#isInTimer = isInTimer;
+    try {
+      act();
+    } finally {
+      this.#isInTimer = former;
+    }
+  }
+}

@@ -1,0 +1,30 @@
+/**
+ * The header that says where a record of a repartition topic belongs in the order of the program's input.
+ *
+ * Its value is the largest timestamp that the writing task had read. The record's own timestamp cannot serve: a record
+ * that came late, or the result of a closed window, must stay behind the newer records that the task wrote before it.
+ */
+
+import type { Header } from "../records.ts";
+import { roomFor } from "../serdes/small_bytes.ts";
+
+const KEY = "~order";
+const LENGTH = 7;
+
+export function orderHeader(orderMs: number): Header {
+  const value = roomFor(LENGTH);
+  for (let at = LENGTH - 1, rest = Math.max(0, orderMs); at >= 0; at--, rest = Math.floor(rest / 256)) {
+    value[at] = rest % 256;
+  }
+  return { key: KEY, value };
+}
+
+/** Returns the time in the order header, which is always the last header; null if there is none. */
+export function orderIn(headers: readonly Header[]): number | null {
+  if (headers.length === 0) return null;
+  const { key, value } = headers[headers.length - 1]!;
+  if (key !== KEY || value?.length !== LENGTH) return null;
+  let orderMs = 0;
+  for (let at = 0; at < LENGTH; at++) orderMs = orderMs * 256 + value[at]!;
+  return orderMs;
+}
