@@ -8,6 +8,8 @@ import { Prng } from "../../src/core/prng.ts";
 import type { FaultKind } from "../../tests/simulator/faults/fault_kinds.ts";
 import type { ClientChoice } from "../../tests/simulator/workload.ts";
 import { simulate } from "../../tests/simulator/simulation.ts";
+import { judgeInCluster } from "../../tests/simulator/streams/cluster_trial.ts";
+import { generateTrial } from "../../tests/simulator/streams/trial.ts";
 import { realHost } from "../simulation/simulation_host.ts";
 
 /** Which seeds are run, and how. */
@@ -21,6 +23,7 @@ export interface MutantRun {
   readonly exactly?: readonly FaultKind[];
   readonly clients?: ClientChoice;
   readonly tiered?: boolean;
+  readonly generated?: boolean;
 }
 
 /** How a seed went; the first report, of seed -1, says that the simulator could be loaded. */
@@ -35,15 +38,23 @@ function report(line: SeedReport): void {
   process.stdout.write(`${JSON.stringify(line)}\n`);
 }
 
+async function judgeProgram(seed: number): Promise<Pick<SeedReport, "finding"> & { virtualUs: number }> {
+  const detail = await judgeInCluster(realHost)(generateTrial(seed));
+  return {
+    finding: detail === null ? null : { rule: "a program has the results of the model", detail },
+    virtualUs: 0,
+  };
+}
+
 async function main(): Promise<void> {
-  const { from, seeds, seconds, nodes: [least, most], ...rest } = JSON.parse(
+  const { from, seeds, seconds, nodes: [least, most], generated, ...rest } = JSON.parse(
     process.argv[2] ?? "",
   ) as MutantRun;
   report({ seed: -1, virtualSeconds: 0, finding: null });
   for (let seed = from; seed < from + seeds; seed++) {
     const nodes = least + new Prng(seed).below(most - least + 1);
     const options = { seed, seconds, nodes, ...rest };
-    const { finding, virtualUs } = await simulate(realHost, options);
+    const { finding, virtualUs } = generated ? await judgeProgram(seed) : await simulate(realHost, options);
     report({ seed, virtualSeconds: virtualUs / 1e6, finding });
     if (finding !== null) break;
   }

@@ -30,6 +30,8 @@ export interface Mutation extends Edit {
   readonly exactly?: readonly FaultKind[];
   /** Who uses the cluster; everybody unless set. */
   readonly clients?: ClientChoice;
+  /** Whether the seeds are those of generated stream programs, which the reference model judges. */
+  readonly generated?: boolean;
   /** Whether the nodes share an object store in any case; some do unless set. */
   readonly tiered?: boolean;
   /** For how long things go wrong, in virtual seconds, unless what is asked for on the command line is enough. */

@@ -37,8 +37,71 @@ const runtime: readonly Mutation[] = [
   },
 ];
 
-export const streamMutations: readonly Mutation[] = runtime.map((mutation) => ({
-  clients: "streams",
-  nodes: "1..3",
-  ...mutation,
-}));
+/** Bugs that give wrong results without any fault of the cluster. */
+const results: readonly Mutation[] = [
+  {
+    name: "programs: merge by the timestamps of records, whatever their extracted time",
+    in: "Task.timeOf",
+    find: "if (timeOf === undefined)",
+    replace: "if (true)",
+  },
+  {
+    name: "programs: do not wait for upstream tasks",
+    in: "OrderPlan.#plan",
+    find: "matters ? ancestors : []",
+    replace: "[] as string[]",
+  },
+  {
+    name: "programs: take the records of a repartition topic as they arrive",
+    in: "Tasks.#start",
+    find: "plan.isOrdered(input.topic) &&",
+    replace: "false &&",
+  },
+  {
+    name: "programs: do not wait for a topic whose records are not fetched yet",
+    in: "Lane.allows",
+    find: "if (this.input.isHeadFirst)",
+    replace: "if (this.input.isHeadFirst || this.plan.upstream.length === 0)",
+  },
+  {
+    name: "programs: forget which sorted records were processed when a task moves",
+    in: "SortedInput.constructor",
+    find: "this.#from.ms !== input.offset",
+    replace: "true",
+  },
+  {
+    name: "programs: let a table overtake records in an asynchronous step",
+    in: "RunningTask.#next",
+    find: "this.#mayOvertake &&",
+    replace: "false &&",
+  },
+  {
+    name: "programs: drop a stale response that removes the result of a foreign-key join",
+    in: "joiningAnswers",
+    find: "(!isRemoval || row === null)",
+    replace: "true",
+  },
+  {
+    name: "programs: keep the rows that a failed record has changed",
+    in: "Journal.rollBack",
+    find: "undo();",
+    replace: "void undo;",
+  },
+  {
+    name: "programs: send the results that a record had before it failed",
+    in: "Task.send",
+    find: "!this.#state.journal.isOpen",
+    replace: "true",
+  },
+  {
+    name: "programs: let retention delete the changelogs of windows",
+    in: "changelogConfigs",
+    find: '["cleanup.policy", "compact"]',
+    replace: '["cleanup.policy", "compact,delete"], ["retention.ms", "86400000"]',
+  },
+];
+
+export const streamMutations: readonly Mutation[] = [
+  ...runtime.map((mutation): Mutation => ({ clients: "streams", nodes: "1..3", ...mutation })),
+  ...results.map((mutation) => ({ generated: true, seeds: 500, ...mutation })),
+];

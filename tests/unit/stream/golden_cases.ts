@@ -1,20 +1,19 @@
 /** The topologies of scripts/golden/java/StreamsCases.java, declared with our own library. */
 
 import {
-  globalTable,
   hopping,
   type KTable,
   session,
   sliding,
   store,
-  stream,
-  table,
   tumbling,
   unlimited,
   untilTimeLimit,
   untilWindowCloses,
   type Windowed,
 } from "../../../src/stream/index.ts";
+import * as library from "../../../src/stream/index.ts";
+import type { Sources } from "../../simulator/streams/model/model.ts";
 
 const text = { key: "text", value: "text" } as const;
 const kept = { ...text, store: "store" } as const;
@@ -32,6 +31,18 @@ const empty = () => "";
 
 /** The key of a row that a value names: none for those that end with 9. */
 const foreignKey = (value: string) => value.endsWith("9") ? null : "abc"[Number(value.at(-1)) % 3]!;
+
+let { stream, table, globalTable }: Sources = library;
+
+/** Declares a case with other sources than those of the library, such as the reference model's. */
+export function declareWith(sources: Sources, name: string): void {
+  ({ stream, table, globalTable } = sources);
+  try {
+    goldenCases[name]!();
+  } finally {
+    ({ stream, table, globalTable } = library);
+  }
+}
 
 const input = () => stream("in", text);
 const rows = () => table("in", text);

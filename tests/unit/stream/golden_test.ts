@@ -58,6 +58,9 @@ for (const { name, declare, how, Run } of all) {
         changelog.topic === "app-store-changelog" && changelog.historyMs === undefined
       )
     );
+    const hasWindows = topology.subtopologies.some(({ stores }) =>
+      stores.some(({ spec }) => spec.retentionMs !== null)
+    );
     const lines = decodeUtf8File(`${folder}/${name}.jsonl`);
     for (const [index, [[topic, key, value, timestamp], ...expected]] of lines.entries()) {
       written.length = 0;
@@ -71,10 +74,14 @@ for (const { name, declare, how, Run } of all) {
         value,
         topic.startsWith("app-") && value === null ? 0 : timestamp,
       ];
+      // Kafka Streams leaves expired windows to the retention of the changelog. We remove them with tombstones.
+      const isExpiry = ([topic, key, value]: Line) =>
+        hasWindows && topic.startsWith("app-") && value === null && !expected.some((line) => line[1] === key);
       const ofTopic = (lines: Line[]) =>
-        lastChanges(lines.filter(isCompared)).map(withoutTime).sort(([one], [other]) =>
-          one < other ? -1 : one > other ? 1 : 0
-        );
+        lastChanges(lines.filter((line) => isCompared(line) && !isExpiry(line))).map(withoutTime).sort((
+          [one],
+          [other],
+        ) => one < other ? -1 : one > other ? 1 : 0);
       assert.deepEqual(
         ofTopic(written),
         ofTopic(expected),

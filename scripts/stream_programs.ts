@@ -1,0 +1,37 @@
+/**
+ * Compares generated stream programs with the reference model, and prints each failure as a short program.
+ *
+ * `deno run -A scripts/stream_programs.ts [--programs N] [--from SEED] [--local] [--shrink RUNS]`: `--local` runs the
+ * programs without a broker only.
+ */
+
+import process from "node:process";
+import { parseArgs } from "node:util";
+import { judgeInCluster } from "../tests/simulator/streams/cluster_trial.ts";
+import { judgeLocally } from "../tests/simulator/streams/local_trial.ts";
+import { generateTrial, shrunk } from "../tests/simulator/streams/trial.ts";
+import { realHost } from "./simulation/simulation_host.ts";
+
+const { values } = parseArgs({
+  options: {
+    programs: { type: "string", default: "2000" },
+    from: { type: "string", default: "1" },
+    shrink: { type: "string", default: "150" },
+    local: { type: "boolean", default: false },
+  },
+});
+const [from, count] = [Number(values.from), Number(values.programs)];
+
+let failures = 0;
+for (let seed = from; seed < from + count; seed++) {
+  const trial = generateTrial(seed);
+  for (const judge of values.local ? [judgeLocally] : [judgeLocally, judgeInCluster(realHost)]) {
+    const problem = await judge(trial);
+    if (problem === null) continue;
+    failures++;
+    console.log(await shrunk(trial, problem, judge, Number(values.shrink)));
+    break;
+  }
+}
+console.log(`${count - failures} of ${count} programs agree with the model`);
+process.exit(failures === 0 ? 0 : 1);

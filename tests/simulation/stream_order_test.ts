@@ -1,0 +1,222 @@
+/** Stream programs under virtual time: their results do not depend on when they run, or they say that they do. */
+
+import assert from "node:assert/strict";
+import { realHost } from "../../scripts/simulation/simulation_host.ts";
+import { alterConfigs, ResourceType, topicConfigValues } from "../../src/client/admin/configs.ts";
+import { encodeUtf8, textOf } from "../../src/core/bytes/bytes.ts";
+import { declared } from "../../src/stream/graph/program.ts";
+import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
+import { globalTable, stream, table } from "../../src/stream/index.ts";
+import type { StreamOptions } from "../../src/stream/runtime/options.ts";
+import { BEGINNING_MS } from "../simulator/machine_time.ts";
+import { StreamLab } from "../simulator/streams/stream_lab.ts";
+
+const HOUR_MS = 3_600_000;
+const OLD_MS = BEGINNING_MS - 100 * HOUR_MS;
+
+type Row = readonly [key: string, value: unknown, timestamp: number];
+
+const rows = (count: number, make: (index: number) => Row) =>
+  Array.from({ length: count }, (_, at) => make(at));
+
+/** Declares a test of a program that may use the topics "a", "b", "mid" and "out". */
+function test(
+  name: string,
+  declare: () => void,
+  act: (app: Awaited<ReturnType<typeof appOf>>) => Promise<void>,
+) {
+  Deno.test(name, async () => {
+    const lab = new StreamLab(realHost, 1);
+    await lab.run(async () => await act(await appOf(lab, declare)));
+  });
+}
+
+async function appOf(lab: StreamLab, declare: () => void) {
+  const topology = topologyOf(await declared(declare), "app");
+  await lab.createTopics(["a", "b", "mid", "out"], 3);
+  return {
+    lab,
+    produce: (topic: string, records: readonly Row[]) =>
+      lab.produce(
+        topic,
+        records.map(([key, value, timestamp]) => ({
+          key: encodeUtf8(key),
+          value: value === null ? null : encodeUtf8(JSON.stringify(value)),
+          timestamp,
+          headers: [],
+        })),
+      ),
+    start: (options: Partial<StreamOptions> = {}) => lab.start({ topology, ...options }),
+    /** The values in "out", once the program has processed everything. */
+    async results(): Promise<unknown[]> {
+      await lab.untilDone(topology, 300);
+      const records = await lab.read("out");
+      assert.deepEqual(records.flatMap(({ headers }) => headers), []);
+      return records.map(({ value }) => value && JSON.parse(textOf(value)!)).sort();
+    },
+  };
+}
+
+const json = { value: "json" } as const;
+const customersBy = () => stream<string>("b").selectKey((code) => code);
+
+for (
+  const [way, customers] of Object.entries({
+    "a repartition topic": () => customersBy().toTable(),
+    "two repartition topics": () => customersBy().repartition().selectKey((code) => code).toTable(),
+    "a topic of the program": () => (customersBy().to("mid", json), table<string>("mid")),
+    "a foreign-key join": () =>
+      customersBy().toTable().leftJoin(table("mid"), (code) => code, (code) => code),
+  })
+) {
+  test(
+    `a backlog finds the rows that reach their table through ${way}`,
+    () => stream("a").join(customers(), (_, code) => code).to("out", json),
+    async ({ produce, start, results }) => {
+      await produce("a", rows(50, (at) => [`c${at}`, 1, OLD_MS + HOUR_MS + at]));
+      await produce("b", rows(50, (at) => [`row${at}`, `c${at}`, OLD_MS + at]));
+      start();
+      assert.equal((await results()).length, 50);
+    },
+  );
+}
+
+const timed = { timestamp: (at: number) => at };
+
+test(
+  "topics are merged by their extracted times, and a tombstone comes before the next row",
+  () => stream<number>("a", timed).join(table<number>("b", timed), (_, row) => row - OLD_MS).to("out"),
+  async ({ produce, start, results }) => {
+    await produce("a", [10, 30, 50].map((at): Row => ["k", OLD_MS + at, BEGINNING_MS]));
+    await produce(
+      "b",
+      [0, null, 40, 60].map((at): Row => ["k", at === null ? null : OLD_MS + at, BEGINNING_MS + 1]),
+    );
+    start();
+    assert.deepEqual(await results(), [0, 0, 40]);
+  },
+);
+
+test(
+  "a record finds a row of its own time",
+  () => stream("a").join(customersBy().toTable(), () => 1).to("out"),
+  async ({ produce, start, results }) => {
+    await produce("a", [["k", 1, OLD_MS]]);
+    await produce("b", [["row", "k", OLD_MS]]);
+    start();
+    assert.deepEqual(await results(), [1]);
+  },
+);
+
+test(
+  "a record from the future does not wait for its time while the other topic is busy",
+  () => stream("a").leftJoin(customersBy().toTable(), () => 1).to("out"),
+  async ({ lab, produce, start }) => {
+    start();
+    await produce("a", [["k", 1, BEGINNING_MS + HOUR_MS / 2]]);
+    for (let at = 0; at % 20 !== 0 || (await lab.read("out")).length === 0; at++) {
+      await produce("b", [["row", "k", OLD_MS + at]]);
+      await lab.sleep(10);
+    }
+  },
+);
+
+test(
+  "a row that is imported after newer records were joined is told",
+  () => stream("a").leftJoin(table("b"), () => 1).to("out"),
+  async ({ lab, produce, start, results }) => {
+    start();
+    await produce("a", [["k", 1, OLD_MS + HOUR_MS]]);
+    await results();
+    assert.deepEqual(lab.warnings, []);
+    await produce("b", [["k", 1, OLD_MS]]);
+    await results();
+    assert.match(lab.warnings.join(), /^a record arrived after newer records/);
+  },
+);
+
+test(
+  "a row of a global table that is newer than its record is told",
+  () => stream("a").join(globalTable("b"), (_, key) => key, () => 1).to("out"),
+  async ({ lab, produce, start, results }) => {
+    await produce("a", [["k", 1, OLD_MS]]);
+    await produce("b", [["k", 1, OLD_MS + HOUR_MS]]);
+    start();
+    await results();
+    assert.match(lab.warnings.join(), /global table that is newer than the record/);
+  },
+);
+
+test("a join whose rows return to the tasks that they have left is told at the start", () => {
+  const orders = stream<string>("a");
+  orders.leftJoin(orders.groupBy((code) => code).count(), () => 1).to("out");
+}, async ({ lab, produce, start, results }) => {
+  await produce("a", [["k", "k", OLD_MS]]);
+  start();
+  assert.deepEqual(await results(), [1]);
+  assert.match(lab.warnings.join(), /store "a-count" depend on when the program runs/);
+});
+
+test(
+  "records that the buffer cannot sort are all processed once, and told",
+  () => stream<number>("a").groupBy(() => "all").reduce((count) => count + 1, 0).to("out"),
+  async ({ lab, produce, start, results }) => {
+    await produce("a", rows(3_000, (at) => [`k${at}`, 1, OLD_MS + at]));
+    start({ sortBytes: 1 });
+    const counts = await results() as number[];
+    assert.deepEqual([counts.length, Math.max(...counts)], [3_000, 3_000]);
+    assert.match(lab.warnings.join(), /raise repartition.sort.max.bytes/);
+  },
+);
+
+const CHANGELOG = "app-a-count-changelog";
+
+test(
+  "the open windows of an old backlog survive a move, also with the changelog of an earlier release",
+  () => stream("a").groupByKey().window("1h").count().toStream((_, { key }) => key).to("out"),
+  async ({ lab, produce, start, results }) => {
+    await lab.createTopics([CHANGELOG], 3);
+    await alterConfigs(lab.client, { type: ResourceType.TOPIC, name: CHANGELOG }, [
+      { name: "cleanup.policy", value: "compact,delete" },
+      { name: "retention.ms", value: String(25 * HOUR_MS) },
+    ]);
+    for (const at of [0, 1]) {
+      await produce("a", [["k", 1, OLD_MS + at]]);
+      const { kill } = start();
+      await results();
+      await lab.sleep(2_000);
+      kill();
+    }
+    assert.deepEqual(await results(), [1, 2]);
+    assert.equal(
+      (await topicConfigValues(lab.client, [CHANGELOG], "cleanup.policy")).get(CHANGELOG),
+      "compact",
+    );
+  },
+);
+
+test(
+  "an expired window leaves the changelog",
+  () => stream("a").groupByKey().window("1h").count().toStream((_, { key }) => key).to("out"),
+  async ({ lab, produce, start, results }) => {
+    start();
+    for (const time of [OLD_MS, OLD_MS + 2 * HOUR_MS]) {
+      await produce("a", [["k", 1, time]]);
+      await results();
+    }
+    const last = new Map((await lab.read(CHANGELOG)).map(({ key, value }) => [key!.toHex(), value !== null]));
+    assert.deepEqual([...last.values()], [false, true]);
+  },
+);
+
+test(
+  "the history of an old backlog follows a record of the present, so that it is not compacted",
+  () => table("a", { history: "1h", store: "rows" }).to("out"),
+  async ({ lab, produce, start, results }) => {
+    await produce("a", [["k", 1, OLD_MS], ["k", 2, OLD_MS + 1]]);
+    start();
+    await results();
+    const times = (await lab.read("app-rows-changelog")).map(({ timestamp }) => Number(timestamp));
+    assert.deepEqual(times.map((time) => time > BEGINNING_MS - HOUR_MS), [true, false, false]);
+  },
+);

@@ -1,0 +1,27 @@
+/** Generated stream programs have the results of the reference model. `deno task programs` runs more of them. */
+
+import assert from "node:assert/strict";
+import { realHost } from "../../scripts/simulation/simulation_host.ts";
+import { judgeInCluster } from "../simulator/streams/cluster_trial.ts";
+import { judgeLocally } from "../simulator/streams/local_trial.ts";
+import { generateTrial, type Judge, shrunk } from "../simulator/streams/trial.ts";
+
+async function agree(judge: Judge, count: number): Promise<void> {
+  for (let seed = 1; seed <= count; seed++) {
+    const trial = generateTrial(seed);
+    const problem = await judge(trial);
+    if (problem !== null) assert.fail(await shrunk(trial, problem, judge, 30));
+  }
+}
+
+Deno.test("generated programs agree with the model without a broker", () => agree(judgeLocally, 200));
+
+Deno.test("generated programs agree with the model whenever and wherever they run", () =>
+  agree(judgeInCluster(realHost), 20));
+
+Deno.test("a failure is shrunk to a short program and a few records", async () => {
+  const judge: Judge = ({ input }) => Promise.resolve(input.some(({ key }) => key === "a") ? "wrong" : null);
+  const lines = (await shrunk(generateTrial(3), "wrong", judge)).split("\n");
+  assert.match(lines[1]!, /^ +\w+\(\d+\)$/);
+  assert.equal(lines.length, 4);
+});

@@ -1,0 +1,76 @@
+/** Runs a trial with the real runtime and a real node, under virtual time. */
+
+import { messageOf } from "../../../src/core/errors.ts";
+import { Prng } from "../../../src/core/prng.ts";
+import { usesTime } from "../../../src/stream/runtime/topics/upstream.ts";
+import type { Host } from "../scheduler.ts";
+import { recordOf, topologyOfTrial, writtenOf } from "./local_trial.ts";
+import type { InputRecord } from "./model/model.ts";
+import { topicOf } from "./programs.ts";
+import { StreamLab } from "./stream_lab.ts";
+import {
+  differenceOf,
+  extractsTime,
+  type Judge,
+  sinksOf,
+  sourcesOf,
+  type Trial,
+  type Written,
+} from "./trial.ts";
+
+/** Longer than stream time takes to get through the repartition topics of a program whose input has ended. */
+const QUIET_MS = 2_500;
+
+async function runTrial(lab: StreamLab, trial: Trial): Promise<string | null> {
+  const { tree, schedule } = trial;
+  const prng = new Prng(trial.seed);
+  const topology = await topologyOfTrial(trial);
+  const topics = ["global", ...sourcesOf(tree).map(topicOf)];
+  await lab.createTopics([...topics, ...sinksOf(tree)], schedule.partitions);
+
+  const extracted = sourcesOf(tree).filter(extractsTime).map(topicOf);
+  const produce = (topic: string, records: readonly InputRecord[]) => {
+    const nowMs = lab.client.options.clock.wallMs();
+    return lab.produce(
+      topic,
+      records.map((one) => recordOf(extracted.includes(topic) ? { ...one, time: nowMs } : one)),
+    );
+  };
+  const input = trial.input.filter(({ topic }) => topics.includes(topic));
+  const isBacklog = (one: InputRecord, index: number) =>
+    one.topic === "global" || index < schedule.backlog * input.length;
+  for (const topic of prng.chance(0.5) ? topics : topics.toReversed()) {
+    const records = input.filter((one, index) => isBacklog(one, index) && one.topic === topic);
+    while (records.length > 0) await produce(topic, records.splice(0, 1 + prng.below(12)));
+  }
+
+  const fetcher = schedule.hasSmallFetches ? { partitionMaxBytes: 1 } : {};
+  const start = () => lab.start({ topology, fetcher, deadLetterTopic: "failed" });
+  const instances = Array.from({ length: schedule.instances }, start);
+  const disturb = async () => {
+    for (let left = schedule.kills; left > 0; left--) {
+      await lab.sleep(prng.below(1_200));
+      const { instance, kill } = instances.shift()!;
+      if (prng.chance(0.3)) await instance.stop();
+      kill();
+      instances.push(start());
+    }
+  };
+  const feed = async () => {
+    for (const record of input.filter((one, index) => !isBacklog(one, index))) {
+      if (prng.chance(0.3)) await lab.sleep(prng.below(200));
+      await produce(record.topic, [record]);
+    }
+  };
+  await Promise.all([disturb(), feed()]);
+  await lab.untilDone(topology, topology.subtopologies.some(usesTime) ? QUIET_MS : 200);
+
+  const results = new Map<string, Written[]>();
+  for (const topic of sinksOf(tree)) results.set(topic, (await lab.read(topic)).map(writtenOf));
+  return differenceOf(trial, results);
+}
+
+export const judgeInCluster = (host: Host): Judge => (trial) => {
+  const lab = new StreamLab(host, trial.seed);
+  return lab.run(() => runTrial(lab, trial)).catch(messageOf);
+};

@@ -1,0 +1,42 @@
+/** Runs a trial without a broker, as `testStream` and `sluice stream test` do. */
+
+import { encodeUtf8, textOf } from "../../../src/core/bytes/bytes.ts";
+import { addTo } from "../../../src/core/collections/lists.ts";
+import { declared } from "../../../src/stream/graph/program.ts";
+import { topologyOf } from "../../../src/stream/graph/subtopologies.ts";
+import type { Topology } from "../../../src/stream/graph/topology.ts";
+import * as library from "../../../src/stream/index.ts";
+import { LocalRun } from "../../../src/stream/local_run.ts";
+import type { SinkRecord } from "../../../src/stream/records.ts";
+import type { InputRecord } from "./model/model.ts";
+import { declareTree } from "./programs.ts";
+import { differenceOf, type Judge, type Trial, type Written } from "./trial.ts";
+
+export async function topologyOfTrial({ tree }: Trial): Promise<Topology> {
+  return topologyOf(await declared(() => declareTree(tree, library)), "app");
+}
+
+export const writtenOf = ({ key, value }: Pick<SinkRecord, "key" | "value">): Written => ({
+  key: key && textOf(key),
+  value: value && textOf(value),
+});
+
+export const recordOf = ({ key, value, time }: InputRecord): SinkRecord => ({
+  key: key === null ? null : encodeUtf8(key),
+  value: value === null ? null : encodeUtf8(value),
+  timestamp: time,
+  headers: [],
+});
+
+export const judgeLocally: Judge = async (trial) => {
+  const results = new Map<string, Written[]>();
+  const run = new LocalRun(await topologyOfTrial(trial), {
+    wallMs: 0,
+    written: (topic, record) => addTo(results, topic, writtenOf(record)),
+    failed: ({ record }) => addTo(results, "failed", writtenOf(record)),
+  });
+  for (const record of trial.input) {
+    if (run.reads(record.topic)) await run.process(record.topic, recordOf(record));
+  }
+  return differenceOf(trial, results);
+};

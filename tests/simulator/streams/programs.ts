@@ -1,0 +1,277 @@
+/**
+ * Generates stream programs that have one right answer. A program is a tree of operators as plain data, so that it can
+ * be printed and shrunk, and be declared with the library as well as with the model.
+ */
+
+import type { Prng } from "../../../src/core/prng.ts";
+import { hopping, session, sliding, store, tumbling, untilWindowCloses } from "../../../src/stream/index.ts";
+import type { Any } from "./model/events.ts";
+import { Refusal, type Sources } from "./model/model.ts";
+
+/** An operator with its inputs. `salt` varies its functions; that of a source is the number of its topic. */
+export interface Tree {
+  readonly operator: string;
+  readonly salt: number;
+  readonly inputs: readonly Tree[];
+}
+
+/** "final" is what can only be written to a topic, because its order or its end depends on the partitions. */
+type Kind = "stream" | "table" | "final";
+
+interface Operator {
+  readonly gives: Kind;
+  readonly takes: readonly Kind[];
+  readonly declare: (inputs: Any[], salt: number, sources: Any) => Any;
+  /** Whether it gives records new keys, and whether it needs equal keys in the same task. */
+  readonly rekeys?: true;
+  readonly groups?: true;
+  /** Whether one record can lead to several with different keys, which then have the same time. */
+  readonly fansOut?: true;
+  /** Whether only the last rows of its inputs matter for the last rows of its result. */
+  readonly isOrderFree?: true;
+}
+
+export const KEYS = ["a", "b", "c", "d", "e"] as const;
+
+function hash(...parts: unknown[]): number {
+  let sum = 2166136261;
+  for (const letter of parts.join()) sum = Math.imul(sum ^ letter.charCodeAt(0), 16777619);
+  return (sum >>> 8) % 100_000;
+}
+
+/** Depends on the order of its arguments, and so an aggregate does on the order of its records. */
+const mix = (one: unknown, other: unknown) => `v${hash(one, other)}`;
+const keyOf = (salt: number) => (value: unknown) => KEYS[hash(value, salt) % KEYS.length];
+const passes = (salt: number) => (value: unknown) => hash(value, salt) % 4 !== 0;
+const mapper = (salt: number) => (value: unknown) => value === null ? null : mix(value, salt);
+const foreignKey = (salt: number) => (value: unknown) => [...KEYS, "none", null][hash(value, salt) % 7];
+const refusing = (salt: number) => (value: unknown) => {
+  if (hash(value, salt) % 6 === 0) throw new Refusal("refused");
+  return value;
+};
+const windowKey = (_: unknown, { key, start, end }: Any) => `${key}@${start}-${end}`;
+const joinWindows = (salt: number) => ({ within: 20 + salt, grace: salt % 2 * 30 });
+
+/** Values of a source begin with their time. */
+const text = { value: "text" } as const;
+const extracted = { ...text, timestamp: (value: string) => parseInt(value) };
+export const topicOf = ({ salt }: Pick<Tree, "salt">) => `in${salt}`;
+
+function windowed(records: Any, salt: number): Any {
+  const size = 40 + salt;
+  const windows = [tumbling(size), hopping(size, 25, { grace: 10 }), session(size), sliding(size)][salt % 4];
+  return records.groupByKey().windowedBy(windows).aggregate(() => "", mix, ...salt % 4 === 2 ? [mix] : []);
+}
+
+const of = (
+  gives: Kind,
+  takes: string,
+  declare: Operator["declare"],
+  traits: Partial<Operator> = {},
+): Operator => ({
+  gives,
+  takes: takes.split(" ").filter((kind) => kind !== "") as Kind[],
+  declare,
+  ...traits,
+});
+const [rekeys, groups, fansOut, isOrderFree] = [true, true, true, true] as const;
+
+export const operators: Readonly<Record<string, Operator>> = {
+  stream: of("stream", "", (_, salt, { stream }) => stream(topicOf({ salt }), text)),
+  timedStream: of("stream", "", (_, salt, { stream }) => stream(topicOf({ salt }), extracted)),
+  table: of("table", "", (_, salt, { table }) => table(topicOf({ salt }), text)),
+  timedTable: of("table", "", (_, salt, { table }) => table(topicOf({ salt }), extracted)),
+  historyTable: of("table", "", (_, salt, { table }) => table(topicOf({ salt }), { ...text, history: 200 })),
+
+  filter: of("stream", "stream", ([one], salt) => one.filter(passes(salt))),
+  mapValues: of("stream", "stream", ([one], salt) => one.mapValues(mapper(salt))),
+  // The model has no asynchronous steps, because they must make no difference.
+  mapValuesAsync: of(
+    "stream",
+    "stream",
+    ([one], salt) =>
+      one.mapValuesAsync?.((value: unknown) => Promise.resolve(mapper(salt)(value))) ??
+        one.mapValues(mapper(salt)),
+  ),
+  flatMapValues: of(
+    "stream",
+    "stream",
+    ([one], salt) => one.flatMapValues((value: unknown) => [value, mix(value, salt)].slice(hash(value) % 3)),
+    { fansOut },
+  ),
+  selectKey: of("stream", "stream", ([one], salt) => one.selectKey(keyOf(salt)), { rekeys }),
+  repartition: of("stream", "stream", ([one]) => one.repartition(), { rekeys, groups }),
+  branch: of("stream", "stream", ([one], salt) => {
+    const branches = one.split();
+    branches.branch((value: unknown) => !passes(salt)(value));
+    return branches.defaultBranch();
+  }),
+  process: of(
+    "stream",
+    "stream",
+    ([one]) =>
+      one.repartition().processValues(({ stores: { last }, forward }: Any) => ({ key, value }: Any) => {
+        forward({ value: mix(last.get(key), value) });
+        last.put(key, value);
+      }, { stores: { last: store() } }),
+    { rekeys, groups },
+  ),
+  refuse: of(
+    "stream",
+    "stream",
+    ([one], salt) => one.filter((value: unknown) => (refusing(salt)(value), true)),
+  ),
+  alsoWrite: of("stream", "stream", ([one], salt) => (one.to(`side${salt}`, text), one)),
+  merge: of("stream", "stream stream", ([one, other]) => one.merge(other)),
+  lookUp: of("stream", "stream table", ([one, rows]) => one.join(rows, mix), { groups }),
+  leftLookUp: of("stream", "stream table", ([one, rows]) => one.leftJoin(rows, mix), { groups }),
+  globalLookUp: of("stream", "stream", ([one], salt, { global }) => one.leftJoin(global(), keyOf(salt), mix)),
+  streamJoin: of("stream", "stream stream", ([one, other], salt) => one.join(other, mix, joinWindows(salt)), {
+    groups,
+    fansOut,
+  }),
+  changes: of("stream", "table", ([rows]) => rows.toStream().filter((value: unknown) => value !== null)),
+
+  toTable: of("table", "stream", ([one]) => one.toTable(), { groups }),
+  count: of("table", "stream", ([one]) => one.groupByKey().count().mapValues(String), {
+    groups,
+    isOrderFree,
+  }),
+  reduce: of("table", "stream", ([one]) => one.groupByKey().reduce(mix), { groups }),
+  cogroup: of(
+    "table",
+    "stream stream",
+    ([one, other]) =>
+      one.groupByKey().cogroup(mix).cogroup(
+        other.groupByKey(),
+        (all: string, value: string) => mix(value, all),
+      )
+        .aggregate(() => ""),
+    { groups },
+  ),
+  filterRows: of("table", "table", ([rows], salt) => rows.filter(passes(salt)), { isOrderFree }),
+  mapRows: of("table", "table", ([rows], salt) => rows.mapValues(mapper(salt)), { isOrderFree }),
+  refuseRows: of("table", "table", ([rows], salt) => rows.mapValues(refusing(salt))),
+  ...Object.fromEntries(["join", "leftJoin", "outerJoin"].map((join) => [
+    `${join}Rows`,
+    of("table", "table table", ([one, other]) => one[join](other, mix), { isOrderFree }),
+  ])),
+  ...Object.fromEntries(["join", "leftJoin"].map((join) => [
+    `${join}ByForeignKey`,
+    of("table", "table table", ([one, other], salt) => one[join](other, foreignKey(salt), mix), {
+      isOrderFree,
+    }),
+  ])),
+  // A group that is empty again is left out, because a passing state of the rows may or may not have created it.
+  sumRows: of(
+    "table",
+    "table",
+    ([rows], salt) =>
+      rows.groupBy((value: unknown) => [keyOf(salt)(value), 1 + hash(value)])
+        .aggregate(() => 0, (sum: number, one: number) => sum + one, (sum: number, one: number) => sum - one)
+        .filter((sum: number) => sum > 0).mapValues(String),
+    { rekeys, groups, fansOut, isOrderFree },
+  ),
+
+  windows: of("final", "stream", ([one], salt) => windowed(one, salt).toStream(windowKey), { groups }),
+  closedWindows: of(
+    "final",
+    "stream",
+    ([one], salt) => windowed(one, salt).suppress(untilWindowCloses()).toStream(windowKey),
+    { groups },
+  ),
+  ...Object.fromEntries(["leftJoin", "outerJoin"].map((join) => [
+    `${join}Streams`,
+    of("final", "stream stream", ([one, other], salt) => one[join](other, mix, joinWindows(salt)), {
+      groups,
+    }),
+  ])),
+};
+
+export function declareTree(tree: Tree, sources: Sources): void {
+  let rows: unknown;
+  const all = { ...sources, global: () => rows ??= sources.globalTable("global", text) };
+  const declare = ({ operator, salt, inputs }: Tree): Any =>
+    operators[operator]!.declare(inputs.map(declare), salt, all);
+  const result = declare(tree);
+  result.to("out", { ...text, key: "text" });
+}
+
+/** Whether the topic "out" has the changes of a table, of which only the last one of each key counts. */
+export const writesTable = ({ operator }: Tree): boolean =>
+  operators[operator]!.gives === "table" || operator === "windows";
+
+export const nodesOf = (tree: Tree): Tree[] => [tree, ...tree.inputs.flatMap(nodesOf)];
+
+export const textOf = ({ operator, salt, inputs }: Tree): string =>
+  `${operator}(${[...inputs.map(textOf), salt].join(", ")})`;
+
+/** What is known of the records that leave an operator. */
+interface Traits {
+  readonly isRekeyed: boolean;
+  /** Whether they have left the step in which their source record was read, so that it cannot be undone as a whole. */
+  readonly hasMoved: boolean;
+  /** Whether records with the same time exist, and whether these may be in different tasks. */
+  readonly ties: "none" | "together" | "apart";
+  /** Whether their order depends on timing. */
+  readonly isLoose: boolean;
+}
+
+/** Returns null if the program has more than one right answer. */
+function traitsOf({ operator: name, inputs }: Tree): Traits | null {
+  const operator = operators[name]!;
+  const given = inputs.map(traitsOf);
+  if (given.includes(null)) return null;
+  const some = (test: (traits: Traits) => boolean) => (given as Traits[]).some(test);
+  const isRekeyed = operator.rekeys === true || some((one) => one.isRekeyed);
+  const isForeign = name.endsWith("ForeignKey");
+  const moves = (operator.groups === true && isRekeyed) || isForeign;
+  // A join repeats its result if it is told of the removal of a row that did not exist, as derived tables may do.
+  const mayRepeat = /joinRows/i.test(name) &&
+    inputs.flatMap(nodesOf).some(({ operator }) => /(filter|join|sum)Rows/i.test(operator));
+  const isLoose = isForeign || mayRepeat || some((one) => one.isLoose || (moves && one.ties === "apart"));
+  const hasMoved = moves || name === "mapValuesAsync" || some((one) => one.hasMoved);
+  const hasTies = operator.fansOut === true || some((one) => one.ties !== "none");
+  if ((isLoose && !operator.isOrderFree) || (hasMoved && name.startsWith("refuse"))) return null;
+  return {
+    isRekeyed: isRekeyed && !operator.groups,
+    hasMoved,
+    ties: !hasTies ? "none" : moves || some((one) => one.ties === "apart") ? "apart" : "together",
+    isLoose,
+  };
+}
+
+export const hasOneAnswer = (tree: Tree): boolean => traitsOf(tree) !== null;
+
+export function generateTree(prng: Prng): Tree {
+  let [topics, sides] = [0, 0];
+  const grow = (kind: Kind, depth: number): Tree => {
+    const isLeaf = kind !== "final" && (depth === 0 || topics > 2);
+    const names = Object.keys(operators)
+      .filter((name) => operators[name]!.gives === kind && (operators[name]!.takes.length === 0) === isLeaf);
+    const likely = ["selectKey", "selectKey", "selectKey", "lookUp", "toTable", "reduce", "refuse"];
+    const operator = prng.pick([...names, ...likely.filter((name) => names.includes(name))]);
+    const inputs = operators[operator]!.takes.map((one) => grow(one, Math.max(0, depth - 1 - prng.below(2))));
+    return {
+      operator,
+      inputs,
+      salt: isLeaf ? topics++ : operator === "alsoWrite" ? sides++ : prng.below(100),
+    };
+  };
+  while (true) {
+    [topics, sides] = [0, 0];
+    const tree = grow(prng.pick(["stream", "stream", "table", "table", "final"]), 2 + prng.below(5));
+    if (hasOneAnswer(tree)) return tree;
+  }
+}
+
+/** The programs that have one operator less. */
+export function* smallerTrees(tree: Tree): Generator<Tree> {
+  const kindOf = ({ operator }: Tree) => operators[operator]!.gives;
+  for (const [index, input] of tree.inputs.entries()) {
+    for (const below of nodesOf(input)) {
+      if (kindOf(below) === kindOf(tree) || kindOf(tree) === "final") yield below;
+    }
+    for (const smaller of smallerTrees(input)) yield { ...tree, inputs: tree.inputs.with(index, smaller) };
+  }
+}

@@ -1,0 +1,170 @@
+/** A simulated node, and instances of a stream program on machines of their own. */
+
+import { createTopics } from "../../../src/client/admin/topics.ts";
+import { Cluster } from "../../../src/client/cluster.ts";
+import { fetchOnce } from "../../../src/client/consumer/fetch_once.ts";
+import { CoordinatorClient } from "../../../src/client/group/coordinator_client.ts";
+import { fetchOffsets } from "../../../src/client/group/group_offsets.ts";
+import { Producer } from "../../../src/client/producer/producer.ts";
+import { storeRecords } from "../../../src/client/producer/store_records.ts";
+import { BrokerConfig } from "../../../src/config/broker_config.ts";
+import { messageOf } from "../../../src/core/errors.ts";
+import { type Logger, silentLogger } from "../../../src/core/logger.ts";
+import type { Platform } from "../../../src/platform/platform.ts";
+import type { Topology } from "../../../src/stream/graph/topology.ts";
+import { ownedRecord, type SinkRecord, type SourceRecord } from "../../../src/stream/records.ts";
+import { StreamInstance } from "../../../src/stream/runtime/instance.ts";
+import type { StreamOptions } from "../../../src/stream/runtime/options.ts";
+import { isBehind, positionsIn } from "../../../src/stream/runtime/order/progress.ts";
+import { brokerAddress } from "../cluster/cluster_plan.ts";
+import { SimNode } from "../cluster/sim_node.ts";
+import type { Machine } from "../machine.ts";
+import type { Host } from "../scheduler.ts";
+import { Transcript } from "../transcript.ts";
+import { World } from "../world.ts";
+
+const HOST = "10.0.0.1";
+const TIMEOUT_US = 120e6;
+
+export interface LabInstance {
+  readonly instance: StreamInstance;
+  /** Ends the process at once. */
+  kill(): void;
+}
+
+export class StreamLab {
+  readonly world: World;
+  /** The warnings of all instances. */
+  readonly warnings: string[] = [];
+  readonly client: Cluster;
+  readonly #node: SimNode;
+  readonly #producer: Producer;
+
+  constructor(host: Host, seed: number) {
+    const world = this.world = new World(host, seed, new Transcript());
+    const plan = { id: 1, host: HOST, roles: ["broker", "controller"], joinsLate: false } as const;
+    const newConfig = () =>
+      BrokerConfig.of({
+        "listeners": `PLAINTEXT://${HOST}:${brokerAddress(plan).port}`,
+        "node.id": 1,
+        "log.dirs": "/data",
+        "http.listen": "off",
+        "offsets.topic.num.partitions": 1,
+        "transaction.state.log.num.partitions": 1,
+        "group.min.session.timeout.ms": 100,
+        "log.initial.task.delay.ms": 0,
+        "log.retention.check.interval.ms": 300,
+      });
+
+    this.#node = new SimNode(world, world.addMachine(HOST), { plan, newConfig });
+    this.client = this.#clientOn(this.#newMachine().boot().platform, silentLogger);
+    this.#producer = new Producer(this.client, { lingerMs: 0 });
+  }
+
+  /** Starts the node and runs `act` under virtual time. Rejects if something goes wrong, or after two minutes. */
+  async run<T>(act: () => Promise<T>): Promise<T> {
+    this.#node.start();
+    await this.world.runFor(TIMEOUT_US, () => this.#node.state === "up");
+    let isDone = false;
+    const result = act().finally(() => isDone = true);
+    result.catch(() => {});
+    await this.world.runFor(TIMEOUT_US, () => isDone);
+    const finding = this.world.findings.first;
+    if (finding !== null) throw new Error(`${finding.rule}: ${finding.detail}`);
+    if (!isDone) throw new Error(`no end within two minutes; the warnings were: ${this.warnings.join("; ")}`);
+    return result;
+  }
+
+  sleep(ms: number): Promise<void> {
+    return this.client.options.timers.sleep(ms);
+  }
+
+  /** Creates topics that keep their records, however old these are. */
+  async createTopics(names: readonly string[], partitions: number): Promise<void> {
+    const configs = [["retention.ms", "-1"]] as const;
+    await createTopics(
+      this.client,
+      names.map((name) => ({ name, partitions, replicationFactor: 1, configs })),
+    );
+    for (const name of names) await this.client.topic(name, { allowAutoCreate: true });
+  }
+
+  async produce(topic: string, records: readonly SinkRecord[]): Promise<void> {
+    await storeRecords(this.#producer, topic, records);
+  }
+
+  /** Starts an instance on a new machine. */
+  start(options: Pick<StreamOptions, "topology"> & Partial<StreamOptions>): LabInstance {
+    const machine = this.#newMachine();
+    const { life, platform } = machine.boot();
+    const warn = (message: string) => void (life.alive && this.warnings.push(message));
+    const cluster = this.#clientOn(platform, { ...silentLogger, warn });
+    const instance = new StreamInstance(cluster, {
+      sessionTimeoutMs: 900,
+      heartbeatIntervalMs: 300,
+      ...options,
+    });
+    instance.run().catch((error) =>
+      life.alive && this.world.findings.report("a program runs", messageOf(error))
+    );
+    const kill = () => {
+      this.world.onCrash();
+      machine.crash("process");
+    };
+    return { instance, kill };
+  }
+
+  /** Resolves when the program has committed all that it reads, and has done so for `quietMs`. */
+  async untilDone(topology: Topology, quietMs = 0): Promise<void> {
+    const topics = topology.subtopologies.flatMap(({ sources }) => sources);
+    const coordinator = new CoordinatorClient(this.client, topology.applicationId);
+    const parts = {
+      cluster: this.client,
+      topology,
+      committed: (places: Parameters<typeof fetchOffsets>[3]) =>
+        fetchOffsets(this.client, coordinator, topology.applicationId, places),
+    };
+    while (topics.some((topic) => this.client.known(topic) === undefined)) {
+      await this.sleep(50);
+      await this.client.refresh(topics);
+    }
+    for (let former = "";;) {
+      const positions = await positionsIn(parts, topics);
+      const now = positions.some(isBehind) ? "" : positions.map(({ offset }) => offset).join();
+      if (now !== "" && now === former) return coordinator.close();
+      former = now;
+      await this.sleep(now === "" ? 200 : quietMs);
+    }
+  }
+
+  /** The committed records of a topic, one partition after the other. */
+  async read(topic: string): Promise<SourceRecord[]> {
+    const records: SourceRecord[] = [];
+    for (const { index: partition } of (await this.client.topic(topic)).partitions) {
+      for (let offset = 0, isEmpty = false; !isEmpty;) {
+        const options = { offset, maxBytes: 1_048_576, maxWaitMs: 0, isolation: "read_committed" } as const;
+        const fetched = await fetchOnce(this.client, { topic, partition }, options);
+        for (const record of fetched.records()) records.push(ownedRecord(record));
+        ({ nextOffset: offset, isEmpty } = fetched);
+      }
+    }
+    return records;
+  }
+
+  #newMachine(): Machine {
+    return this.world.addMachine(`10.0.1.${this.world.machines.length}`);
+  }
+
+  #clientOn(platform: Platform, logger: Logger): Cluster {
+    return new Cluster({
+      ...platform,
+      logger,
+      bootstrap: [this.#node.address],
+      clientId: "test",
+      softwareVersion: "1",
+      login: null,
+      requestTimeoutMs: 10_000,
+      connectTimeoutMs: 5_000,
+    });
+  }
+}

@@ -1,0 +1,147 @@
+/** A trial is a generated program, its input and a schedule. Its results must be those of the reference model. */
+
+import { Prng } from "../../../src/core/prng.ts";
+import type { Event } from "./model/events.ts";
+import { type InputRecord, runModel } from "./model/model.ts";
+import {
+  declareTree,
+  generateTree,
+  hasOneAnswer,
+  KEYS,
+  nodesOf,
+  smallerTrees,
+  textOf,
+  topicOf,
+  type Tree,
+  writesTable,
+} from "./programs.ts";
+import { BEGINNING_MS } from "../machine_time.ts";
+
+export interface Schedule {
+  readonly partitions: number;
+  readonly instances: number;
+  /** The share of the input that is imported, one topic after the other, before the program starts. */
+  readonly backlog: number;
+  /** How often an instance is killed or stopped. It starts again without its stores, as on an empty machine. */
+  readonly kills: number;
+  /** Whether each fetch brings only one batch of a partition. */
+  readonly hasSmallFetches: boolean;
+}
+
+export interface Trial {
+  readonly seed: number;
+  readonly tree: Tree;
+  /** In the order of time. No two records have the same time. */
+  readonly input: readonly InputRecord[];
+  readonly schedule: Schedule;
+}
+
+export type Written = Pick<Event, "key" | "value">;
+
+/** The records of each topic that a run has written. Those that failed are in the topic "failed". */
+export type Results = ReadonlyMap<string, readonly Written[]>;
+
+const WEEK_MS = 604_800_000;
+
+export const sourcesOf = (tree: Tree): Tree[] => nodesOf(tree).filter(({ inputs }) => inputs.length === 0);
+
+export const extractsTime = ({ operator }: Tree): boolean => operator.startsWith("timed");
+
+export function sinksOf(tree: Tree): string[] {
+  const sides = nodesOf(tree).filter(({ operator }) => operator === "alsoWrite");
+  return ["out", "failed", ...sides.map(({ salt }) => `side${salt}`)];
+}
+
+export function generateTrial(seed: number): Trial {
+  const prng = new Prng(seed);
+  const tree = generateTree(prng);
+  let time = BEGINNING_MS - prng.pick([60_000, WEEK_MS]);
+  const input: InputRecord[] = KEYS.slice(1).map((key) => ({
+    topic: "global",
+    key,
+    value: `g${key}`,
+    time: time++,
+  }));
+  for (let left = 20 + prng.below(60); left > 0; left--) {
+    const source = prng.pick(sourcesOf(tree));
+    time += 1 + prng.below(prng.chance(0.1) ? 200 : 20);
+    // A tombstone has no value from which its time could be extracted.
+    const value = !extractsTime(source) && prng.chance(0.15) ? null : `${time}`;
+    input.push({ topic: topicOf(source), key: prng.pick(KEYS), value, time });
+  }
+  const schedule = {
+    partitions: 1 + prng.below(6),
+    instances: 1 + prng.below(2),
+    backlog: prng.pick([0, 0.5, 0.5, 1, 1]),
+    kills: prng.pick([0, 1, 2]),
+    hasSmallFetches: prng.chance(0.5),
+  };
+  return { seed, tree, input, schedule };
+}
+
+const lineOf = ({ key, value }: Written) => `${key} ${value}`;
+
+function lastRows<W extends Written>(records: readonly W[]): W[] {
+  return [...new Map(records.map((one) => [one.key, one])).values()].filter(({ value }) => value !== null);
+}
+
+/** Returns how `results` differ from those of the model; null if they do not. */
+export function differenceOf({ tree, input }: Trial, results: Results): string | null {
+  const { written, failed } = runModel((sources) => declareTree(tree, sources), input);
+  for (const topic of sinksOf(tree)) {
+    const counted = topic === "out" && writesTable(tree) ? lastRows : <W>(all: readonly W[]) => all;
+    const right: readonly (Written & Partial<Event>)[] = topic === "failed" ? failed : written.get(topic)!;
+    const extra = counted(results.get(topic) ?? []).map(lineOf);
+    const missing = counted(right).toSorted((one, other) =>
+      Number(!!one.isOptional) - Number(!!other.isOptional)
+    )
+      .filter((one) => {
+        const index = extra.indexOf(lineOf(one));
+        if (index >= 0) extra.splice(index, 1);
+        return index < 0 && !one.isOptional;
+      }).map(lineOf);
+    if (missing.length + extra.length > 0) {
+      return `"${topic}" lacks [${missing}] and must not have [${extra}]`;
+    }
+  }
+  return null;
+}
+
+/** Runs a trial, and resolves with what is wrong; null if nothing is. */
+export type Judge = (trial: Trial) => Promise<string | null>;
+
+function* smallerTrials(trial: Trial): Generator<Trial> {
+  const { tree, input, schedule } = trial;
+  for (const smaller of smallerTrees(tree)) if (hasOneAnswer(smaller)) yield { ...trial, tree: smaller };
+  const plain: Schedule = { partitions: 1, instances: 1, backlog: 1, kills: 0, hasSmallFetches: false };
+  for (const [name, value] of Object.entries(plain)) {
+    if (schedule[name as keyof Schedule] !== value) {
+      yield { ...trial, schedule: { ...schedule, [name]: value } };
+    }
+  }
+  for (let size = input.length >> 1; size >= 1; size >>= 1) {
+    for (let from = 0; from < input.length; from += size) {
+      yield { ...trial, input: input.toSpliced(from, size) };
+    }
+  }
+}
+
+/** Returns a report of a failed trial, made as small as `maxRuns` more runs can make it. */
+export async function shrunk(failed: Trial, problem: string, judge: Judge, maxRuns = 150): Promise<string> {
+  let trial = failed;
+  for (let isSmaller = true; isSmaller;) {
+    isSmaller = false;
+    for (const smaller of smallerTrials(trial)) {
+      const found = maxRuns-- > 0 ? await judge(smaller) : null;
+      if (found === null) continue;
+      [trial, problem, isSmaller] = [smaller, found, true];
+      break;
+    }
+  }
+  return [
+    `seed ${trial.seed}: ${problem}`,
+    textOf(trial.tree),
+    JSON.stringify(trial.schedule),
+    ...trial.input.map(({ topic, key, value, time }) => `${time} ${topic} ${key} ${value}`),
+  ].join("\n  ");
+}
