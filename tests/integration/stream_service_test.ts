@@ -156,15 +156,16 @@ Deno.test("a large record passes where topics allow it, and is a dead letter whe
   );
   await createStreamTopics(w.cluster, { [deadLetterTopic]: 1 });
   await produce(w.cluster, from, [recordOf("a", "x".repeat(2_000_000))]);
+  await produce(w.cluster, from, [recordOf("b", "x".repeat(2_000_000))]);
   await using run = await w.start(() => {
     const large = stream(from, { value: "text" });
     large.groupBy(() => "all").reduce((_, text) => text).to(to);
-    large.to(w.output);
+    large.filter((_, key) => key === "a").to(w.output);
   }, { deadLetterTopic });
   await run.says(
     /was written to the topic ".*" without its value, because the record is too large: .* at offset 0: .* is too large for topic .*\.out"/,
   );
-  await eventually(async () => assert.equal((await w.values(to))[0]?.length, 2_000_000));
+  await eventually(async () => assert.deepEqual((await w.values(to)).map((one) => one?.length), [2_000_000]));
   assert.deepEqual(await w.values(deadLetterTopic), [null]);
 });
 

@@ -76,7 +76,7 @@ const of = (
 });
 const [rekeys, groups, fansOut, isOrderFree] = [true, true, true, true] as const;
 
-export const operators: Readonly<Record<string, Operator>> = {
+const operators: Readonly<Record<string, Operator>> = {
   stream: of("stream", "", (_, salt, { stream }) => stream(topicOf({ salt }), text)),
   timedStream: of("stream", "", (_, salt, { stream }) => stream(topicOf({ salt }), extracted)),
   table: of("table", "", (_, salt, { table }) => table(topicOf({ salt }), text)),

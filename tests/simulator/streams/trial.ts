@@ -89,7 +89,8 @@ function lastRows<W extends Written>(records: readonly W[]): W[] {
 export function differenceOf({ tree, input }: Trial, results: Results): string | null {
   const { written, failed } = runModel((sources) => declareTree(tree, sources), input);
   for (const topic of sinksOf(tree)) {
-    const counted = topic === "out" && writesTable(tree) ? lastRows : <W>(all: readonly W[]) => all;
+    const counted = <W extends Written>(all: readonly W[]) =>
+      topic === "out" && writesTable(tree) ? lastRows(all) : all;
     const right: readonly (Written & Partial<Event>)[] = topic === "failed" ? failed : written.get(topic)!;
     const extra = counted(results.get(topic) ?? []).map(lineOf);
     const missing = counted(right).toSorted((one, other) =>

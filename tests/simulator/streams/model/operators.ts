@@ -203,7 +203,7 @@ interface TableTraits {
   readonly closesAfterMs?: number;
 }
 
-export class Table {
+class Table {
   constructor(readonly changes: readonly Event[], readonly sink: Sink, readonly traits: TableTraits = {}) {}
 
   /** The row of `key` after the input record `at`. A table with a history gives the row as it was at `time`. */
