@@ -92,12 +92,12 @@ const replication: readonly Mutation[] = [
     name: "replication: acknowledge before the followers have it",
     in: "Partition.replicated",
     find:
-      "if (this.highWatermark >= endOffset) return true; if (!this.#isLeader) return Promise.resolve(false);",
-    replace: "if (this.#isLeader) return true;",
+      "if (this.highWatermark >= endOffset) return true; if (!this.isLeader) return Promise.resolve(false);",
+    replace: "if (this.isLeader) return true;",
   },
   {
     name: "replication: acknowledge whatever the followers have lost",
-    in: "Partition.#takeRole",
+    in: "Partition.#perform",
     find: "this.#waiters.onLost()",
     replace: "this.#waiters.onReached(Infinity)",
   },
@@ -129,10 +129,9 @@ const replication: readonly Mutation[] = [
     exactly: ["leader-after-leader"],
     seconds: 30,
     seeds: 60,
-    in: "Partition.#takeRole",
-    find: "this.log.beginEpoch(state.leaderEpoch);",
-    replace: "this.log.beginEpoch(state.leaderEpoch); " +
-      "if (!wasLeader) this.log.highWatermark = this.log.logEndOffset;",
+    in: "Partition.#perform",
+    find: "return this.fetches.onLeader(this.log);",
+    replace: "this.log.highWatermark = this.log.logEndOffset; return this.fetches.onLeader(this.log);",
   },
   {
     name: "replication: follow with all of the log committed",
@@ -178,7 +177,7 @@ const replication: readonly Mutation[] = [
     replace: "",
     // Or only who hears of two elections at once, and of himself in both, would have any progress to keep.
     and: [{
-      in: "Partition.#takeRole",
+      in: "Partition.#step",
       find: "else this.#leading = null;",
       replace: "",
     }],
@@ -228,6 +227,22 @@ const replication: readonly Mutation[] = [
     in: "answerOne",
     find: "asked.request.replicaId < 0 && partition.highWatermark < partition.epochStartOffset",
     replace: "false",
+  },
+  {
+    name: "handover: lead without the last records of the old leader",
+    exactly: ["planned-move"],
+    seconds: 20,
+    in: "elected",
+    find: "predecessor: isPlanned(before, state) ?",
+    replace: "predecessor: isPlanned(before, state) && nowMs < 0 ?",
+  },
+  {
+    name: "handover: give the log up before the successor has it",
+    exactly: ["planned-move"],
+    seconds: 20,
+    in: "ReplicaManager.#moveAway",
+    find: "partition?.handedOver ?? null",
+    replace: "null as Promise<void> | null",
   },
   {
     name: "replication: follow no log start",

@@ -121,10 +121,10 @@ const CONNECT_TIMEOUT_MS = 3_000;
  */
 const CONNECTS_PER_SESSION = 3;
 /**
- * How long a started broker waits for its own metadata to show it as unfenced. The wait is limited because the broker
- * may be fenced again in the meantime.
+ * How long a broker waits for its own metadata to show that it was unfenced or fenced. The wait is limited because the
+ * broker may be fenced again in the meantime, or the quorum may stop.
  */
-const UNFENCED_TIMEOUT_MS = 1_000;
+const FENCING_TIMEOUT_MS = 1_000;
 
 export class Broker {
   readonly handlers: readonly Handler[];
@@ -362,6 +362,8 @@ export class Broker {
     return new Peers({
       address: (id) => peerAddress({ metadata, config }, id),
       epoch: (id) => metadata.image.brokers.get(id)?.epoch ?? -1,
+      clock: platform.clock,
+      maxIdleMs: () => config.get("connections.max.idle.ms"),
       connection: {
         network: networks.brokers,
         timers: platform.timers,
@@ -506,7 +508,7 @@ export class Broker {
     await this.#lifecycle.start();
     // Waits until the local metadata also shows this broker as unfenced, because clients get their metadata from the
     // local copy.
-    await metadata.waitFor((image) => isAlive(image, nodeId), UNFENCED_TIMEOUT_MS);
+    await metadata.waitFor((image) => isAlive(image, nodeId), FENCING_TIMEOUT_MS);
     // Waits until all metadata is applied. Otherwise a valid log that is not open yet would be mistaken for a stray log
     // (a log of a partition that is not assigned to this broker).
     while (metadata.isBehind) await metadata.whenCaughtUp();
@@ -532,9 +534,16 @@ export class Broker {
     this.#lifecycle?.move(endpoints);
   }
 
-  /** Announces to the controller that this broker will stop. */
+  /** Announces to the controller that this broker will stop, and hands its partitions over to their new leaders. */
   async leave(): Promise<void> {
-    await this.#lifecycle?.stop();
+    const { metadata, replicas, nodeId } = this.#context;
+    const hasHeirs = metadata.aliveBrokers().some((id) => id !== nodeId);
+    const isDismissed = await this.#lifecycle?.stop();
+    // The controller's response can arrive before the metadata that names the new leaders.
+    if (isDismissed && hasHeirs) {
+      await metadata.waitFor((image) => !isAlive(image, nodeId), FENCING_TIMEOUT_MS);
+    }
+    await replicas.handedOver();
   }
 
   /** Completes waiting requests, so that clients get their responses before the server stops. The logs stay open. */

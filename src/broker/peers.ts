@@ -4,6 +4,7 @@ import { ClientConnection, type ClientConnectionOptions } from "../client/connec
 import type { NodeId } from "../core/ids.ts";
 import { isSameAddress } from "../platform/network/address.ts";
 import { type Address, NetworkError } from "../platform/network/network.ts";
+import type { Clock } from "../platform/platform.ts";
 import type { Api, Decoded, Encodable } from "../protocol/schema.ts";
 
 export interface PeersParts {
@@ -12,12 +13,19 @@ export interface PeersParts {
   readonly address: (id: NodeId) => Address | null;
   /** Returns the epoch of a broker's registration. The epoch changes each time that broker restarts. */
   readonly epoch: (id: NodeId) => number;
+  readonly clock: Clock;
+  /** Returns the time after which brokers close an idle connection (`connections.max.idle.ms`); 0 or less for never. */
+  readonly maxIdleMs: () => number;
 }
 
 interface Link {
   readonly address: Address;
   readonly epoch: number;
   readonly opening: Promise<ClientConnection>;
+  /** The connection, once it is open. */
+  open: ClientConnection | null;
+  /** When the last request was sent, on the monotonic clock. */
+  usedMs: number;
 }
 
 export class Peers {
@@ -39,7 +47,7 @@ export class Peers {
   ): Promise<Decoded<A["response"]>> {
     const link = this.#linkTo(id);
     try {
-      return await (await link.opening).send(api, request);
+      return await (link.open ??= await link.opening).send(api, request);
     } catch (error) {
       if (error instanceof NetworkError) this.#drop(id, link);
       throw error;
@@ -70,13 +78,29 @@ export class Peers {
   #linkTo(id: NodeId): Link {
     if (this.#closed) throw new NetworkError("closed", "the broker is stopping");
     const known = this.#links.get(id);
-    if (known !== undefined) return known;
+    const nowMs = this.#parts.clock.monotonicMs();
+    if (known !== undefined && this.#isUsable(known, nowMs)) {
+      known.usedMs = nowMs;
+      return known;
+    }
+    known?.open?.retire(new NetworkError("closed", "the connection was idle"));
+    this.#links.delete(id);
     const address = this.#parts.address(id);
     if (address === null) throw new NetworkError("unresolved", `unknown broker ${id}`);
     const { connection, epoch } = this.#parts;
-    const link = { address, epoch: epoch(id), opening: ClientConnection.open(address, connection) };
+    const opening = ClientConnection.open(address, connection);
+    const link = { address, epoch: epoch(id), opening, open: null, usedMs: nowMs };
     this.#links.set(id, link);
     return link;
+  }
+
+  /**
+   * A link is replaced after half of the idle timeout. A later request could be on its way just when the other side
+   * closes the connection, and not every request may be sent twice.
+   */
+  #isUsable({ open, usedMs }: Link, nowMs: number): boolean {
+    const maxIdleMs = this.#parts.maxIdleMs();
+    return open === null || !open.closed && (maxIdleMs <= 0 || nowMs - usedMs < maxIdleMs / 2);
   }
 
   #drop(id: NodeId, link: Link): void {

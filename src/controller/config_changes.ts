@@ -72,7 +72,7 @@ export async function alterConfigsOf<R extends AlteredConfigs>(
     }
     return { records: validateOnly ? [] : records, result: responses };
   };
-  const outcome = await controller.write(plan, { what: "AlterConfigs" });
+  const outcome = await controller.write(plan, { what: "AlterConfigs", awaitsBrokers: true });
   return {
     responses: isRefusal(outcome) ? resources.map((resource) => answer(resource, outcome)) : outcome.result,
   };

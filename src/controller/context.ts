@@ -14,6 +14,7 @@ import type { Platform } from "../platform/platform.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import type { Network } from "../platform/network/network.ts";
 import { Access } from "../server/access/access.ts";
+import { untilBrokersKnow } from "./brokers/broker_awareness.ts";
 import { fenceBroker } from "./brokers/broker_changes.ts";
 import { BrokerHeartbeats } from "./brokers/broker_heartbeats.ts";
 import { BrokerProbes } from "./brokers/broker_probe.ts";
@@ -41,6 +42,14 @@ export const NOTHING: Plan<null> = { records: [], result: null };
 export interface PlanPoint extends AppendPoint {
   readonly view: ClusterView;
   readonly nowMs: number;
+}
+
+export interface WriteOptions {
+  readonly timeoutMs?: number | undefined;
+  /** The metric label for the time spent in the plan. */
+  readonly what?: string;
+  /** For changes of topics and configs: whether to wait until the brokers have applied the records. */
+  readonly awaitsBrokers?: boolean;
 }
 
 interface ControllerParts
@@ -92,21 +101,20 @@ export class ControllerContext {
    * promise resolves when these records and all earlier records are committed.
    *
    * Only one `plan` runs at a time, even if it yields to the event loop. It sees the records of all earlier plans.
-   *
-   * `what` is the metric label for the time spent in `plan`.
    */
   async write<T>(
     plan: (at: PlanPoint) => Plan<T> | Refusal | PlainSteps<Plan<T> | Refusal>,
-    { timeoutMs, what = "controller" }: { readonly timeoutMs?: number | undefined; readonly what?: string } =
-      {},
+    { timeoutMs, what = "controller", awaitsBrokers = false }: WriteOptions = {},
   ): Promise<Outcome<T>> {
     if (!this.isActive && !(await this.isActiveSoon())) return NOT_CONTROLLER;
     let planned: Plan<T> | Refusal | undefined;
+    let baseOffset = -1;
     const take = (made: Plan<T> | Refusal) => {
       planned = made;
       return isRefusal(made) ? [] : made.records;
     };
     const appended = this.quorum.append((at) => {
+      baseOffset = at.baseOffset;
       const nowMs = this.platform.clock.monotonicMs();
       const steps = plan({ ...at, view: new ClusterView(at.image, this.config), nowMs });
       const made = isSteps(steps) ? runSteps(steps, { loop: this.platform, what }) : steps;
@@ -117,7 +125,14 @@ export class ControllerContext {
       const outcome =
         await (timeoutMs === undefined ? appended : within(timers, Math.max(0, timeoutMs), appended));
       if (outcome === null) return TIMED_OUT;
-      if (outcome.ok) return isRefusal(planned!) ? planned : done(planned!.result);
+      if (outcome.ok) {
+        if (isRefusal(planned!)) return planned;
+        const { records, result } = planned!;
+        if (awaitsBrokers && records.length > 0) {
+          await untilBrokersKnow(this, baseOffset + records.length - 1);
+        }
+        return done(result);
+      }
       if (outcome.reason === "storage") {
         return refuse(ErrorCode.KAFKA_STORAGE_ERROR, "The metadata log is full.");
       }

@@ -48,8 +48,6 @@ export class CommitLog {
   /** Counts restarts, so that a read in progress can detect a restart. */
   #generation = 0;
   #isClosed = false;
-  /** Resolved when the committed batches have been delivered; null if no caller is waiting for that. */
-  #idle: PromiseWithResolvers<void> | null = null;
 
   constructor(options: CommitLogOptions) {
     this.#options = options;
@@ -60,11 +58,6 @@ export class CommitLog {
   /** The first offset that has not been delivered to `onBatch` yet. */
   get nextOffset(): Offset {
     return this.#next;
-  }
-
-  /** Resolves when all committed batches have been delivered; null if they are delivered already. */
-  whenDelivered(): Promise<void> | null {
-    return this.#isRunning ? (this.#idle ??= Promise.withResolvers()).promise : null;
   }
 
   /**
@@ -122,8 +115,6 @@ export class CommitLog {
       yield* this.#readOn(Math.min(this.#committed, own?.baseOffset ?? Infinity) as Offset);
     }
     this.#isRunning = false;
-    this.#idle?.resolve();
-    this.#idle = null;
   }
 
   *#readOn(upTo: Offset): Steps<void> {

@@ -12,8 +12,6 @@ import { compareImages } from "../metadata/replay/compare_images.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import { ImageLoader, type ImageUpdate } from "../metadata/replay/image_loader.ts";
 import type { Address } from "../platform/network/network.ts";
-import { within } from "../platform/time/within.ts";
-import type { EffectOf } from "../raft/effects.ts";
 import type { RaftRequest, UpgradeKRaftVersionRequest } from "../raft/messages.ts";
 import type { Endpoint, OffsetAndEpoch, QuorumDescription, Role, Voter } from "../raft/types.ts";
 import { type AppendRefusal, Appends, type MakeRecords } from "./appends.ts";
@@ -23,7 +21,6 @@ import { type CompletedReply, Driver, type DriverListener, type DriverOptions } 
 import { MetadataLog } from "./files/metadata_log.ts";
 import type { QuorumOptions } from "./options.ts";
 import { PeerRequests } from "./peers/peer_requests.ts";
-import type { PeerResponse } from "./peers/wire.ts";
 import { QuorumStateFile } from "./files/quorum_state_file.ts";
 import { raftConfigOf } from "./raft_config.ts";
 import { SnapshotDownload } from "./snapshots/snapshot_download.ts";
@@ -65,9 +62,6 @@ interface Waiter {
   readonly appendedMs: number | null;
   resolve(outcome: AppendOutcome): void;
 }
-
-/** How long a fetch request waits at most for committed records to be applied, in milliseconds. */
-const MAX_FETCH_DELAY_MS = 100;
 
 export class MetadataQuorum {
   readonly #options: QuorumOptions;
@@ -155,7 +149,7 @@ export class MetadataQuorum {
         raftConfig: raftConfigOf(options, () => quorum.image),
         saved: stateFile.read(),
         summary: { ...await log.summarize(snapshot), committed: mark.found },
-        ask: (effect) => quorum.#ask(effect),
+        ask: (effect) => peers.ask(effect),
       },
     });
     return quorum;
@@ -298,20 +292,6 @@ export class MetadataQuorum {
         failed: reject,
       });
     });
-  }
-
-  /**
-   * Sends a request to a peer. Before a fetch request, waits briefly until this node has applied the committed records.
-   *
-   * The wait is needed because a fetch request reports this node's high watermark. The controller assumes that this
-   * node has applied all records below that offset, and tells clients that their changes have taken effect.
-   */
-  #ask(effect: EffectOf<"send">): Promise<PeerResponse | null> {
-    const applied = effect.request.type === "fetch" ? this.#commits.whenDelivered() : null;
-    if (applied === null) return this.#peers.ask(effect);
-    return within(this.#options.platform.timers, MAX_FETCH_DELAY_MS, applied).then(() =>
-      this.#peers.ask(effect)
-    );
   }
 
   #wait(waiter: Waiter): void {

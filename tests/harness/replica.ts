@@ -82,6 +82,7 @@ export async function replicaOn(
     heardMs: (one: NodeId) => heard.get(one) ?? -Infinity,
     brokerEpochOf: (one: NodeId) => brokerEpochs.get(one) ?? -1,
     clock: time.clock,
+    timers: time,
     counters: new BrokerCounters(),
     onIsrWish: () => void replica.wishes++,
     onDamaged() {},

@@ -160,11 +160,12 @@ Deno.test("quotas: entities, their parts and their limits come in Kafka's order"
     const keys = text.startsWith("ip") ? ["connection_creation_rate"] : clientKeys.toSorted();
     return { entity, ops: keys.map((key) => ({ key, value: 5, remove: false })) };
   });
-  await client.send(alterClientQuotas, 1, { entries, validateOnly: false });
+  const altered = await client.send(alterClientQuotas, 1, { entries, validateOnly: false });
   const described = await client.send(describeClientQuotas, 1, { components: [], strict: false });
   assert.equal(described.errorMessage, "");
   const textOf = ({ entity }: { entity: readonly { entityType: string; entityName: string | null }[] }) =>
     entity.map(({ entityType, entityName }) => `${entityType}=${entityName}`).join(" ");
+  assert.deepEqual(altered.entries.map(textOf), kafkaOrder.toSorted());
   assert.deepEqual(described.entries?.map(textOf), kafkaOrder);
   assert.deepEqual(described.entries?.[0]?.values.map(({ key }) => key), clientKeys);
 });

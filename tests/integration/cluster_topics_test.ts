@@ -5,14 +5,11 @@ import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { metadata } from "../../src/protocol/messages/03_metadata.ts";
 import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
 import { deleteTopics } from "../../src/protocol/messages/20_delete_topics.ts";
-import { becomes } from "../harness/eventually.ts";
 import { startNodes } from "../harness/node_cluster.ts";
 import { freshTopic } from "../harness/requests.ts";
 import { WireClient } from "../harness/wire.ts";
 
 const ROUNDS = 25;
-/** How long the controller waits for slow brokers. */
-const MAX_WAIT_MS = 100;
 
 async function errorAt(client: WireClient, name: string): Promise<number> {
   const { topics } = await client.send(metadata, 12, { topics: [{ name }], allowAutoTopicCreation: false });
@@ -30,19 +27,12 @@ Deno.test("topics: every broker knows at once what any of them has created or de
     });
     assert.equal(created.topics[0]!.errorCode, ErrorCode.NONE);
   };
-  /** All brokers answer with this error right after a change, unless that took so long that they were not waited for. */
+  /** All brokers answer with this error right after a change. */
   const knownAfter = async (change: () => Promise<unknown>, name: string, expected: number) => {
-    const startMs = performance.now();
     await change();
-    const isInTime = performance.now() - startMs < MAX_WAIT_MS;
-    const seen = async () => (await Promise.all(clients.map((each) => errorAt(each, name)))).join();
-    const wanted = clients.map(() => expected).join();
-    if (isInTime) assert.equal(await seen(), wanted);
-    await becomes(seen, wanted);
+    const seen = await Promise.all(clients.map((each) => errorAt(each, name)));
+    assert.deepEqual(seen, clients.map(() => expected));
   };
-  // The controller waits for brokers that have told it what they know, which new voters may not have done yet.
-  await createOn(clients[0]!, "first");
-  for (const client of clients) await becomes(() => errorAt(client, "first"), ErrorCode.NONE);
   for (let round = 0; round < ROUNDS; round++) {
     const name = freshTopic();
     const client = clients[round % clients.length]!;

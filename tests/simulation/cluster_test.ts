@@ -51,6 +51,12 @@ Deno.test("damage is neither served nor spread, and is repaired from any replica
   }
 });
 
+Deno.test("planned changes of leader lose no record with acks=1, also after connections were idle", async () => {
+  for (let seed = 1; seed <= 3; seed++) {
+    await passes({ seed, seconds: 10, nodes: 3, exactly: ["planned-move", "idle-connections"] });
+  }
+});
+
 Deno.test("a seed always gives the same run of a cluster", async () => {
   const options: RunOptions = {
     seed: 5,

@@ -127,8 +127,7 @@ class Run {
     const shares = nodes === 1 ? [0.2, 0.4, 0.7] : [0.12, 0.25, 0.5];
     const drawn = drawKinds(world.prng.fork(), kinds ?? usual, shares);
     this.kinds = exactly ?? drawn;
-    const losesDisks = this.kinds.includes("wipe") || this.kinds.includes("restored-node");
-    this.cluster = buildCluster(world, plan, this.#prng.fork(), losesDisks);
+    this.cluster = buildCluster(world, plan, this.#prng.fork(), this.kinds);
     this.#workload = new Workload(world, this.cluster, this.#prng.fork(), {
       kinds: this.kinds,
       clients: options.clients,

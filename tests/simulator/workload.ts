@@ -19,7 +19,7 @@ import { CommittedConsumer } from "./clients/transactions/committed_consumer.ts"
 import { TxnLoop } from "./clients/transactions/txn_loop.ts";
 import { TxnProducer } from "./clients/transactions/txn_producer.ts";
 import { checkTransactions, type TransactionalTopics } from "./checks/check_transactions.ts";
-import { damageKinds, type FaultKind, latecomers } from "./faults/fault_kinds.ts";
+import { damageKinds, type FaultKind, harmlessKinds, latecomers } from "./faults/fault_kinds.ts";
 import type { SimCluster } from "./cluster/sim_cluster.ts";
 import { type KnownTopic, type TopicKind, TRANSACTIONAL } from "./model/topic_catalog.ts";
 import { Transactions } from "./model/transactions.ts";
@@ -70,6 +70,7 @@ export class Workload {
       context.pace = prng.pick([1, 2, 6]);
     }
     context.reusesNames = isAlone || !kinds.some((kind) => latecomers.has(kind));
+    context.movesByPlan = kinds.every((kind) => harmlessKinds.has(kind));
     // A move could remove a replica whose copy is needed by another replica that does not know of its damage yet.
     context.movesReplicas = !kinds.some((kind) => damageKinds.includes(kind));
     context.topics.mayComeBack = !context.reusesNames;

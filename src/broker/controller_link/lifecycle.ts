@@ -102,7 +102,7 @@ export class BrokerLifecycle {
   #epoch = -1;
   #stopping = false;
   #stopped = false;
-  #leave: (() => void) | undefined;
+  #leave: ((isDismissed: boolean) => void) | undefined;
   #unfenced: (() => void) | undefined;
   /** The metadata image whose offset was sent in the last heartbeat. */
   #told: MetadataImage;
@@ -172,17 +172,21 @@ export class BrokerLifecycle {
     this.#wake?.();
   }
 
-  /** Requests a controlled shutdown. Heartbeats stop once the controller has moved the leaders, or on timeout. */
-  async stop(): Promise<void> {
-    if (this.#epoch < 0 || this.#stopping) return;
+  /**
+   * Requests a controlled shutdown. Heartbeats stop once the controller has moved the leaders, or on timeout. Resolves
+   * with true in the first case.
+   */
+  async stop(): Promise<boolean> {
+    if (this.#epoch < 0 || this.#stopping) return false;
     this.#stopping = true;
-    const left = new Promise<void>((resolve) => this.#leave = resolve);
-    const timer = this.#options.timers.after(SHUTDOWN_TIMEOUT_MS, () => this.#leave?.());
+    const left = new Promise<boolean>((resolve) => this.#leave = resolve);
+    const timer = this.#options.timers.after(SHUTDOWN_TIMEOUT_MS, () => this.#leave?.(false));
     this.#wake?.();
-    await left;
+    const isDismissed = await left;
     timer.cancel();
     this.#stopped = true;
     this.#wake?.();
+    return isDismissed;
   }
 
   async #register(): Promise<void> {
@@ -280,11 +284,13 @@ export class BrokerLifecycle {
    *
    * - It unfences this broker only when a heartbeat shows that the broker has caught up with the metadata.
    * - It lets another broker stop only when all heartbeats show that the new partition leaders are known.
+   * - It responds to a change of a topic only when all heartbeats show that the change is applied.
    */
   #isNews(before: MetadataImage, image: MetadataImage): boolean {
     if (before.offset < this.#epoch && image.offset >= this.#epoch) return true;
     // Reports a change of the cordoned directories at once, because a cordoned directory must not get new replicas.
     if (this.#options.directories().cordoned.join() !== this.#toldCordoned) return true;
+    if (before.topics.byId !== image.topics.byId || before.configs !== image.configs) return true;
     if (before.brokers === image.brokers) return false;
     for (const broker of image.brokers.values()) {
       const old = before.brokers.get(broker.id);
@@ -317,6 +323,7 @@ export class BrokerLifecycle {
         fullLogDirs: full,
         slowLogDirs: slow,
         loads: this.#mustTellLoads ? this.#options.loads?.() ?? [] : null,
+        confirmsChanges: true,
         storeTerms: this.#options.storeTerms?.() ?? null,
       }, { timeoutMs: isFarewell ? FAREWELL_TIMEOUT_MS : Math.max(heartbeatIntervalMs * 2, 1_000) });
       if (response.errorCode === ErrorCode.STALE_BROKER_EPOCH && !isFarewell) {
@@ -332,7 +339,7 @@ export class BrokerLifecycle {
       }
       if (response.errorCode !== ErrorCode.NONE) {
         this.#complain("the controller rejected a heartbeat", errorInfo(response.errorCode).name);
-        if (isFarewell) this.#leave?.();
+        if (isFarewell) this.#leave?.(false);
         return RETRY_MS;
       }
       this.#trouble = null;
@@ -340,12 +347,12 @@ export class BrokerLifecycle {
       this.#options.onHeard?.();
       this.#unfencedMs = response.isFenced ? -Infinity : sentMs;
       if (!response.isFenced) this.#unfenced?.();
-      if (response.shouldShutDown) this.#leave?.();
+      if (response.shouldShutDown) this.#leave?.(true);
       const isAwaited = response.isFenced || response.tellLoads || this.#stopping;
       return isAwaited ? FAST_HEARTBEAT_MS : heartbeatIntervalMs;
     } catch (error) {
       this.#complain("no response to a heartbeat", messageOf(error));
-      if (isFarewell) this.#leave?.();
+      if (isFarewell) this.#leave?.(false);
       return RETRY_MS;
     }
   }

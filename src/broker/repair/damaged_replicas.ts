@@ -24,6 +24,7 @@ import type { Partition } from "../replica/partition.ts";
 import { findCopy } from "./copy_source.ts";
 import { checkEnd } from "./end_check.ts";
 import type { OtherReplicas } from "./other_replicas.ts";
+import { takeOver } from "./take_over.ts";
 
 export interface DamagedReplicasParts extends Pick<Platform, "clock" | "timers"> {
   readonly logger: Logger;
@@ -114,6 +115,8 @@ export class DamagedReplicas {
    * follower, and when its log becomes damaged or offline.
    */
   look(partition: Partition): void {
+    // Clients wait for a handover, so it does not wait for the back-off of a repair.
+    if (partition.predecessor !== null && !partition.isCutting) this.#cares.get(partition)?.wake();
     if (this.#cares.has(partition) || !this.#needsCare(partition)) return;
     const care: Care = { wake() {}, offlineSinceMs: null, triedMs: -Infinity, failure: null };
     this.#cares.set(partition, care);
@@ -176,7 +179,10 @@ export class DamagedReplicas {
     const { log } = partition;
     try {
       if (log.offline !== null) return await this.#reopen(partition, care);
-      if (partition.awaitsEndCheck) await this.#endChecks.run(() => checkEnd(others, partition));
+      if (partition.predecessor !== null) await this.#endChecks.run(() => takeOver(this.#parts, partition));
+      if (partition.awaitsEndCheck && partition.predecessor === null) {
+        await this.#endChecks.run(() => checkEnd(others, partition));
+      }
       if (log.integrity.needsRepair) await this.#repairs.run(() => this.#repair(partition));
       if (!log.isShort && log.integrity.expectedEnd > 0) endShortage(log);
       if (!log.isBusy) await log.saveInventory();

@@ -30,25 +30,36 @@ type Others = Pick<OtherReplicas, "of" | "ask">;
  */
 export async function checkEnd(others: Others, partition: Partition): Promise<void> {
   const ids = others.of(partition);
-  const probe = { offset: partition.log.logEndOffset, maxBytes: 0 };
-  const answers = (await Promise.all(ids.map((id) => others.ask(partition, id, probe)))).filter((one) =>
-    one !== null
-  );
-  answers.sort((a, b) => lastEpochOf(b) - lastEpochOf(a) || b.logEndOffset - a.logEndOffset);
-  const compared: NodeId[] = [];
-  let isInterrupted = false;
-  for (const answer of answers) {
-    let isDone = continuationOf(partition, answer) === null;
-    if (!isDone) await partition.pause(async () => void (isDone = await takeEnd(others, partition, answer)));
-    if (isDone) compared.push(answer.id);
-    else isInterrupted = true;
-  }
+  const { compared, isInterrupted } = await copyEnds(others, partition, ids);
   const { log, log: { integrity } } = partition;
   if (!partition.awaitsEndCheck || isInterrupted && !integrity.isLossAccepted) return;
   if (log.isShort && (compared.length === ids.length || integrity.isLossAccepted)) {
     await partition.pause(() => log.skipTo(integrity.expectedEnd, integrity.formerEpochs));
   }
   partition.onEndChecked(compared);
+}
+
+/**
+ * Asks the replicas `ids` for their log end offsets, and copies the records that the local log lacks. `compared` lists
+ * the replicas that have no such records any more. Throws DiskError.
+ */
+export async function copyEnds(
+  others: Pick<Others, "ask">,
+  partition: Partition,
+  ids: readonly NodeId[],
+): Promise<{ readonly compared: readonly NodeId[]; readonly isInterrupted: boolean }> {
+  const probe = { offset: partition.log.logEndOffset, maxBytes: 0 };
+  const answers = (await Promise.all(ids.map((id) => others.ask(partition, id, probe)))).filter((one) =>
+    one !== null
+  );
+  answers.sort((a, b) => lastEpochOf(b) - lastEpochOf(a) || b.logEndOffset - a.logEndOffset);
+  const compared: NodeId[] = [];
+  for (const answer of answers) {
+    let isDone = continuationOf(partition, answer) === null;
+    if (!isDone) await partition.pause(async () => void (isDone = await takeEnd(others, partition, answer)));
+    if (isDone) compared.push(answer.id);
+  }
+  return { compared, isInterrupted: compared.length < answers.length };
 }
 
 /**
@@ -86,12 +97,17 @@ function deletedEpochOf({ log: { logStartOffset, logEndOffset, epochs }, leaderE
  * Copies the records that another replica has beyond the end of this log. Returns false if the copy was interrupted.
  * Throws DiskError.
  */
-async function takeEnd(others: Others, partition: Partition, first: ReplicaAnswer): Promise<boolean> {
+async function takeEnd(
+  others: Pick<Others, "ask">,
+  partition: Partition,
+  first: ReplicaAnswer,
+): Promise<boolean> {
   const { log } = partition;
   const isWanted = () => partition.awaitsEndCheck && !log.isBusy;
   const from = continuationOf(partition, first);
   if (from === null || !isWanted()) return from === null;
-  log.integrity.repairs++;
+  const isRepair = partition.predecessor === null || from < log.logEndOffset;
+  if (isRepair) log.integrity.repairs++;
   await log.truncateTo(from);
   for (let answer: ReplicaAnswer | null = first; log.logEndOffset < answer.logEndOffset;) {
     const offset: number = Math.max(log.logEndOffset, answer.logStartOffset);
@@ -102,6 +118,7 @@ async function takeEnd(others: Others, partition: Partition, first: ReplicaAnswe
     if (!await takeAnswer(partition, answer, offset)) return false;
     log.highWatermark = Math.max(log.highWatermark, answer.highWatermark);
   }
+  if (!isRepair) return true;
   const message = `copied ${rangeText({ from, to: log.logEndOffset })} from broker ${first.id}`;
   log.context.report({ kind: "repaired", log: log.name, message });
   return await log.flush();

@@ -79,8 +79,15 @@ export class OtherReplicas {
     { offset, maxBytes }: { readonly offset: number; readonly maxBytes: number },
   ): Promise<ReplicaAnswer | null> {
     const { peers, timers, logger, isAlive } = this.#parts;
-    if (!isAlive(id)) return null;
-    const wanted = { partition: partition.index, fetchOffset: offset, partitionMaxBytes: maxBytes };
+    // A stopping leader is fenced as soon as the others know its successor, but stays until it has handed over.
+    if (!isAlive(id) && id !== partition.predecessor?.id) return null;
+    const currentLeaderEpoch = partition.awaitsEndCheck ? partition.leaderEpoch : -1;
+    const wanted = {
+      partition: partition.index,
+      currentLeaderEpoch,
+      fetchOffset: offset,
+      partitionMaxBytes: maxBytes,
+    };
     const request = {
       ...{
         replicaId: DEBUGGING_REPLICA_ID,

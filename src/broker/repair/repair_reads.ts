@@ -2,7 +2,8 @@
  * Serves repair fetches: Fetch requests with `isRepair` set, in which a damaged replica asks for its missing records.
  *
  * Both leaders and followers respond, with records up to their log end offset. The response includes their leader
- * epochs, so that the damaged replica can check that the two logs have not diverged.
+ * epochs, so that the damaged replica can check that the two logs have not diverged. A new leader uses the same request to
+ * copy the end of the log, and names its leader epoch in it.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -31,8 +32,10 @@ export async function answerRepair(
   const wanted = topic?.partitions[0];
   if (topic === undefined || wanted === undefined) return refuse(ErrorCode.INVALID_REQUEST);
   const { partition: index, fetchOffset, partitionMaxBytes } = wanted;
-  const partition = replicas.findById(topic.topicId, index) ?? replicas.leaderById(topic.topicId, index);
+  const partition = replicas.findById(topic.topicId, index) ?? replicas.findLeaving(topic.topicId, index) ??
+    replicas.leaderById(topic.topicId, index);
   if (typeof partition === "number") return refuse(partition);
+  partition.onSuccessorAsks(wanted.currentLeaderEpoch, fetchOffset);
   const { log } = partition;
   const [missing] = log.integrity.within({ from: fetchOffset, to: fetchOffset + 1 }, "missing");
   const isThere = missing === undefined && fetchOffset >= log.logStartOffset &&

@@ -5,13 +5,11 @@
  * - A follower gets its records from a fetcher. The fetcher also truncates the log where it diverges from the leader's
  *   log.
  *
- * A newly elected broker waits for two things before it acts as leader:
- * - Any running truncation must finish.
- * - The "end check" must confirm that no other replica has records beyond the local log end.
+ * The step function in role.ts decides which role the replica has. This class is its driver.
  */
 
 import { assert } from "../../core/assert.ts";
-import type { NodeId, Uuid } from "../../core/ids.ts";
+import { NO_NODE, type NodeId, type Uuid } from "../../core/ids.ts";
 import type { AppendOptions, AppendResult } from "../../log/append/append_result.ts";
 import type { EpochEnd } from "../../log/files/leader_epoch_cache.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
@@ -30,17 +28,17 @@ import type {
 } from "./partition_context.ts";
 import type { FollowerFetch } from "../replication/follower_progress.ts";
 import { type IsrMember, type LeaderPoint, LeaderState } from "../replication/leader_state.ts";
-
-const SINGLE_REPLICA = 1;
-/**
- * How long the leader waits when it asks a follower about records beyond the leader's log end.
- *
- * The follower may never respond, for two reasons:
- * - A starting broker already fetches, but does not serve requests yet.
- * - Kafka and older Sluice releases do not support the request.
- */
-const AHEAD_TIMEOUT_MS = 10_000;
-const NOBODY: readonly NodeId[] = [];
+import {
+  type Awaited,
+  FIRST_ROLE,
+  HANDOVER_MS,
+  isElected,
+  type Role,
+  type RoleEffect,
+  type RoleEvent,
+  steadyRoleOf,
+  stepRole,
+} from "./role.ts";
 
 export class Partition {
   readonly topic: string;
@@ -58,28 +56,16 @@ export class Partition {
   /** The DeleteRecords requests that wait until all live replicas have deleted the records. */
   readonly #deletions = new OffsetWaiters();
   #state: PartitionImage;
-  #isLeader = false;
-  /** Whether this broker has the only replica. If so, the high watermark depends on no other broker. */
-  #alone = false;
+  #role: Role = FIRST_ROLE;
+  #hasBeenInSync = false;
   /**
    * The leader's view of its followers. Null if this broker is a follower, or if the partition has only one replica.
    */
   #leading: LeaderState | null = null;
   /** Resolves when the current truncation is done; null while there is none. */
   #cutting: Promise<void> | null = null;
-  #isPaused = false;
-  #isEndCheckDue = false;
-  /**
-   * The replicas whose logs were already compared with the local log. A newly elected leader makes this comparison to
-   * find records that its own log lacks. The list is reset each time this broker is elected.
-   */
-  #comparedWith: readonly NodeId[] = NOBODY;
-  /**
-   * The last follower that was found to have records beyond this leader's log end. The leader asks that follower for
-   * the records, and waits for the response until `untilMs`.
-   */
-  #ahead: { readonly id: NodeId; readonly untilMs: number } | null = null;
-  #closed = false;
+  /** The handover in progress: `ended` resolves when `end` is called. */
+  #handover: { readonly ended: Promise<void>; readonly end: () => void } | null = null;
 
   constructor(
     identity: PartitionIdentity,
@@ -97,7 +83,7 @@ export class Partition {
     const onDamaged = () => context.onDamaged(this);
     const onOffline = () => (this.fetches.onLogChanged(), onDamaged());
     log.listen({ onExpired: () => this.#onExpired(), onOffline, onDamaged });
-    this.#takeRole(null);
+    this.#step({ type: "assigned", before: null });
   }
 
   get log(): PartitionLog {
@@ -111,7 +97,7 @@ export class Partition {
   useLog(copy: PartitionLog): void {
     this.#log = copy;
     // Flushes the new log object, because requests may still be waiting for a flush of the old one.
-    if (this.acksNeedFlush && this.#isLeader) void this.flushed(copy.logEndOffset);
+    if (this.acksNeedFlush && this.isLeader) void this.flushed(copy.logEndOffset);
   }
 
   /**
@@ -127,9 +113,9 @@ export class Partition {
     return this.#context.nodeId;
   }
 
-  /** Whether this broker leads the partition, and its log is not being truncated. */
+  /** Whether this broker serves the partition as its leader. */
   get isLeader(): boolean {
-    return this.#isLeader;
+    return this.#role.name === "leading";
   }
 
   get leaderEpoch(): number {
@@ -147,7 +133,7 @@ export class Partition {
    * - This broker is a follower, which knows only its local log.
    */
   get toldStartOffset(): number {
-    const isKnown = this.tier?.isLoaded ?? (this.#isLeader || this.log.config.tier === null);
+    const isKnown = this.tier?.isLoaded ?? (this.isLeader || this.log.config.tier === null);
     return isKnown || this.log.logStartOffset === 0 ? this.startOffset : -1;
   }
 
@@ -173,14 +159,23 @@ export class Partition {
     return this.#leading;
   }
 
+  /**
+   * Whether this replica could catch up with a leader, and has not done so since it was opened. A replica that a
+   * reassignment adds does not count, because the partition does not depend on it yet.
+   */
+  get isCatchingUp(): boolean {
+    const { leader, addingReplicas } = this.#state;
+    return !this.#hasBeenInSync && leader !== NO_NODE && !addingReplicas.includes(this.localId);
+  }
+
   /** Whether the log is being truncated, which blocks appends. */
   get isCutting(): boolean {
-    return this.#cutting !== null;
+    return this.#role.name === "truncating";
   }
 
   /** Whether a repair has exclusive access to the log: see {@link pause}. */
   get isPaused(): boolean {
-    return this.#isPaused;
+    return this.#role.name === "truncating" && this.#role.isPaused;
   }
 
   /**
@@ -188,7 +183,19 @@ export class Partition {
    * other replicas.
    */
   get awaitsEndCheck(): boolean {
-    return this.#isElected && (this.#isEndCheckDue || this.#log.isShort);
+    const role = steadyRoleOf(this.#role);
+    return role.name === "checking-end" || role.name === "leading" && this.#log.isShort;
+  }
+
+  /** The leader that hands over to this replica; null once its last records are copied. */
+  get predecessor(): Awaited | null {
+    const role = steadyRoleOf(this.#role);
+    return role.name === "checking-end" ? role.predecessor : null;
+  }
+
+  /** Resolves when this former leader's successor needs it no more; null if there is no handover. */
+  get handedOver(): Promise<void> | null {
+    return this.#handover?.ended ?? null;
   }
 
   /**
@@ -196,15 +203,16 @@ export class Partition {
    * turns out to have records that the leader lacks.
    */
   get repeatsEndCheck(): boolean {
-    return this.#ahead !== null;
+    const role = steadyRoleOf(this.#role);
+    return role.name === "checking-end" && role.ahead !== null;
   }
 
   get #isElected(): boolean {
-    return this.#state.leader === this.#context.nodeId && !this.#closed;
+    return isElected(steadyRoleOf(this.#role));
   }
 
   get closed(): boolean {
-    return this.#closed;
+    return this.#role.name === "closed";
   }
 
   get settings(): PartitionSettings {
@@ -213,7 +221,7 @@ export class Partition {
   set settings(settings: PartitionSettings) {
     this.#settings = settings;
     // A lower min.insync.replicas may let the high watermark advance.
-    if (this.#isLeader) this.#advance();
+    if (this.isLeader) this.#advance();
   }
 
   /**
@@ -226,25 +234,21 @@ export class Partition {
     if (state.partitionEpoch < this.#state.partitionEpoch) return;
     const before = this.#state;
     this.#state = state;
-    const wasLeader = this.#isLeader;
+    const wasLeader = this.isLeader;
     const { localId, log } = this;
     // A leader has just added this replica to the ISR, which proves that the local log has every committed record.
     if (state.isr.length > 1 && state.isr.includes(localId) && !before.isr.includes(localId)) {
       log.integrity.isEndProven = true;
       log.integrity.expectedEnd = Math.min(log.integrity.expectedEnd, log.logEndOffset);
     }
-    this.#takeRole(before);
-    if (this.#isLeader && wasLeader) this.#context.counters.onIsr(before.isr, state.isr);
+    this.#step({ type: "assigned", before });
+    if (this.isLeader && wasLeader) this.#context.counters.onIsr(before.isr, state.isr);
     if (state.leader !== before.leader || state.leaderEpoch !== before.leaderEpoch) this.fetches.finish();
   }
 
   /** Completes all waiting requests, because the partition is deleted or the broker is stopping. */
   close(): void {
-    this.#closed = true;
-    this.#isLeader = false;
-    this.#leading = null;
-    this.#waiters.onLost();
-    this.#deletions.onLost();
+    this.#step({ type: "close" });
     this.fetches.finish();
   }
 
@@ -320,7 +324,7 @@ export class Partition {
   /** Resolves with true when every in-sync replica has all records below `endOffset`. */
   replicated(endOffset: number): true | Promise<boolean> {
     if (this.highWatermark >= endOffset) return true;
-    if (!this.#isLeader) return Promise.resolve(false);
+    if (!this.isLeader) return Promise.resolve(false);
     const reached = this.#waiters.wait(endOffset);
     // Starts a flush. The request waits for the high watermark, which advances only after the flush.
     if (this.acksNeedFlush) {
@@ -361,7 +365,7 @@ export class Partition {
    */
   checkIsr(): void {
     const leading = this.#leading;
-    if (leading === null || !this.#isLeader) return;
+    if (leading === null || !this.isLeader) return;
     const point = this.#point;
     if (leading.mayShrink(point) || leading.mayExpandToAny(point)) this.#context.onIsrWish(this);
     if (this.#deletions.size > 0) this.#deletions.onReached(this.lowWatermark);
@@ -377,7 +381,7 @@ export class Partition {
   proposeIsr(brokerEpoch: number): IsrProposal | null {
     // A leader with an offline log does not change the ISR. Its followers cannot fetch and so appear to lag. They must
     // stay in the ISR, so that one of them can become the leader.
-    if (!this.#isLeader || this.log.offline !== null) return null;
+    if (!this.isLeader || this.log.offline !== null) return null;
     const { leaderEpoch, partitionEpoch } = this.#state;
     const members = this.#leading === null
       ? this.#proposeAlone(brokerEpoch)
@@ -398,7 +402,7 @@ export class Partition {
   /** Cancels the proposed ISR change. Call it when the controller has definitely rejected that change. */
   withdrawIsr(): void {
     this.#leading?.withdraw();
-    if (this.#isLeader) this.#advance();
+    if (this.isLeader) this.#advance();
   }
 
   /** Returns the latest leader epoch at or before `epoch` in this log, with its end offset (KIP-279). */
@@ -441,6 +445,8 @@ export class Partition {
 
   /** On a follower: updates the high watermark from the leader. It never moves back. */
   onLeaderHighWatermark(offset: number): void {
+    // A successor that serves fetches has finished copying, or is of a release that does not copy.
+    if (this.#handover !== null) this.#step({ type: "handoverEnded" });
     const next = Math.min(offset, this.log.logEndOffset);
     if (next <= this.log.highWatermark) return;
     const stableBefore = this.lastStableOffset;
@@ -451,31 +457,44 @@ export class Partition {
   }
 
   /** On a follower: truncates the log with `task`. A role change that arrives meanwhile is applied afterwards. */
-  async cut(task: () => Promise<void>): Promise<void> {
-    assert(
-      !this.isCutting && !this.#isLeader,
-      `${this.topic}-${this.index} is cut once at a time, by followers`,
-    );
-    const { promise, resolve } = Promise.withResolvers<void>();
-    this.#cutting = promise;
-    try {
-      await task();
-    } finally {
-      this.#cutting = null;
-      this.#isPaused = false;
-      resolve();
-      this.fetches.onLogChanged();
-      this.#retakeRole();
-    }
+  cut(task: () => Promise<void>): Promise<void> {
+    return this.#truncate(task, false);
   }
 
   /** Runs `task` while this replica neither leads nor fetches, so that nothing else is appended. */
   async pause(task: () => Promise<void>): Promise<void> {
     while (this.#cutting !== null) await this.#cutting;
-    if (this.#closed) return;
-    this.#isPaused = true;
-    this.#retakeRole();
-    await this.cut(task);
+    if (!this.closed) await this.#truncate(task, true);
+  }
+
+  async #truncate(task: () => Promise<void>, isPaused: boolean): Promise<void> {
+    this.#step({ type: "truncate", isPaused });
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#cutting = promise;
+    if (isPaused) this.#context.onLateRole(this);
+    try {
+      await task();
+    } finally {
+      this.#cutting = null;
+      resolve();
+      this.fetches.onLogChanged();
+      this.#stepLate({ type: "truncated" });
+    }
+  }
+
+  /** Called when the last records of the {@link predecessor} are copied, or cannot be had. */
+  onTookOver(): void {
+    this.#stepLate({ type: "tookOver" });
+  }
+
+  /**
+   * Handles a request of the leader of `leaderEpoch` for the records from `offset` on. This replica takes no more
+   * writes, even if its own metadata does not show that epoch yet.
+   */
+  onSuccessorAsks(leaderEpoch: number, offset: number): void {
+    if (leaderEpoch > this.leaderEpoch) this.#stepLate({ type: "successorAsks", leaderEpoch });
+    const hasEverything = leaderEpoch >= this.leaderEpoch && offset >= this.log.logEndOffset;
+    if (hasEverything) this.#step({ type: "handoverEnded" });
   }
 
   /**
@@ -483,15 +502,8 @@ export class Partition {
    * `compared` lists the replicas that responded.
    */
   onEndChecked(compared: readonly NodeId[]): void {
-    const ahead = this.#ahead;
-    if (ahead !== null && !compared.includes(ahead.id) && this.#context.clock.monotonicMs() < ahead.untilMs) {
-      return;
-    }
-    this.#ahead = null;
-    this.#isEndCheckDue = false;
-    this.#comparedWith = [...new Set([...this.#comparedWith, ...compared])];
-    if (this.#leading !== null && !this.#isLeader) this.#leading.epochStartOffset = this.log.logEndOffset;
-    this.#retakeRole();
+    if (this.#leading !== null && !this.isLeader) this.#leading.epochStartOffset = this.log.logEndOffset;
+    this.#stepLate({ type: "endChecked", compared });
   }
 
   /**
@@ -501,51 +513,64 @@ export class Partition {
    * again, and the follower must not truncate its log in the meantime.
    */
   onFollowerAhead(id: NodeId): boolean {
-    if (this.log.integrity.isEndProven || this.#comparedWith.includes(id)) return false;
-    this.#comparedWith = [...this.#comparedWith, id];
-    this.#ahead = { id, untilMs: this.#context.clock.monotonicMs() + AHEAD_TIMEOUT_MS };
-    this.#isEndCheckDue = true;
-    this.#retakeRole();
+    const { role } = this.#next({ type: "followerAhead", id });
+    if (role.name === "leading") return false;
+    this.#stepLate({ type: "followerAhead", id });
     return true;
   }
 
-  #retakeRole(): void {
-    if (this.#closed) return;
-    this.#takeRole(this.#state);
-    this.#context.onLateRole(this);
+  #next(event: RoleEvent) {
+    const { localId, state, log: { isShort, integrity: { isEndProven } } } = this;
+    const nowMs = this.#context.clock.monotonicMs();
+    return stepRole(this.#role, event, { localId, state, isEndProven, isShort, nowMs });
   }
 
-  #takeRole(before: PartitionImage | null): void {
+  /** Takes a step that the metadata has not caused, and tells the rest of the broker. */
+  #stepLate(event: RoleEvent): void {
+    this.#step(event);
+    if (!this.closed) this.#context.onLateRole(this);
+  }
+
+  #step(event: RoleEvent): void {
+    const { role, effects } = this.#next(event);
+    this.#role = role;
+    this.#hasBeenInSync ||= this.#state.isr.includes(this.localId);
+    // An elected broker may be unable to lead for a while, for example during a truncation. It keeps its
+    // `LeaderState` during that time, because the state may hold a pending ISR request.
+    if (this.#isElected) this.#leading?.update(this.#state, this.#point);
+    else this.#leading = null;
+    for (const effect of effects) this.#perform(effect);
+    if (this.isLeader) this.#lead();
+  }
+
+  #perform(effect: RoleEffect): void {
+    switch (effect) {
+      case "resign":
+        this.#waiters.onLost();
+        return this.#deletions.onLost();
+      case "lead":
+        return this.fetches.onLeader(this.log);
+      case "beginHandover": {
+        const { promise, resolve } = Promise.withResolvers<void>();
+        const timer = this.#context.timers.after(HANDOVER_MS, () => this.#step({ type: "handoverEnded" }));
+        this.#handover = { ended: promise, end: () => (timer.cancel(), resolve()) };
+        return;
+      }
+      case "endHandover":
+        this.#handover?.end();
+        this.#handover = null;
+    }
+  }
+
+  /** Brings a leader's epoch, followers and high watermark up to date with the partition's state. */
+  #lead(): void {
     const state = this.#state;
-    const wasLeader = this.#isLeader;
-    this.#alone = state.replicas.length === SINGLE_REPLICA;
-    if (this.#isElected && before?.leader !== state.leader) {
-      this.#isEndCheckDue = !this.#alone && !this.log.integrity.isEndProven;
-      // An unclean election gives up the records that exist only on offline replicas. The leader must not copy these
-      // records when such a replica comes back. So all replicas are marked as already compared with the local log.
-      const isGivenUp = state.leaderRecoveryState !== 0 &&
-        before?.lastKnownElr.includes(state.leader) === false;
-      this.#comparedWith = isGivenUp ? state.replicas : NOBODY;
-    }
-    this.#isLeader = this.#isElected && !this.isCutting && !this.#isPaused && !this.awaitsEndCheck;
-    const at = { endOffset: this.log.logEndOffset, nowMs: this.#context.clock.monotonicMs() };
-    if (!this.#isLeader) {
-      // An elected broker may be unable to lead for a while, for example during a truncation. It keeps its
-      // `LeaderState` during that time, because the state may hold a pending ISR request.
-      if (this.#isElected) this.#leading?.update(state, at);
-      else this.#leading = null;
-      if (!wasLeader) return;
-      this.#waiters.onLost();
-      this.#deletions.onLost();
-      return;
-    }
-    if (!wasLeader || before?.leaderEpoch !== state.leaderEpoch) this.log.beginEpoch(state.leaderEpoch);
-    if (!wasLeader) this.fetches.onLeader(this.log);
-    if (this.#alone) this.#leading = null;
-    else if (this.#leading === null) this.#leading = new LeaderState(this.#context, state, at);
-    else this.#leading.update(state, at);
+    const at = this.#point;
+    this.log.beginEpoch(state.leaderEpoch);
+    if (state.replicas.length === 1) this.#leading = null;
+    else this.#leading ??= new LeaderState(this.#context, state, at);
     const wishes = state.leaderRecoveryState !== 0 ||
-      this.#leading?.mayExpandToAny(this.#point) === true;
+      this.#leading?.mayExpandToAny(at) === true;
     if (wishes) this.#context.onIsrWish(this);
     this.#advance();
     // A new leader flushes the records that it appended while it was a follower. With `flush.messages=1`, these records
@@ -592,7 +617,7 @@ export class Partition {
   }
 
   #replicatedOffset(): number {
-    if (this.#alone) return this.#localEndOffset();
+    if (this.#state.replicas.length === 1) return this.#localEndOffset();
     // The high watermark must not advance while the ISR is smaller than min.insync.replicas. Otherwise an eligible
     // leader replica (ELR, KIP-966) could lack committed records.
     if (this.#leading === null || !this.hasEnoughInSync) return -1;

@@ -1,7 +1,7 @@
 /** The dependencies of a partition: its name, the settings of its topic, and the callbacks for its events. */
 
 import type { Uuid } from "../../core/ids.ts";
-import type { Clock } from "../../platform/platform.ts";
+import type { Clock, Timers } from "../../platform/platform.ts";
 import type { BrokerCounters } from "../../metrics/traffic.ts";
 import type { Partition } from "./partition.ts";
 import type { Admission } from "../produce/admission.ts";
@@ -30,6 +30,7 @@ export interface PartitionSettings {
 /** The services that all partitions of a broker share. */
 export interface PartitionContext extends LeaderContext {
   readonly clock: Clock;
+  readonly timers: Timers;
   readonly counters: BrokerCounters;
   /** Called when the leader wants to change the ISR. {@link Partition.proposeIsr} returns the new ISR. */
   readonly onIsrWish: (partition: Partition) => void;

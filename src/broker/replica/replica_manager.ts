@@ -77,6 +77,8 @@ interface HostedTopic {
   readonly partitions: (Partition | undefined)[];
   /** The topic's partitions whose logs are not open, keyed by partition number. */
   readonly unopened: Map<number, Unopened>;
+  /** The partitions that have moved away while this broker led them. Their logs stay until the handover ends. */
+  readonly leaving: Map<number, Partition>;
 }
 
 /**
@@ -124,6 +126,7 @@ export class ReplicaManager {
     this.#context = {
       nodeId,
       clock,
+      timers: parts.timers,
       counters: this.counters,
       maxLagMs: config.get("replica.lag.time.max.ms"),
       isEligible: (id, brokerEpoch, directory) => this.#isEligible(id, brokerEpoch, directory),
@@ -193,6 +196,17 @@ export class ReplicaManager {
     return this.#byId.get(topicId)?.partitions[index];
   }
 
+  /** Returns a partition that has moved away, as long as its new leader may still copy the last records. */
+  findLeaving(topicId: Uuid, index: number): Partition | undefined {
+    return this.#byId.get(topicId)?.leaving.get(index);
+  }
+
+  /** Resolves when no successor needs records of this broker any more. */
+  async handedOver(): Promise<void> {
+    const leaving = [...this.#byId.values()].flatMap((topic) => [...topic.leaving.values()]);
+    await Promise.all([...this.partitions(), ...leaving].flatMap(({ handedOver }) => handedOver ?? []));
+  }
+
   /** Returns the partition if this broker leads it. Otherwise returns the error code for the client. */
   leaderOf(topic: string, index: number): Partition | number {
     const partition = this.find(topic, index);
@@ -260,7 +274,7 @@ export class ReplicaManager {
 
   #setStrayAside(log: PartitionLog): void {
     const partition = this.using(log) === undefined ? parsePartitionDirectoryName(log.name) : null;
-    if (partition === null) return;
+    if (partition === null || this.#byName.get(partition.topic)?.leaving.has(partition.partition)) return;
     try {
       this.#setAside(partition.topic, partition.partition);
     } catch (error) {
@@ -292,6 +306,9 @@ export class ReplicaManager {
     this.isClosed = true;
     this.#openAgain?.cancel();
     for (const partition of this.partitions()) partition.close();
+    for (const { leaving } of this.#byId.values()) {
+      for (const partition of leaving.values()) partition.close();
+    }
   }
 
   /**
@@ -331,14 +348,37 @@ export class ReplicaManager {
       const isReplica = state.replicas.includes(this.#parts.nodeId);
       const known = hosted.partitions[index];
       if (!isReplica) {
-        this.#dropPartition(hosted, index);
+        this.#moveAway(hosted, index, state);
       } else if (known !== undefined) {
         known.update(state);
         this.events.onRole(known);
       } else {
+        this.#endLeaving(hosted, index);
         this.#open(hosted, index, state);
       }
     }
+  }
+
+  /** Removes a replica that a reassignment has taken away. A leader keeps its log until it has handed over. */
+  #moveAway(hosted: HostedTopic, index: number, state: PartitionImage): void {
+    const partition = hosted.partitions[index];
+    partition?.update(state);
+    const handedOver = partition?.handedOver ?? null;
+    if (partition === undefined || handedOver === null) return this.#dropPartition(hosted, index);
+    hosted.partitions[index] = undefined;
+    hosted.leaving.set(index, partition);
+    this.events.onGone(partition);
+    void handedOver.then(() => {
+      if (!this.isClosed && hosted.leaving.get(index) === partition) this.#endLeaving(hosted, index);
+    });
+  }
+
+  #endLeaving(hosted: HostedTopic, index: number): void {
+    const partition = hosted.leaving.get(index);
+    if (partition === undefined) return;
+    hosted.leaving.delete(index);
+    partition.close();
+    this.#deleteLog(hosted.name, index);
   }
 
   #open(hosted: HostedTopic, index: number, state: PartitionImage): void {
@@ -407,7 +447,13 @@ export class ReplicaManager {
     if (hosted === undefined) {
       const config = this.#parts.config.topic(topicConfigs(image, topic.name));
       const admission = admissionOf(topic.name, config);
-      hosted = { id: topic.id, name: topic.name, config, admission, partitions: [], unopened: new Map() };
+      hosted = {
+        id: topic.id,
+        name: topic.name,
+        config,
+        admission,
+        ...{ partitions: [], unopened: new Map(), leaving: new Map() },
+      };
       this.#byId.set(topic.id, hosted);
       this.#byName.set(topic.name, hosted);
     }
@@ -419,6 +465,7 @@ export class ReplicaManager {
     if (hosted === undefined) return;
     this.#byId.delete(change.id);
     if (this.#byName.get(change.name) === hosted) this.#byName.delete(change.name);
+    for (const index of [...hosted.leaving.keys()]) this.#endLeaving(hosted, index);
     for (const index of [...hosted.partitions.keys(), ...hosted.unopened.keys()]) {
       if (this.isClosed) return;
       this.#dropPartition(hosted, index);

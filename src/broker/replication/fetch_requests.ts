@@ -125,7 +125,7 @@ export class FetchRequests {
         fetchOffset: log.logEndOffset,
         lastFetchedEpoch: one.lastFetchedEpoch,
         logStartOffset: log.logStartOffset,
-        partitionMaxBytes: this.#maxBytes,
+        partitionMaxBytes: one.isFull ? 1 : this.#maxBytes,
       });
     }
     this.#changed.clear();

@@ -41,6 +41,8 @@ export class FollowedPartition {
    * failure.
    */
   isReady = true;
+  /** Whether the disk had no room at the last check. The follower then asks for as few records as possible. */
+  isFull = false;
   /** Failures since the last success. */
   failures = 0;
   /** The reason why the log rejected the last fetched records; empty if it accepted them. */

@@ -55,7 +55,7 @@ export interface FetcherSettings {
 const MAX_IN_FLIGHT = 2;
 /** How long to wait for a log that is still being truncated. */
 const RETRY_MS = 10;
-/** How often a replica on a nearly full disk checks for free space. */
+/** How often a replica on a nearly full disk checks for free space, and for a new log start offset. */
 const SPACE_CHECK_MS = 500;
 
 export class LeaderFetcher {
@@ -186,6 +186,8 @@ export class LeaderFetcher {
     // Sends nothing if no partition is ready. The leader would answer an empty request at once, and this follower would
     // then send empty requests in an endless loop.
     if (this.#closed || this.#readyCount === 0 || this.#backoff !== null) return;
+    // The leader closes a connection that was idle while no partition was ready.
+    if (this.#connection?.closed === true && this.#inFlight === 0) this.#connection = null;
     const connection = this.#connection;
     if (connection === null) return this.#connect();
     const mayOvertake = this.#requests.hasNews && this.#requests.isEstablished &&
@@ -303,7 +305,10 @@ export class LeaderFetcher {
     if (divergingEpoch.epoch >= 0 || divergingEpoch.endOffset >= 0) {
       return this.#repairs.cut(followed, data);
     }
-    if (data.records !== null && !this.#parts.hasRoom(followed.partition)) {
+    followed.isFull = !this.#parts.hasRoom(followed.partition);
+    if (followed.isFull && data.records !== null && data.records.length > 0) {
+      // Drops the records but takes the leader's log start offset, because a trim is what makes room on this disk.
+      followed.take({ ...data, records: null });
       return this.#resume(followed, SPACE_CHECK_MS);
     }
     const taken = followed.take(data);
@@ -350,7 +355,7 @@ export class LeaderFetcher {
     if (!followed.isActive || log.offline !== null) return;
     // Retries later if the log is still being truncated. The truncation may have started in an earlier leader epoch.
     if (isCutting) return this.#resume(followed, RETRY_MS);
-    if (!this.#parts.hasRoom(followed.partition)) return this.#resume(followed, SPACE_CHECK_MS);
+    followed.isFull = !this.#parts.hasRoom(followed.partition);
     if (!followed.isReady) this.#readyCount++;
     followed.isReady = true;
     this.#requests.onChanged(followed);

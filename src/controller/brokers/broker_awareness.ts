@@ -5,24 +5,20 @@
 
 import type { ControllerContext } from "../context.ts";
 
-/** The maximum wait for slow brokers, so that one hanging broker cannot delay responses for long. */
-const MAX_WAIT_MS = 100;
-const CHECK_INTERVAL_MS = 2;
+/** The maximum wait for slow brokers. A broker that hangs delays one response by this time, and not the later ones. */
+const MAX_WAIT_MS = 2_000;
+const CHECK_INTERVAL_MS = 1;
 
-/** Resolves when every unfenced broker has the current metadata, or after `MAX_WAIT_MS`. */
-export async function untilBrokersKnow({ quorum, platform }: ControllerContext): Promise<void> {
-  const { image } = quorum;
-  const deadlineMs = platform.clock.monotonicMs() + MAX_WAIT_MS;
-  const behind = () => {
-    const { voters, observers } = quorum.describe();
-    const known = new Map([...voters, ...observers].map(({ id, highWatermark }) => [id, highWatermark]));
-    return [...image.brokers.values()].some(({ id, fenced }) => {
-      const highWatermark = known.get(id) ?? -1;
-      // Skips a broker whose high watermark is unknown: it has not fetched from this leader yet, or does not report it.
-      return !fenced && highWatermark >= 0 && highWatermark <= image.offset;
-    });
-  };
-  while (quorum.leadership.isActive && behind() && platform.clock.monotonicMs() < deadlineMs) {
-    await platform.timers.sleep(CHECK_INTERVAL_MS);
+/** Resolves when the heartbeat of every unfenced broker shows the metadata up to `offset`, or after `MAX_WAIT_MS`. */
+export async function untilBrokersKnow(controller: ControllerContext, offset: number): Promise<void> {
+  const { heartbeats, logger, platform: { clock, timers } } = controller;
+  const deadlineMs = clock.monotonicMs() + MAX_WAIT_MS;
+  const behind = () => heartbeats.behind(offset);
+  while (controller.isActive && behind().length > 0) {
+    if (clock.monotonicMs() < deadlineMs) await timers.sleep(CHECK_INTERVAL_MS);
+    else {
+      logger.warn("responding before all brokers have applied a change", { brokers: behind().join(",") });
+      for (const id of behind()) heartbeats.noteOverdue(id, offset);
+    }
   }
 }

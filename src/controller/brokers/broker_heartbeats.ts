@@ -26,11 +26,16 @@ interface Session {
   slowLogDirs: readonly Uuid[];
   /** Whether the broker has restarted and its new process is trying to register. */
   isReturning: boolean;
+  /** Whether the broker sends a heartbeat as soon as it has applied a change. Kafka and older releases do not. */
+  confirmsChanges: boolean;
+  /** A metadata offset that the broker did not apply in time. Nobody waits for the broker until it has. */
+  overdueOffset: number;
 }
 
 export interface HeartbeatState {
   readonly fenced: boolean;
   readonly metadataOffset: number;
+  readonly confirmsChanges?: boolean;
   /**
    * The offset of the last record that the controller wrote for the broker's controlled shutdown while handling this
    * heartbeat. -1 if the controller wrote no such record.
@@ -62,6 +67,8 @@ export class BrokerHeartbeats {
       shutdownOffset: -1,
       slowLogDirs: [],
       isReturning: false,
+      confirmsChanges: false,
+      overdueOffset: -1,
     });
   }
 
@@ -79,6 +86,7 @@ export class BrokerHeartbeats {
     session.isSeen = true;
     session.fenced = state.fenced;
     session.metadataOffset = state.metadataOffset;
+    session.confirmsChanges = state.confirmsChanges ?? false;
     session.shutdownOffset = Math.max(session.shutdownOffset, state.shutdownOffset);
   }
 
@@ -171,6 +179,18 @@ export class BrokerHeartbeats {
   othersKnowOfShutdown(id: NodeId): boolean {
     const shutdownOffset = this.#sessions.get(id)?.shutdownOffset ?? -1;
     return this.#others(id).every(({ metadataOffset }) => metadataOffset >= shutdownOffset);
+  }
+
+  /** Returns the unfenced brokers that have not applied the metadata up to `offset`, and are worth waiting for. */
+  behind(offset: number): NodeId[] {
+    const isBehind = ({ fenced, confirmsChanges, metadataOffset, overdueOffset }: Session) =>
+      !fenced && confirmsChanges && metadataOffset < offset && metadataOffset >= overdueOffset;
+    return [...this.#sessions].filter(([, session]) => isBehind(session)).map(([id]) => id);
+  }
+
+  /** Notes that a broker has not applied the metadata up to `offset` in time. */
+  noteOverdue(id: NodeId, offset: number): void {
+    this.#sessions.get(id)!.overdueOffset = offset;
   }
 
   /** The sessions of all other unfenced brokers. */

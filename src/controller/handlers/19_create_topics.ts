@@ -8,7 +8,6 @@ import { createTopics, type CreateTopicsResponse } from "../../protocol/messages
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
 import { type Handler, handler } from "../../server/handlers.ts";
-import { untilBrokersKnow } from "../brokers/broker_awareness.ts";
 import type { ControllerContext, PlanPoint } from "../context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
@@ -48,14 +47,13 @@ export function createTopicsHandler(controller: ControllerContext): Handler {
       return { records: request.validateOnly ? [] : records, result: topics };
     };
     const { timeoutMs } = request;
-    const outcome = await controller.write(plan, { timeoutMs, what: createTopics.name });
+    const outcome = await controller.write(plan, { timeoutMs, what: createTopics.name, awaitsBrokers: true });
     if (isRefusal(outcome)) {
       return {
         throttleTimeMs: quota.throttleTimeMs,
         topics: [...byName.keys()].map((name) => refused(name, outcome)),
       };
     }
-    if (!request.validateOnly) await untilBrokersKnow(controller);
     return { throttleTimeMs: quota.throttleTimeMs, topics: outcome.result };
   });
 }

@@ -13,7 +13,6 @@ import { deleteTopics, type DeleteTopicsRequest } from "../../protocol/messages/
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
 import type { Access } from "../../server/access/access.ts";
 import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
-import { untilBrokersKnow } from "../brokers/broker_awareness.ts";
 import type { ControllerContext } from "../context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
 
@@ -51,9 +50,8 @@ export function deleteTopicsHandler(controller: ControllerContext): Handler {
         return { ...found, errorCode: ErrorCode.NONE };
       });
       return { records, result: responses };
-    }, { timeoutMs, what: deleteTopics.name });
+    }, { timeoutMs, what: deleteTopics.name, awaitsBrokers: true });
     if (isRefusal(outcome)) return { responses: wanted.map((topic) => answer(topic, outcome)) };
-    await untilBrokersKnow(controller);
     return { throttleTimeMs: quota.throttleTimeMs, responses: outcome.result };
   });
 }

@@ -15,7 +15,6 @@ import {
 import { TopicRight } from "../../security/acl/rights.ts";
 import { type Handler, handler } from "../../server/handlers.ts";
 import type { ClusterView } from "../partitions/cluster_view.ts";
-import { untilBrokersKnow } from "../brokers/broker_awareness.ts";
 import type { ControllerContext, PlanPoint } from "../context.ts";
 import { assignmentProblem, newPartitions, place } from "../partitions/new_partitions.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
@@ -47,8 +46,11 @@ export function createPartitionsHandler(controller: ControllerContext): Handler 
       }
       return { records: validateOnly ? [] : records, result: results };
     };
-    const outcome = await controller.write(plan, { timeoutMs, what: createPartitions.name });
-    if (!request.validateOnly && !isRefusal(outcome)) await untilBrokersKnow(controller);
+    const outcome = await controller.write(plan, {
+      timeoutMs,
+      what: createPartitions.name,
+      awaitsBrokers: true,
+    });
     return {
       throttleTimeMs: quota.throttleTimeMs,
       results: isRefusal(outcome)

@@ -44,7 +44,7 @@ export function electLeadersHandler(controller: ControllerContext): Handler {
         }).filter(({ errorCode }) => !isAll || errorCode !== ErrorCode.ELECTION_NOT_NEEDED),
       }));
       return { records, result: results };
-    }, { timeoutMs: request.timeoutMs });
+    }, { timeoutMs: request.timeoutMs, awaitsBrokers: true });
     const replicaElectionResults = isRefusal(outcome) ? [] : outcome.result;
     return { errorCode: outcome.errorCode, replicaElectionResults };
   }, { needs: controller.access.onCluster(ClusterRight.ALTER) });

@@ -36,7 +36,7 @@ export function alterPartitionReassignmentsHandler(controller: ControllerContext
         }),
       }));
       return { records, result: responses };
-    }, { timeoutMs: request.timeoutMs });
+    }, { timeoutMs: request.timeoutMs, awaitsBrokers: true });
     return { ...errorOf(outcome), responses: isRefusal(outcome) ? [] : outcome.result };
   }, { needs: controller.access.onCluster(ClusterRight.ALTER) });
 }

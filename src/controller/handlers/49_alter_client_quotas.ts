@@ -34,7 +34,7 @@ export function alterClientQuotasHandler(controller: ControllerContext): Handler
         const isRepeated = counts.get(keys[index]!)!.length > 1;
         const changes = isRepeated ? REPEATED : changesOf(image, entry, hosts);
         if (!isRefusal(changes)) records.push(...changes);
-        return { entity: entry.entity, ...errorOf(changes) };
+        return { entity: byType(entry.entity), ...errorOf(changes) };
       });
       return { records: validateOnly ? [] : records, result };
     };
@@ -46,8 +46,13 @@ export function alterClientQuotasHandler(controller: ControllerContext): Handler
 
 const REPEATED = refuse(ErrorCode.INVALID_REQUEST, "Each entity must appear at most once.");
 
+/** Kafka responds with client-id before user, whatever order the request has. */
+function byType(entity: Entry["entity"]): Entry["entity"] {
+  return entity.toSorted((a, b) => a.entityType < b.entityType ? -1 : 1);
+}
+
 function keyOf(entity: Entry["entity"]): string {
-  return quotaKey([...entity].sort((a, b) => a.entityType < b.entityType ? -1 : 1));
+  return quotaKey(byType(entity));
 }
 
 function changesOf(

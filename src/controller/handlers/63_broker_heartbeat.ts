@@ -74,7 +74,8 @@ function answerQuickly(
     newlyOffline(broker, request).length === 0 && cordonChange(broker, request) === null &&
     broker.fullLogDirs.length === 0 && request.fullLogDirs.length === 0 && request.slowLogDirs.length === 0;
   if (!isSteady) return null;
-  const state = { fenced: false, metadataOffset: request.currentMetadataOffset, shutdownOffset: -1 };
+  const { currentMetadataOffset: metadataOffset, confirmsChanges } = request;
+  const state = { fenced: false, metadataOffset, confirmsChanges, shutdownOffset: -1 };
   heartbeats.touch(broker, state, platform.clock.monotonicMs());
   heartbeats.noteSlow(broker.id, []);
   return { errorCode: ErrorCode.NONE, isCaughtUp: true, isFenced: false, shouldShutDown: false };
@@ -114,6 +115,7 @@ function decide(controller: ControllerContext, at: PlanPoint, request: BrokerHea
   controller.heartbeats.touch(broker, {
     fenced: isFenced,
     metadataOffset: request.currentMetadataOffset,
+    confirmsChanges: request.confirmsChanges,
     shutdownOffset: isLeaving ? baseOffset + records.length - 1 : -1,
   }, nowMs);
   return {

@@ -25,9 +25,13 @@ export class NodeHealth implements HealthSource {
     return [
       this.#running(),
       this.#metadata(),
-      ...(serving === null
-        ? []
-        : [this.#registration(serving), ...storage(serving), logs(serving), records(serving)]),
+      ...(serving === null ? [] : [
+        this.#registration(serving),
+        ...storage(serving),
+        logs(serving),
+        replicas(serving),
+        records(serving),
+      ]),
       this.#quorum(),
     ];
   }
@@ -79,8 +83,8 @@ export class NodeHealth implements HealthSource {
   }
 
   /**
-   * Checks that the metadata quorum has a leader. A failure does not make the node unready, because only metadata
-   * changes need a leader.
+   * Checks that the metadata quorum has a leader. Without a leader the node stays ready, because only metadata
+   * changes need one.
    */
   #quorum(): HealthCheck {
     const { id, config, controller, quorum } = this.#node;
@@ -89,7 +93,10 @@ export class NodeHealth implements HealthSource {
     if (leaderId >= 0 && isListed && controller !== null && quorum.role === "observer") {
       const detail =
         "This controller is not a voter yet, so the failure of another controller may stop the quorum.";
-      return { ...check("quorum", false, detail), isNeededForReady: false };
+      // A rolling restart waits for the vote, unless only an operator can give it back.
+      const join = "controller.quorum.auto.join.enable";
+      const isNeededForReady = config.get(join) || !config.statics.has(join);
+      return { ...check("quorum", false, detail), isNeededForReady };
     }
     const detail = leaderId < 0
       ? `No leader of the metadata quorum is known in epoch ${leaderEpoch}.`
@@ -136,6 +143,18 @@ function logs({ broker }: ShownBroker): HealthCheck {
     ? "Every log is online."
     : `${unchecked} logs are still being checked after an unclean shutdown.`;
   return { ...check("logs", unchecked === 0, detail), isNeededForReady: broker.image.brokers.size > 1 };
+}
+
+/**
+ * Checks that the broker's replicas have caught up since its start. Until then a rolling restart must not stop another
+ * broker. A replica that falls behind later does not make the broker unready.
+ */
+function replicas({ broker }: ShownBroker): HealthCheck {
+  const behind = [...broker.partitions()].filter(({ isCatchingUp }) => isCatchingUp);
+  const detail = behind.length === 0
+    ? "No replica is catching up after the start."
+    : `${behind.length} replicas have not caught up since the start, such as ${behind[0]!.log.name}.`;
+  return check("replicas", behind.length === 0, detail);
 }
 
 /**

@@ -14,8 +14,8 @@ export interface SaslLogin {
 
 /** The result of evaluating one SASL token from the client. */
 export type SaslStep =
-  /** The client must respond to `token`. */
-  | { readonly type: "challenge"; readonly token: Uint8Array }
+  /** The client must respond to `token`. If `failure` is set, the login fails for that reason after the response. */
+  | { readonly type: "challenge"; readonly token: Uint8Array; readonly failure?: string }
   | { readonly type: "accepted"; readonly token: Uint8Array; readonly login: SaslLogin }
   /**
    * The login failed. `message` is sent to the client, so it must not contain secrets or reveal whether the user

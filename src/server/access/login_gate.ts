@@ -64,6 +64,8 @@ export class LoginGate {
   readonly #deadline: Timer;
   #state = FIRST_LOGIN;
   #exchange: SaslExchange | null = null;
+  /** Why the login is going to fail, until that is logged. Some clients never send the message that ends it. */
+  #failure: string | null = null;
 
   constructor(connection: ServerConnection, listener: ListenerLogin, tools: GateTools) {
     this.#connection = connection;
@@ -73,7 +75,10 @@ export class LoginGate {
       this.#report(`it timed out after ${LOGIN_TIMEOUT_MS} ms`);
       connection.close();
     });
-    connection.onClose(() => this.#deadline.cancel());
+    connection.onClose(() => {
+      this.#deadline.cancel();
+      if (this.#failure !== null) this.#report(this.#failure);
+    });
   }
 
   /** Whether the client is in the middle of a login. */
@@ -162,7 +167,8 @@ export class LoginGate {
     const step = await this.#exchange!.step(token);
     const { clock, stats } = this.#tools;
     const decided = this.#pass({ type: "step", step, nowMs: clock.monotonicMs(), wallMs: clock.wallMs() });
-    if (step.type !== "challenge") this.#exchange = null;
+    if (step.type === "challenge") this.#failure = step.failure ?? null;
+    else this.#exchange = null;
     const { phase, login } = this.#state;
     if (phase === "open" && login !== null) {
       stats.loginsAccepted++;
@@ -196,6 +202,7 @@ export class LoginGate {
   }
 
   #report(reason: string): void {
+    this.#failure = null;
     const { listener, remote } = this.#connection;
     const client = `${remote.host}:${remote.port}`;
     this.#tools.refusals.write("warn", "a login failed", {

@@ -26,6 +26,8 @@ export class ClientContext {
   reusesNames = true;
   /** Whether replicas move to other brokers. */
   movesReplicas = true;
+  /** Whether leaders change only by plan during the faults. */
+  movesByPlan = false;
   /** How many times slower than usual clients work: with less to do between them, more faults fit in a second. */
   pace = 1;
   phase: Phase = "faults";

@@ -89,8 +89,9 @@ export class PlainProducer extends SessionClient {
     }, { noResponse: acks === 0 });
     this.#underWay--;
     const answers = response?.responses[0]?.partitionResponses ?? [];
-    // Only the leader has the record; it is lost with the leader, or when another replica takes over.
-    const isSafe = acks === -1 || context.cluster.plan.nodes.length === 1;
+    // Only the leader has a record with acks=1. It is lost with the leader, unless that hands over.
+    const isSafe = acks === -1 || context.cluster.plan.nodes.length === 1 ||
+      context.movesByPlan && context.phase === "faults";
     for (const one of sent) {
       const answer = answers.find(({ index }) => index === one.partition);
       this.#onAnswer(one, answer, { since, isSafe });

@@ -15,6 +15,9 @@ type Setting = string | number | boolean;
 /** The log directories of a node: both, or the first. */
 export const LOG_DIRS = ["/data", "/more"] as const;
 
+/** `connections.max.idle.ms` in runs with idle connections. */
+export const SHORT_IDLE_MS = 1000;
+
 /** How long a worker of a share group may keep a record. */
 export const SHARE_LOCK_MS = 1000;
 

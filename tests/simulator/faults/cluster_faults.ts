@@ -1,6 +1,7 @@
 /** Faults between several nodes. */
 
 import type { Prng } from "../../../src/core/prng.ts";
+import { SHORT_IDLE_MS } from "../cluster/node_config.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import type { Death } from "../life.ts";
 import { type Link, soundLink } from "../network/link.ts";
@@ -180,6 +181,25 @@ export class ClusterFaults {
   #endAll(how: Death, prng: Prng): void {
     for (const node of this.#cluster.nodes) {
       this.#injector.later(prng.below(prng.pick([1, 200])), () => this.#injector.crash(node, how, prng));
+    }
+  }
+
+  /**
+   * Followers lag a little, so that leaders have acknowledged records of their own when the balancer moves them.
+   * Sometimes a node of a cluster without other trouble is restarted as well.
+   */
+  plannedMove(node: SimNode, prng: Prng): void {
+    const { links, mayLack, areUp, isWhole, observers } = this.#cluster;
+    this.#injector.slowLinks(links, { ...soundLink, latencyUs: [10_000, 40_000] }, 2000);
+    const isSafe = mayLack && areUp && isWhole && observers.length === 0 && this.#cluster.voters.length > 2;
+    if (isSafe && prng.chance(0.5)) this.#injector.restart(node);
+  }
+
+  /** All clients rest for so long that the nodes close the idle connections among themselves. */
+  idleConnections(): void {
+    const untilUs = this.#world.scheduler.nowUs + 1500 * SHORT_IDLE_MS;
+    for (const machine of this.#world.machines) {
+      if (!this.#cluster.nodes.some((node) => node.machine === machine)) machine.life?.pauseUntil(untilUs);
     }
   }
 

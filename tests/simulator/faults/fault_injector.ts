@@ -131,6 +131,8 @@ export class FaultInjector {
     "late-request": (node, prng) => this.#ofMessages.lateRequest(node, prng),
     "lost-answer": (node, prng) => this.#ofMessages.lostAnswer(node, prng),
     "out-of-turn": (node, prng) => this.#ofMessages.outOfTurn(node, prng),
+    "planned-move": (node, prng) => this.#ofClusters.plannedMove(node, prng),
+    "idle-connections": () => this.#ofClusters.idleConnections(),
     "lost-datagrams": (node, prng) => this.#loseDatagrams(node, prng),
   };
 

@@ -37,6 +37,8 @@ const ofClusters = {
   "lost-answer": 10_000,
   "out-of-turn": 15_000,
   "lost-datagrams": 4000,
+  "planned-move": 2500,
+  "idle-connections": 12_000,
 };
 
 /** The faults that damage the files of replicas in a cluster. */
@@ -73,6 +75,9 @@ export const objectKinds = Object.keys(ofObjects) as readonly FaultKind[];
 export function isFaultKind(text: string): text is FaultKind {
   return Object.hasOwn(meanIntervalMs, text);
 }
+
+/** With only these faults every change of leader is planned, so that even acks=1 loses nothing. */
+export const harmlessKinds: ReadonlySet<FaultKind> = new Set<FaultKind>(["planned-move", "idle-connections"]);
 
 /** After these faults, a request may arrive long after its sender has retried it. */
 export const latecomers: ReadonlySet<FaultKind> = new Set<FaultKind>([

@@ -9,10 +9,8 @@
  * ID and flush ID (flushes); add LEADER ID; remove LEADER ID; snapshot ID; shutdown ID; state.
  */
 
-import assert from "node:assert/strict";
+import { testTranscripts } from "../transcript_files.ts";
 import { TranscriptCluster } from "./transcript_cluster.ts";
-
-const folder = new URL("./", import.meta.url);
 
 function numbers(text: string | undefined): number[] {
   return (text ?? "").split(",").filter((part) => part !== "").map(Number);
@@ -46,32 +44,12 @@ function run(cluster: TranscriptCluster, command: string): void {
   } else throw new Error(`unknown command "${command}"`);
 }
 
-/** The transcript with what really happens. */
-function play(text: string): string {
+testTranscripts("raft", new URL("./", import.meta.url), () => {
   const cluster = new TranscriptCluster();
-  const output: string[] = [];
-  for (const line of text.split("\n")) {
-    const isComment = line.startsWith("#");
-    if (!isComment && !line.startsWith("> ")) continue;
-    if (output.length > 0 && !output.at(-1)!.startsWith("#")) output.push("");
-    output.push(line);
-    if (isComment) continue;
+  return (command) => {
     cluster.lines.length = 0;
-    run(cluster, line.slice(2));
+    run(cluster, command);
     // What is said between nodes while time runs is too much to read.
-    const isRun = line.startsWith("> run");
-    output.push(...cluster.lines.filter((text) => !isRun || !/^\d+ (> |replies )/.test(text)));
-  }
-  return output.join("\n") + "\n";
-}
-
-for (const { name } of [...Deno.readDirSync(folder)].sort((left, right) => left.name < right.name ? -1 : 1)) {
-  if (!name.endsWith(".txt")) continue;
-  Deno.test(`raft transcript: ${name}`, () => {
-    const file = new URL(name, folder);
-    const expected = Deno.readTextFileSync(file);
-    const actual = play(expected);
-    if (Deno.args.includes("--record")) Deno.writeTextFileSync(file, actual);
-    else assert.equal(actual, expected);
-  });
-}
+    return cluster.lines.filter((text) => !command.startsWith("run") || !/^\d+ (> |replies )/.test(text));
+  };
+});

@@ -1,4 +1,4 @@
-/** How a broker asks others that are killed and start again at the same address. */
+/** How a broker asks others whose connections have ended. */
 
 import assert from "node:assert/strict";
 import { Peers } from "../../../src/broker/peers.ts";
@@ -11,6 +11,9 @@ import { unregisterBroker } from "../../../src/protocol/messages/64_unregister_b
 import { handlerTable } from "../../../src/server/shared_apis/api_versions.ts";
 import { handler } from "../../../src/server/handlers.ts";
 import { Server } from "../../../src/server/server.ts";
+import { ManualTime } from "../../harness/log_world.ts";
+
+const features = () => ({ supported: [], finalized: new Map<string, number>(), finalizedEpoch: 0 });
 
 Deno.test("what a process was asked that is another one now fails at once, and the next question reaches that one", async () => {
   const platform = denoPlatform();
@@ -36,13 +39,14 @@ Deno.test("what a process was asked that is another one now fails at once, and t
     }
     return { errorCode: ErrorCode.NONE, errorMessage: null };
   });
-  const features = () => ({ supported: [], finalized: new Map<string, number>(), finalizedEpoch: 0 });
   server.serve("BROKER", handlerTable([answer], features));
   const other = 2 as NodeId;
   let epoch = 1;
   const peers = new Peers({
     address: () => address,
     epoch: () => epoch,
+    clock: platform.clock,
+    maxIdleMs: () => limits.maxIdleMs,
     connection: {
       network,
       timers: platform.timers,
@@ -60,4 +64,42 @@ Deno.test("what a process was asked that is another one now fails at once, and t
   assert.equal((await peers.send(other, unregisterBroker, { brokerId: 1 })).errorCode, ErrorCode.NONE);
   peers.close();
   await server.stop(0);
+});
+
+Deno.test("a request after an idle time succeeds, whichever side has the shorter idle timeout", async () => {
+  for (const ownIdleMs of [1000, 600_000]) {
+    const time = new ManualTime();
+    const network = new MemoryNetwork();
+    const limits = { maxRequestBytes: 1000, maxConnections: 9, maxConnectionsPerIp: 9, maxInFlight: 8 };
+    const loop = { clock: time.clock, timers: time };
+    const server = new Server({
+      ...loop,
+      network,
+      logger: silentLogger,
+      limits: { ...limits, maxIdleMs: 1000 },
+    });
+    const address = server.bind("BROKER", { host: "memory", port: 0 });
+    const answer = handler(unregisterBroker, () => ({ errorCode: ErrorCode.NONE, errorMessage: null }));
+    server.serve("BROKER", handlerTable([answer], features));
+    const peers = new Peers({
+      ...{ address: () => address, epoch: () => 1, clock: time.clock, maxIdleMs: () => ownIdleMs },
+      connection: {
+        network,
+        timers: time,
+        clientId: "broker-1",
+        softwareVersion: "1",
+        requestTimeoutMs: 30_000,
+      },
+    });
+    await peers.send(2 as NodeId, unregisterBroker, { brokerId: 1 });
+    time.advance(2000);
+    // With the same timeout, the request even begins before the closing of the connection is noticed.
+    if (ownIdleMs > 1000) await denoPlatform().timers.yield();
+    assert.equal(
+      (await peers.send(2 as NodeId, unregisterBroker, { brokerId: 1 })).errorCode,
+      ErrorCode.NONE,
+    );
+    peers.close();
+    await server.stop(0);
+  }
 });

@@ -34,7 +34,7 @@ export function oauthBearerExchange(check: CheckToken): SaslExchange {
         return { type: "accepted", token: new Uint8Array(0), login };
       } catch (error) {
         reason = `its token is invalid: ${messageOf(error)}`;
-        return { type: "challenge", token: encodeUtf8(INVALID_TOKEN) };
+        return { type: "challenge", token: encodeUtf8(INVALID_TOKEN), failure: reason };
       }
     },
   };

@@ -260,7 +260,7 @@ Deno.test("while its log is cut a replica leads nothing, and then takes the role
   const replica = await replicaOn(2, stateOf());
   const done = Promise.withResolvers<void>();
   const cut = replica.partition.cut(() => done.promise);
-  replica.partition.update(stateOf({ leader: 2, leaderEpoch: 2, partitionEpoch: 1 }));
+  replica.partition.update(stateOf({ leader: 2, leaderEpoch: 2, partitionEpoch: 1, isr: [2, 3] }));
   assert.equal(replica.partition.isLeader, false);
   done.resolve();
   await cut;
@@ -381,4 +381,14 @@ Deno.test("a former leader does not tell its local start as that of a partition 
     replica.partition.update(stateOf({ replicas: [1], leader: -1, leaderEpoch: 2, partitionEpoch: 1 }));
     assert.equal(replica.partition.toldStartOffset, told);
   }
+});
+
+Deno.test("a replica is catching up from its start until it is in sync once, if it has a leader to follow", async () => {
+  const { partition } = await replicaOn(2, stateOf({ leader: -1, isr: [] }));
+  const seen = [partition.isCatchingUp];
+  for (const [partitionEpoch, isr] of [[1], [1, 2], [1]].entries()) {
+    partition.update(stateOf({ isr, partitionEpoch }));
+    seen.push(partition.isCatchingUp);
+  }
+  assert.deepEqual(seen, [false, true, false, false]);
 });

@@ -42,6 +42,7 @@ class World implements AsyncDisposable {
   producersError: number = ErrorCode.NONE;
   /** The follower's broker, as it is registered. */
   readonly self = { id: nodeId(2), epoch: 20 };
+  hasRoom = true;
   readonly fetcher: LeaderFetcher;
   readonly #network = new MemoryNetwork();
   readonly #server: Server;
@@ -92,7 +93,7 @@ class World implements AsyncDisposable {
     this.#server.serve("PLAINTEXT", handlerTable(handlers, features));
     const unlimited = () => new ByteQuota(this.time.clock, () => Infinity);
     this.fetcher = new LeaderFetcher({
-      hasRoom: () => true,
+      hasRoom: () => this.hasRoom,
       leaderId: nodeId(1),
       self: () => this.self,
       address: () => address,
@@ -439,4 +440,22 @@ Deno.test("where the leader's log begins is taken over while this replica tells 
   await world.answer({});
   assert.equal(log.logStartOffset, 2, "the leader does not say it again");
   assert.equal(world.toldLogStartOffset, 2);
+});
+
+Deno.test("a follower whose disk is full takes no records, but follows a trim", async () => {
+  await using world = new World();
+  const { partition, log } = await world.replica();
+  await world.follow(partition);
+  await world.answer({ 0: { records: written(0, ["a", "b"]), highWatermark: 2 } });
+  world.hasRoom = false;
+  for (const logStartOffset of [0, 2]) {
+    await world.answer({ 0: { records: written(2, ["c"]), highWatermark: 3, logStartOffset } });
+    assert.deepEqual([log.logStartOffset, log.logEndOffset], [logStartOffset, 2]);
+    world.time.advance(500);
+    await settle();
+  }
+  assert.equal(world.toldLogStartOffset, 2);
+  world.hasRoom = true;
+  await world.answer({ 0: { records: written(2, ["c"]), highWatermark: 3, logStartOffset: 2 } });
+  assert.equal(log.logEndOffset, 3);
 });

@@ -88,7 +88,7 @@ Deno.test("tier: what others have stored stays when a leader comes back that had
   partition.update(stateOf({ leader: 2, leaderEpoch: 2, partitionEpoch: 1 }));
   log.raiseLogStartOffset(20);
   // Of the same metadata, roles come into force before configs.
-  partition.update(stateOf({ leaderEpoch: 3, partitionEpoch: 2 }));
+  partition.update(stateOf({ leaderEpoch: 3, partitionEpoch: 2, isr: [1, 3] }));
   tiering.onRole(partition);
   log.config = { ...log.config, tier };
   tiering.onMetadata(newConfigs);

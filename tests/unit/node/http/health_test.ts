@@ -60,9 +60,9 @@ Deno.test("without a leader of the quorum a node still serves", () => {
   assert.equal(failing(node), "quorum");
 });
 
-Deno.test("a listed controller that has lost its vote says so until it has it again", () => {
+Deno.test("a listed controller that has lost its vote is not ready until it has it again", () => {
   const node = Object.assign(new FakeNode(), { controllers: "1@a:1,2@b:1", role: "observer" });
-  assert.equal(failing(node), "quorum");
+  assert.equal(failing(node), "quorum!");
   node.role = "follower";
   assert.equal(failing(node), "");
 });

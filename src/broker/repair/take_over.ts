@@ -1,0 +1,38 @@
+/**
+ * The new leader's half of a planned change of leader: it copies the records that the old leader acknowledged with
+ * acks=1 and that no follower had fetched yet. Kafka loses these records.
+ */
+
+import type { Partition } from "../replica/partition.ts";
+import type { DamagedReplicasParts } from "./damaged_replicas.ts";
+import { copyEnds } from "./end_check.ts";
+
+/**
+ * Makes one attempt to copy the end of the predecessor's log. The partition begins to lead when that has succeeded, when
+ * the predecessor is gone, or when the time for a handover is over. Throws DiskError.
+ */
+export async function takeOver(
+  { others, isAlive, clock, logger }: Pick<DamagedReplicasParts, "others" | "isAlive" | "clock" | "logger">,
+  partition: Partition,
+): Promise<void> {
+  const { predecessor, state, localId, log } = partition;
+  if (predecessor === null) return;
+  const { id, untilMs } = predecessor;
+  const endBefore = log.logEndOffset;
+  // Asks the whole ISR, because the predecessor may have been replaced before it had the records of the leader before.
+  const ids = [...new Set([id, ...state.isr])].filter((one) => one !== localId);
+  const { compared } = await copyEnds(others, partition, ids);
+  if (partition.predecessor !== predecessor) return;
+  if (!compared.includes(id)) {
+    if (isAlive(id) && clock.monotonicMs() < untilMs) return;
+    logger.warn("began to lead without the last records of the previous leader, if it had any", {
+      partition: log.name,
+      previous: id,
+      offset: log.logEndOffset,
+    });
+  } else if (log.logEndOffset !== endBefore) {
+    // Tells the predecessor that it may stop, or delete its log.
+    void others.ask(partition, id, { offset: log.logEndOffset, maxBytes: 0 });
+  }
+  partition.onTookOver();
+}
