@@ -74,6 +74,9 @@ spec:
               value: 0.0.0.0:9093
             - name: SLUICE_CONTROLLER_QUORUM_VOTERS
               value: 0@sluice-0.sluice:9093,1@sluice-1.sluice:9093,2@sluice-2.sluice:9093
+            # Only all three pods together begin a cluster: two on empty volumes never replace the one with the data.
+            - name: SLUICE_CONTROLLER_QUORUM_FIRST_ELECTION_WAIT_MS
+              value: "31536000000"
             - name: SLUICE_LOG_DIRS
               value: /data/logs
             - name: SLUICE_DEFAULT_REPLICATION_FACTOR

@@ -59,6 +59,8 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
     'logEndOffset: int64("12+", { default: -1, tag: OWN_TAGS + 1 }),',
     "/** If this replica lacks the records at the fetch offset, the end offset of that gap; otherwise -1. */",
     'missingTo: int64("12+", { default: -1, tag: OWN_TAGS + 2 }),',
+    "/** For a repair fetch: compaction may have removed tombstones and transaction markers below this offset. */",
+    'deletionsEnd: int64("12+", { tag: OWN_TAGS + 4 }),',
     "/** For a repair fetch: the leader epochs in the responding replica's log. */",
     'epochs: array("12+", {',
     '  epoch: int32("12+"),',
@@ -126,6 +128,12 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
     'machine: string("0+", { default: "", tag: OWN_TAGS }),',
     "/** Sluice extension: true if the node is new or started with --join. It may then reuse a removed node id. */",
     'joins: bool("0+", { tag: OWN_TAGS + 1 }),',
+    "/** Sluice extension: true if the broker has no id, and wants the one that is registered with its address. */",
+    'wantsFormerId: bool("0+", { tag: OWN_TAGS + 2 }),',
+  ],
+  BrokerRegistrationResponse: [
+    "/** Sluice extension: the id with which the broker must register instead; otherwise -1. */",
+    'formerId: int32("0+", { default: -1, tag: OWN_TAGS }),',
   ],
   BrokerHeartbeatRequest: [
     "/** Sluice extension: log directories on nearly full disks. Other brokers should lead the partitions there. */",

@@ -245,6 +245,23 @@ const replication: readonly Mutation[] = [
     replace: "null as Promise<void> | null",
   },
   {
+    name: "compaction: let a replica go on that has missed tombstones",
+    exactly: ["long-absence"],
+    seconds: 15,
+    in: "LeaderState.mustCopyAgain",
+    find: "fetchOffset < log.deletionsEnd",
+    replace: "fetchOffset < 0",
+  },
+  {
+    name: "restore: believe the clean stop of an old copy",
+    exactly: ["restored-backup", "restart"],
+    seconds: 20,
+    in: "registrationRecords",
+    find: "hasEverything(before, request.previousBrokerEpoch)",
+    replace: "request.previousBrokerEpoch >= 0",
+    and: [{ in: "markDamage", find: "integrity.isEndProven = false;", replace: "" }],
+  },
+  {
     name: "replication: follow no log start",
     in: "FollowedPartition.#takeBounds",
     find: "if (logStartOffset > before) log.raiseLogStartOffset(logStartOffset);",

@@ -192,7 +192,7 @@ const disks: readonly Mutation[] = [
     seconds: 40,
     seeds: 80,
     in: "ReplicaManager.#open",
-    find: "existing.topicId !== null && existing.topicId !== id",
+    find: "existing.topicId !== null && !namesTopic(existing.topicId, id)",
     replace: "existing.topicId === null",
   },
   {

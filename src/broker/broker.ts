@@ -45,6 +45,7 @@ import { Peers } from "./peers.ts";
 import { ProducerIds } from "./producer_ids.ts";
 import { DamagedReplicas } from "./repair/damaged_replicas.ts";
 import { OtherReplicas } from "./repair/other_replicas.ts";
+import { RestoredRecords } from "./repair/restored_records.ts";
 import { ReplicaManager } from "./replica/replica_manager.ts";
 import { Replication } from "./replication/replication.ts";
 import { SchemaChecks } from "./produce/schema_checks.ts";
@@ -141,6 +142,7 @@ export class Broker {
   #lifecycle: BrokerLifecycle | undefined;
   readonly #assignments: DirectoryAssignments;
   readonly #damaged: DamagedReplicas;
+  readonly #restored: RestoredRecords;
   readonly #slowDisks: SlowDisks;
   readonly #publisher: MetadataPublisher;
   /** The ids of the log directories, in the same order as the directories. */
@@ -172,9 +174,10 @@ export class Broker {
       records: this.#newPeers("shares", metadata),
     };
     const isPeerAlive = (id: NodeId) => isAlive(metadata.image, id);
+    const others = new OtherReplicas({ peers: repairPeers, timers, logger, isAlive: isPeerAlive });
+    this.#restored = new RestoredRecords({ timers, others, partitions: () => replicas.partitions() });
     this.#damaged = new DamagedReplicas({
-      ...{ logger, clock, timers, logs: options.logs, isAlive: isPeerAlive },
-      others: new OtherReplicas({ peers: repairPeers, timers, logger, isAlive: isPeerAlive }),
+      ...{ logger, clock, timers, logs: options.logs, isAlive: isPeerAlive, others },
       onChanged: (partition) => {
         this.#follow(partition);
         this.#assignments.tell(partition);
@@ -256,6 +259,7 @@ export class Broker {
         onDamaged: (partition) => this.#damaged.look(partition),
         stop: () => this.#damaged.wake(),
       },
+      this.#restored,
       tiering ?? {},
       // Some logs are opened only after startup. Such a log may have an unfinished move to another log directory, so
       // the moves are restarted whenever one of these logs is opened.

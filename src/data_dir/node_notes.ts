@@ -5,8 +5,10 @@
  * - A node joins a cluster and crashes before it learns the voters. When it restarts, it creates a new cluster.
  */
 
-import { encodeUtf8 } from "../core/bytes/bytes.ts";
-import { UsageError } from "../core/errors.ts";
+import { DecodeError, messageOf, UsageError } from "../core/errors.ts";
+import type { Logger } from "../core/logger.ts";
+import { decodeChecked, encodeChecked } from "../log/files/checked_text.ts";
+import { CUT_SUFFIX } from "../log/files/file_names.ts";
 import { nodeId, type Uuid } from "../core/ids.ts";
 import { parseUuid } from "../core/bytes/uuid.ts";
 import { formatAddress, parsePeerAddress } from "../platform/network/address.ts";
@@ -35,13 +37,13 @@ export interface NodeNotes {
 const NO_NOTES: NodeNotes = { controllerPort: 0, controllers: [] };
 
 /**
- * Reads `sluice.properties` from `directory`; returns defaults if it is missing. Throws {@link UsageError} if it is
- * invalid.
+ * Reads `sluice.properties` from `directory`; returns defaults if it is missing. Throws {@link UsageError} or
+ * {@link DecodeError} if it is invalid.
  */
 export function readNotes(disk: Disk, directory: string): NodeNotes {
   const path = `${directory}/${FILE}`;
   if (!disk.exists(path)) return NO_NOTES;
-  const text = new TextDecoder().decode(disk.readFile(path));
+  const text = decodeChecked(disk.readFile(path));
   const entries = new Map(
     text.split("\n").filter((line) => /^[\w.-]+=/.test(line)).map((line) => {
       const at = line.indexOf("=");
@@ -70,11 +72,26 @@ export function readNotes(disk: Disk, directory: string): NodeNotes {
   };
 }
 
+/**
+ * Renames `sluice.properties` if its checksum is wrong. The node then starts as it does without the file, and writes a
+ * new one.
+ */
+export function setDamagedNotesAside(disk: Disk, directory: string, logger: Logger): void {
+  try {
+    readNotes(disk, directory);
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    const path = `${directory}/${FILE}`;
+    disk.rename(path, path + CUT_SUFFIX);
+    logger.warn("ignored a damaged file", { path, reason: messageOf(error), kept: path + CUT_SUFFIX });
+  }
+}
+
 /** Writes `sluice.properties` if its content has changed. */
 export async function writeNotes(disk: Disk, directory: string, notes: NodeNotes): Promise<void> {
   const text = encodeNotes(notes);
   if (text === encodeNotes(readNotes(disk, directory))) return;
-  await disk.writeFileAtomic(`${directory}/${FILE}`, encodeUtf8(text));
+  await disk.writeFileAtomic(`${directory}/${FILE}`, encodeChecked(text));
 }
 
 function encodeNotes({ controllerPort, controllers, logDirs = new Map(), meta }: NodeNotes): string {

@@ -85,7 +85,9 @@ export async function voteAlone(machine: Machine, directory: string, logger: Log
     // The operator has accepted the loss of the committed records that this log lacks.
     machine.disk.remove(`${directory}/${COMMIT_MARK}`);
     const stateFile = new QuorumStateFile(machine.disk, log.directory);
-    const epoch = Math.max(stateFile.read().leaderEpoch, endEpoch) + 1 as LeaderEpoch;
+    const saved = stateFile.read(endEpoch);
+    if (typeof saved === "string") logger.warn("taking the epoch from the metadata log", { reason: saved });
+    const epoch = (typeof saved === "string" ? endEpoch : saved.leaderEpoch) + 1 as LeaderEpoch;
     await stateFile.write({ leaderId: NO_NODE, leaderEpoch: epoch, votedKey: null });
     const batch = new BatchBuilder({ isControl: true, partitionLeaderEpoch: epoch });
     const timestamp = machine.clock.wallMs();

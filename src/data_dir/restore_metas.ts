@@ -1,5 +1,5 @@
 /**
- * Restores a deleted `meta.properties` file, which holds the node id and cluster id of a directory.
+ * Restores a deleted or damaged `meta.properties` file, which holds the node id and cluster id of a directory.
  *
  * Users often delete this file, because that is the common advice when Kafka reports a cluster id mismatch. The node
  * would then get a new identity, and would no longer match its cluster or its own data.
@@ -7,6 +7,7 @@
 
 import { UsageError } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
+import type { Disk } from "../platform/disk.ts";
 import type { Platform } from "../platform/platform.ts";
 import {
   encodeMetaProperties,
@@ -20,21 +21,26 @@ import { hasLogs, type NodeDirectories } from "./directories.ts";
 import { readNotes } from "./node_notes.ts";
 
 /**
- * Restores the file in directories that still have data. Throws {@link UsageError} if the file's former content cannot
+ * Restores the file in directories that still have data. `nodeId` is the configured id, if there is one. Throws {@link UsageError} if the file's former content cannot
  * be determined.
  */
 export async function restoreMetas(
   { logs, metadata }: NodeDirectories,
   platform: Pick<Platform, "disk" | "random">,
-  logger: Logger,
+  { logger, nodeId }: { readonly logger: Logger; readonly nodeId?: number | undefined },
 ): Promise<void> {
   const { disk } = platform;
   const { meta, logDirs = new Map() } = readNotes(disk, metadata);
   const restore = async (directory: string, content: MetaProperties) => {
     const path = `${directory}/${META_PROPERTIES}`;
     await disk.writeFileAtomic(path, encodeMetaProperties(content));
-    logger.warn("restored a missing meta.properties, which holds the cluster id and node id", { path });
+    logger.warn("restored a missing or damaged meta.properties, which holds the cluster id and node id", {
+      path,
+    });
   };
+  const isDamaged = (directory: string, known: MetaProperties) =>
+    isDamagedCopy(disk, directory, { known, nodeId });
+  if (meta !== undefined && isDamaged(metadata, meta)) await restore(metadata, meta);
   if (!hasMetaProperties(disk, metadata) && disk.exists(`${metadata}/${METADATA_LOG}`)) {
     if (meta === undefined) {
       throw new UsageError(
@@ -47,7 +53,27 @@ export async function restoreMetas(
   const node = readMetaProperties(platform, metadata);
   for (const directory of logs) {
     const directoryId = logDirs.get(directory);
-    if (node === null || directoryId === undefined || hasMetaProperties(disk, directory)) continue;
-    if (hasLogs(disk, directory)) await restore(directory, { ...node, directoryId });
+    if (node === null || directoryId === undefined) continue;
+    const known = { ...node, directoryId };
+    const isGone = !hasMetaProperties(disk, directory) && hasLogs(disk, directory);
+    if (isGone || isDamaged(directory, known)) await restore(directory, known);
   }
+}
+
+/**
+ * Whether a directory's file is the `known` one with one wrong character, or without its end. Kafka's format has no
+ * checksum. A file that differs in more is another one, and so is one that an operator has changed to the configured id.
+ */
+function isDamagedCopy(
+  disk: Disk,
+  directory: string,
+  { known, nodeId }: { readonly known: MetaProperties; readonly nodeId: number | undefined },
+): boolean {
+  if (!hasMetaProperties(disk, directory)) return false;
+  const found = disk.readFile(`${directory}/${META_PROPERTIES}`);
+  const wrongBytes = (expected: Uint8Array) =>
+    found.length > expected.length ? Infinity : found.filter((byte, at) => byte !== expected[at]).length;
+  if (nodeId !== undefined && nodeId !== known.nodeId) return false;
+  const expected = encodeMetaProperties(known);
+  return wrongBytes(expected) === (found.length < expected.length ? 0 : 1);
 }

@@ -10,6 +10,7 @@ import { type Loop, runSteps } from "../core/work/runner.ts";
 import { mapSteps, type PlainSteps } from "../core/work/steps.ts";
 import { type Disk, DiskError } from "../platform/disk.ts";
 import type { Platform } from "../platform/platform.ts";
+import { checkedOrEmpty, encodeChecked } from "./files/checked_text.ts";
 import {
   type OffsetsByPartition,
   readOffsetCheckpoint,
@@ -75,6 +76,8 @@ export class LogDirectory {
    * last records.
    */
   isHighWatermarkAhead = false;
+  /** Whether Sluice had used the directory before this start. */
+  wasOurs = false;
   /** The checkpoint files that were missing or corrupt at the start. */
   readonly unread = new Set<CheckpointKind>();
   readonly #disk: Disk;
@@ -248,6 +251,7 @@ export class LogDirectory {
    */
   async takeCleanShutdownMarker(): Promise<number | null> {
     const path = join(this.path, CLEAN_SHUTDOWN_MARKER);
+    this.wasOurs = this.#disk.exists(join(this.path, RUNNING_MARKER));
     if (!this.#disk.exists(path)) return null;
     const content = new TextDecoder().decode(this.#disk.readFile(path));
     const epoch = Number(/"brokerEpoch"\s*:\s*(\d{1,15})\b/.exec(content)?.[1] ?? -1);
@@ -267,7 +271,7 @@ export class LogDirectory {
     const path = join(this.path, RUNNING_MARKER);
     const { bootId } = this.#disk;
     if (bootId === undefined || !this.#disk.exists(path)) return null;
-    const [epoch, boot] = new TextDecoder().decode(this.#disk.readFile(path)).trim().split(" ");
+    const [epoch, boot] = checkedOrEmpty(this.#disk.readFile(path)).trim().split(" ");
     return boot === bootId && /^\d{1,15}$/.test(epoch ?? "") ? Number(epoch) : null;
   }
 
@@ -283,7 +287,8 @@ export class LogDirectory {
     const file = this.#disk.open(`${path}.tmp`, { create: true });
     try {
       file.truncate(0);
-      file.write(encodeUtf8(`${brokerEpoch} ${bootId}\n`), 0);
+      // Earlier releases read the boot id up to the next space.
+      file.write(encodeChecked(`${brokerEpoch} ${bootId} \n`), 0);
     } finally {
       file.close();
     }

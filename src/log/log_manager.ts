@@ -24,6 +24,7 @@ import type { UncheckedLogs } from "./manager/unchecked_logs.ts";
 import { startUpkeep, type UpkeepIntervals, writeCheckpoints } from "./manager/upkeep.ts";
 import { FutureLogs } from "./moves/future_logs.ts";
 import type { PartitionLog } from "./partition_log.ts";
+import { namesTopic } from "./files/partition_metadata.ts";
 import { join } from "./files/paths.ts";
 import { createLog } from "./recovery/log_loader.ts";
 import { RetentionRunner } from "./retention/retention_runner.ts";
@@ -225,7 +226,14 @@ export class LogManager {
     const existing = this.get(topic, partition);
     const scheduler = this.#scheduler;
     if (existing !== undefined) {
-      if (existing.topicId === null) {
+      const { topicId } = existing;
+      const isDamaged = topicId !== null && topicId !== options.topicId &&
+        namesTopic(topicId, options.topicId);
+      if (isDamaged) {
+        const message = `corrected the damaged topic id ${topicId} in ${existing.directory}`;
+        this.context.report({ kind: "rebuilt", log: existing.name, message });
+      }
+      if (topicId === null || isDamaged) {
         void scheduler.forLog(existing, () => existing.saveTopicId(options.topicId));
       }
       return existing;

@@ -72,6 +72,8 @@ export interface LogHooks {
   readonly onDamaged: () => void;
   /** Called when retention has raised the log start offset. */
   readonly onExpired: () => void;
+  /** Asked just before compaction removes the tombstones or the marker of the batch that ends at `endOffset`. */
+  readonly mayRemoveDeletions: (endOffset: number) => boolean;
 }
 
 export const NO_HOOKS: LogHooks = {
@@ -80,4 +82,5 @@ export const NO_HOOKS: LogHooks = {
   onOffline() {},
   onDamaged() {},
   onExpired() {},
+  mayRemoveDeletions: () => true,
 };

@@ -10,6 +10,11 @@ export class LogState {
   logEndOffset: number;
   /** All records below this offset are compacted. It is saved in `cleaner-offset-checkpoint`. */
   firstDirtyOffset: number;
+  /**
+   * See {@link PartitionLog.deletionsEnd}. It starts at the first dirty offset, because a pass removes only the
+   * tombstones and markers that an earlier pass has compacted.
+   */
+  deletionsEnd: number;
   /** Counts truncations, so that a read in progress can detect that the log was truncated. */
   truncations = 0;
   /**
@@ -23,7 +28,7 @@ export class LogState {
   constructor(offsets: LogOffsets, producers: ProducerState, options: { readonly clean: boolean }) {
     this.logStartOffset = offsets.logStartOffset;
     this.logEndOffset = offsets.logEndOffset;
-    this.firstDirtyOffset = offsets.firstDirtyOffset;
+    this.firstDirtyOffset = this.deletionsEnd = offsets.firstDirtyOffset;
     this.#highWatermark = offsets.highWatermark;
     this.clean = options.clean;
     this.#producers = producers;

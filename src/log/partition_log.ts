@@ -28,11 +28,11 @@ import { LimitedRuns } from "../core/work/limited_runs.ts";
 import type { Long } from "../core/bytes/long.ts";
 import { runSteps } from "../core/work/runner.ts";
 import type { Steps } from "../core/work/steps.ts";
-import type { DiskError } from "../platform/disk.ts";
+import { DiskError } from "../platform/disk.ts";
 import type { AppendOptions, AppendResult } from "./append/append_result.ts";
 import { type LogIntegrity, type OffsetRange, rangeText } from "./damage/integrity.ts";
 import { Inventory } from "./damage/inventory.ts";
-import { PARTITION_METADATA } from "./files/file_names.ts";
+import { LOG_SUFFIX, PARTITION_METADATA } from "./files/file_names.ts";
 import type { EpochEntry, KnownEpochs } from "./files/leader_epoch_cache.ts";
 import { LogAppender, refuseFailure } from "./append/log_appender.ts";
 import { closeCleanly } from "./log_close.ts";
@@ -104,6 +104,10 @@ export class PartitionLog {
     this.#topicId = loaded.topicId;
     this.#config = loaded.config;
     const state = this.#state = new LogState(loaded, producers, loaded);
+    state.deletionsEnd = Math.min(
+      Math.max(state.deletionsEnd, loaded.holdings?.deletionsEnd ?? 0),
+      state.logEndOffset,
+    );
     const tail = new LogTail(context.tailCache, () => state.truncations);
     const flusher = new LogFlusher(context, this, { epochs, recoveryPoint });
     const inventory = new Inventory(this, { flusher }, loaded.holdings);
@@ -149,6 +153,13 @@ export class PartitionLog {
   /** All records below this offset are compacted. It is saved in `cleaner-offset-checkpoint`. */
   get firstDirtyOffset(): number {
     return this.#state.firstDirtyOffset;
+  }
+  /**
+   * Compaction may have removed tombstones and transaction markers below this offset. A replica that ends earlier would
+   * never get them, and would keep deleted keys and undecided transactions.
+   */
+  get deletionsEnd(): number {
+    return this.#state.deletionsEnd;
   }
   /** Counts truncations, so that a read in progress can detect that the log was truncated. */
   get truncations(): number {
@@ -298,6 +309,25 @@ export class PartitionLog {
    */
   offsetOfMaxTimestamp(): Promise<TimestampSearch> {
     return offsetOfMaxTimestamp(this);
+  }
+
+  /**
+   * Takes the log offline if another program has removed, replaced or cut the active segment's file. Writes to such a
+   * file succeed, but are gone after the next start.
+   */
+  checkActiveFile(): void {
+    if (this.isBusy || this.active.sizeBytes === 0) return;
+    const { sizeBytes } = this.active;
+    const path = this.active.path(LOG_SUFFIX);
+    try {
+      const found = this.context.disk.fileSize(path);
+      if (found < sizeBytes) {
+        throw new DiskError("not-found", path, `${path} has ${found} bytes, expected ${sizeBytes}`);
+      }
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      if (!error.isPassing) this.fail(error);
+    }
   }
 
   /** Takes the log offline: everything is refused from now on. */
@@ -479,8 +509,9 @@ export class PartitionLog {
     for (const range of log.integrity.within({ from: 0, to: Infinity }, "lost", "accepted")) {
       this.integrity.add(range);
     }
-    const { onDamaged, onExpired, onOffline } = log.#hooks;
-    this.listen({ onDamaged, onExpired, onOffline });
+    this.#state.deletionsEnd = Math.min(Math.max(this.deletionsEnd, log.deletionsEnd), this.logEndOffset);
+    const { onDamaged, onExpired, onOffline, mayRemoveDeletions } = log.#hooks;
+    this.listen({ onDamaged, onExpired, onOffline, mayRemoveDeletions });
   }
 
   /**
@@ -510,6 +541,13 @@ export class PartitionLog {
   replaceSegments(old: readonly Segment[], compacted: Segment): void {
     this.#parts.segments.replace(old, compacted, this.#config.fileDeleteDelayMs);
     this.#parts.tail.dropSegments(old);
+  }
+
+  /** Returns whether compaction may now remove the tombstones or the marker of the batch that ends at `endOffset`. */
+  releaseDeletions(endOffset: number): boolean {
+    if (!this.#hooks.mayRemoveDeletions(endOffset)) return false;
+    this.#state.deletionsEnd = Math.max(this.deletionsEnd, endOffset);
+    return true;
   }
 
   /** Notes that everything below `offset` is compacted. */

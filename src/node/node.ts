@@ -128,7 +128,8 @@ export class Node {
     const ballast = new DiskBallast({ ...platform, logger, reservedBytes }, directories.metadata);
     context.onFailure(() => ballast.stop());
     checkMetadataPlace(directories, platform.disk, logger);
-    await restoreMetas(directories, platform, logger);
+    const configuredId = options.config.statics.has("node.id") ? options.config.get("node.id") : undefined;
+    await restoreMetas(directories, platform, { logger, nodeId: configuredId });
     if (options.config.get("remote.storage.read.only")) {
       const { beginFollowing } = await import("../tier/cluster/rebuild/first_following.ts");
       await beginFollowing(options.config, directories, platform);

@@ -18,7 +18,8 @@ import { type AppendRefusal, Appends, type MakeRecords } from "./appends.ts";
 import { CommitLog, type CommittedBatch } from "./commit_log.ts";
 import { checkCommitted, checkTruncation, CommitMark } from "./files/commit_mark.ts";
 import { type CompletedReply, Driver, type DriverListener, type DriverOptions } from "./driver.ts";
-import { MetadataLog } from "./files/metadata_log.ts";
+import type { MetadataLog } from "./files/metadata_log.ts";
+import { openRepaired, savedQuorumState, summarizeRepaired } from "./files/file_repair.ts";
 import type { QuorumOptions } from "./options.ts";
 import { PeerRequests } from "./peers/peer_requests.ts";
 import { QuorumStateFile } from "./files/quorum_state_file.ts";
@@ -125,8 +126,8 @@ export class MetadataQuorum {
    * - `UsageError` if the log has lost committed records and no other controller exists.
    */
   static async open(options: QuorumOptions): Promise<MetadataQuorum> {
-    const { platform, logger, config, directory, meta } = options;
-    const log = await MetadataLog.open(platform, { dataDirectory: directory, config, logger });
+    const { platform, logger, directory, meta } = options;
+    const log = await openRepaired(options);
     const mark = new CommitMark({ ...platform, directory, log, logger });
     checkCommitted(log, mark, options);
     const { snapshot, image } = loadNewestImage(meta.clusterId, log);
@@ -134,6 +135,8 @@ export class MetadataQuorum {
     const download = new SnapshotDownload(platform.disk, log.directory);
     download.removeLeftovers();
     const peers = new PeerRequests(options);
+    const summary = { ...await summarizeRepaired(log, snapshot, options), committed: mark.found };
+    const saved = await savedQuorumState(stateFile, summary, options);
     const quorum: MetadataQuorum = new MetadataQuorum(options, {
       log,
       peers,
@@ -147,8 +150,8 @@ export class MetadataQuorum {
         stateFile,
         download,
         raftConfig: raftConfigOf(options, () => quorum.image),
-        saved: stateFile.read(),
-        summary: { ...await log.summarize(snapshot), committed: mark.found },
+        saved,
+        summary,
         ask: (effect) => peers.ask(effect),
       },
     });

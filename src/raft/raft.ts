@@ -257,6 +257,7 @@ export class Raft {
   #start(): void {
     const replica = this.#replica;
     this.#isStarted = true;
+    replica.refusedMs = replica.nowMs;
     const { id } = replica.localKey;
     const leader = replica.voters.voter(replica.leaderId);
     if (replica.leaderId !== NO_NODE && replica.leaderId !== id && leader !== undefined) {
@@ -296,6 +297,9 @@ export class Raft {
     if (sent === null || sent.request.type !== response.type) return;
     // Ignores a response from an earlier epoch and backs off, so that the peer has time to catch up.
     if (response.leaderEpoch < replica.epoch) return replica.peers.backOff(sent.to, replica.nowMs);
+    if (response.type === "vote" && !response.voteGranted && response.leaderEpoch > 0) {
+      replica.refusedMs = replica.nowMs;
+    }
     if (!observeLeader(replica, response)) return;
     switch (response.type) {
       case "vote":

@@ -1,15 +1,16 @@
 /**
  * Deletes local segments that have exceeded the local retention.
  *
- * Before a segment is deleted, a request confirms that remote storage still has it. The remote copy may have
- * disappeared since the last listing, and the local segment would then be the only copy.
+ * Before a segment is deleted, its remote copy is read back and its size and checksums are verified. The copy may have
+ * disappeared or changed since its upload, and the local segment would then be the only good one.
  */
 
 import type { Logger } from "../core/logger.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
 import { hasAllBatches } from "./catalogue/listed_segments.ts";
-import { segmentKey, type TieredPartition } from "./catalogue/object_keys.ts";
-import { type ObjectStore, StoreError } from "./store/object_store.ts";
+import { LOG, segmentKey, type TieredPartition } from "./catalogue/object_keys.ts";
+import { BatchSurvey } from "./repair/batch_survey.ts";
+import { DamagedObjectError, type ObjectStore, StoreError } from "./store/object_store.ts";
 import type { SegmentInForce } from "./catalogue/segments_in_force.ts";
 
 export interface DiskReleaseParts {
@@ -18,6 +19,8 @@ export interface DiskReleaseParts {
   readonly logger: Logger;
   /** Called when a stored segment is missing, or when the request that checks it fails. */
   readonly onProblem: (error: StoreError) => void;
+  /** Called when the batches of the stored segment `key` are damaged. */
+  readonly onDamaged: (key: string, error: DamagedObjectError) => void;
 }
 
 export class DiskRelease {
@@ -57,16 +60,12 @@ export class DiskRelease {
   }
 
   async #release(log: PartitionLog, inForce: readonly SegmentInForce[], offset: number): Promise<void> {
-    const { store, partition } = this.#parts;
     const { truncations } = log;
     let confirmedTo = log.logStartOffset;
     for (const { segment, from, to } of inForce) {
       if (to <= confirmedTo) continue;
       if (from > confirmedTo || confirmedTo >= offset) return;
-      const key = segmentKey(partition, segment.baseOffset, segment.id);
-      if (!await hasAllBatches(store, key, segment)) {
-        throw new StoreError(`${key} is missing`, { isMissing: true });
-      }
+      await this.#confirm(log, segment);
       confirmedTo = to;
       const end = Math.min(to, offset, log.copiedTo);
       if (log.isBusy || log.truncations !== truncations || end <= log.logStartOffset) return;
@@ -74,6 +73,25 @@ export class DiskRelease {
       // is rounded down to the start of a local segment.
       const whole = end === offset ? end : log.segments.list[log.segments.indexOf(end)]!.baseOffset;
       log.expireTo(whole, log.config.fileDeleteDelayMs);
+    }
+  }
+
+  /** Throws StoreError unless the store has every batch of `segment`, each with a valid checksum. */
+  async #confirm({ context }: PartitionLog, segment: SegmentInForce["segment"]): Promise<void> {
+    const { store, partition } = this.#parts;
+    const { baseOffset, id, sizeBytes, endOffset } = segment;
+    const key = segmentKey(partition, baseOffset, id);
+    if (!await hasAllBatches(store, key, segment)) {
+      throw new StoreError(`${key} is missing`, { isMissing: true });
+    }
+    if (sizeBytes === 0) return;
+    try {
+      const { segment: read } = await BatchSurvey.of(store, { key, sizeBytes, hasManifest: true }, context);
+      if (read.endOffset <= endOffset) return;
+      throw new DamagedObjectError(key + LOG, `it ends at offset ${read.endOffset}, expected ${endOffset}`);
+    } catch (error) {
+      if (error instanceof DamagedObjectError) this.#parts.onDamaged(key, error);
+      throw error;
     }
   }
 }

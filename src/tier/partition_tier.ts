@@ -157,6 +157,7 @@ export class PartitionTier {
     this.#release = new DiskRelease({
       ...{ store: context.store, partition, logger },
       onProblem: ({ isMissing }) => isMissing ? this.#onMissed() : this.#schedule.onDoubt(),
+      onDamaged: (key, error) => this.#onFault({ key, part: LOG, error }),
     });
     this.reads = new TieredReads({
       loader,
@@ -601,7 +602,7 @@ export class PartitionTier {
     // segments come from another cluster and have newer epochs than the local log.
     const lineage = this.#context.isFollowing ? ANY_LINEAGE : log;
     const select = (segments: readonly SegmentEntry[]) => segmentsInForce(segments, lineage);
-    const parts = this.#damage.choose(this.#stored.all, select);
+    const parts = this.#damage.choose(this.#stored.all, select, log.logStartOffset);
     const start = this.#start;
     this.#inForce = parts.filter(({ to }) => to > start);
     this.#stored.noteFirst(this.#inForce[0]?.from ?? Infinity);

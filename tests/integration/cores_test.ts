@@ -262,6 +262,23 @@ Deno.test("cores: a single node grows by a broker that takes its share, and shri
   assert.deepEqual(await consume(broker, "t", 60), sent);
 });
 
+Deno.test("cores: a machine with a new disk takes its former ids, and gets its replicas back", async () => {
+  await using first = await startBroker();
+  const bootstrap = bootstrapOf(first.address);
+  await using machine = await startBroker({ args: ["--cores", "2", "--join", bootstrap] });
+  const ids = async () => (await brokersOf(first)).map(({ id }) => id).sort();
+  await eventually(async () => assert.deepEqual(await ids(), [1, 2, 3]));
+  assert.equal((await runSluice(["topic", "create", "t", "-p", "3", "-r", "3", "-b", bootstrap])).code, 0);
+  await produce(first, "t", 30);
+  await machine.stop();
+  Deno.removeSync(machine.dataDir, { recursive: true });
+  await machine.start();
+  await eventually(async () => {
+    const { brokers, totals } = await overviewOf({ bootstrap });
+    assert.deepEqual([brokers.map(({ id }) => id).sort(), totals.underReplicated], [[1, 2, 3], 0]);
+  }, 60_000);
+});
+
 Deno.test("cores: brokers that ask for certificates and logins reach each other, and can leave", async () => {
   const secured = await Secured.make(["127.0.0.1"]);
   await using broker = await startCores(2, { configs: secured.configs });

@@ -128,7 +128,7 @@ Deno.test("log directories: whose they are stays known when somebody removes met
 
   // As an earlier version leaves a directory.
   const notes = `${directories[0]}/sluice.properties`;
-  Deno.writeTextFileSync(notes, Deno.readTextFileSync(notes).replace(/^node\.id=.*\n/m, ""));
+  Deno.writeTextFileSync(notes, Deno.readTextFileSync(notes).replace(/^(node\.id=|#crc32c ).*\n/gm, ""));
   Deno.removeSync(files[0]!);
   const { code, stderr } = await runCommand(["broker", "--data-dir", directories[0]!, "--http", "off"]);
   assert.equal(code, 2);

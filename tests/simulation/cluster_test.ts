@@ -57,6 +57,12 @@ Deno.test("planned changes of leader lose no record with acks=1, also after conn
   }
 });
 
+Deno.test("replicas agree after long absences and restored backups", async () => {
+  for (let seed = 1; seed <= 2; seed++) {
+    await passes({ seed, seconds: 10, nodes: 3, exactly: ["long-absence", "restored-backup"] });
+  }
+});
+
 Deno.test("a seed always gives the same run of a cluster", async () => {
   const options: RunOptions = {
     seed: 5,

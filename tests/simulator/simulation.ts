@@ -11,6 +11,7 @@ import { checkFiles } from "./checks/check_files.ts";
 import { checkLogs } from "./checks/check_logs.ts";
 import { ClusterWatch } from "./checks/cluster_watch.ts";
 import { unlevelReplicas, unlikeEpochs } from "./checks/replica_likeness.ts";
+import { unlikeTables } from "./checks/table_likeness.ts";
 import { damagedPartitions, orphansIn, uncopiedSegments } from "./checks/deletion/tier_check.ts";
 import { describePlan, drawCluster } from "./cluster/cluster_plan.ts";
 import { buildCluster } from "./cluster/build_cluster.ts";
@@ -70,6 +71,8 @@ export interface RunResult {
 const PROGRESS_TIMEOUT_US = 120e6;
 /** The same for gossip. */
 const GOSSIP_TIMEOUT_US = 2e6;
+/** The same for compaction to put a segment in the place of others. */
+const SWAP_TIMEOUT_US = 2e6;
 
 /** The interval of checks whether a phase is complete, in virtual microseconds. */
 const CHECK_INTERVAL_US = 20_000;
@@ -275,6 +278,7 @@ class Run {
     await this.#await("all logs can be read", () => done);
     await this.#awaitRepairs();
     await this.#awaitNone("replicas are level", () => unlevelReplicas(this.cluster));
+    await this.#awaitNone("replicas give the same table", () => unlikeTables(this.cluster), SWAP_TIMEOUT_US);
     const unlike = unlikeEpochs(this.cluster);
     this.#world.findings.require(
       unlike.length === 0,

@@ -48,6 +48,8 @@ export class Workload {
   readonly #clients: Client[] = [];
   #topics: readonly KnownTopic[] = [];
   readonly #choice: ClientChoice;
+  /** Whether a topic must drop its tombstones soon, so that an absent replica misses them. */
+  readonly #needsTombstones: boolean;
   #transactional: TransactionalTopics | null = null;
   #clientCount = 0;
 
@@ -61,6 +63,7 @@ export class Workload {
     },
   ) {
     this.#choice = clients;
+    this.#needsTombstones = kinds.includes("long-absence");
     this.#world = world;
     this.#prng = prng;
     const context = this.context = new ClientContext(world, cluster);
@@ -88,11 +91,11 @@ export class Workload {
   /** Creates the topics that are there all the time. */
   async createTopics(): Promise<void> {
     const { plan } = this.context.cluster;
-    const compacts = this.#prng.chance(0.4);
+    const compacts = this.#prng.chance(0.4) || this.#needsTombstones;
     const topics: KnownTopic[] = [];
     for (const name of ["durable", "plain"]) {
       const isCompacted = compacts && name === "plain";
-      const dropsTombstones = isCompacted && this.#prng.chance(0.5);
+      const dropsTombstones = isCompacted && (this.#prng.chance(0.5) || this.#needsTombstones);
       // In a topic with followers, records may expire while the followers are gone.
       const expires = name === "plain" && !compacts && plan.nodes.length > 1 && this.#prng.chance(0.5);
       const isTiered = this.context.drawTiered(this.#prng, isCompacted);

@@ -30,11 +30,13 @@ export interface RegisteredAs {
    * start, and when `cluster.join` is set.
    */
   readonly joins: boolean;
+  /** Whether a broker without an id wants the id that is registered with its address. */
+  readonly wantsFormerId?: boolean;
 }
 
 export function registrationRequest(
   { incarnationId, rack, endpoints, features, machine = "" }: Registrant,
-  { brokerId, clusterId, logDirs, previousBrokerEpoch, joins }: RegisteredAs,
+  { brokerId, clusterId, logDirs, previousBrokerEpoch, joins, wantsFormerId = false }: RegisteredAs,
 ): BrokerRegistrationRequest {
   return {
     brokerId,
@@ -52,5 +54,6 @@ export function registrationRequest(
     previousBrokerEpoch,
     machine,
     joins,
+    wantsFormerId,
   };
 }

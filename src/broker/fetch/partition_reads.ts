@@ -18,7 +18,14 @@ import type { FetchReader } from "./readers.ts";
 
 type Reader = Pick<
   FetchReader,
-  "isReplica" | "mayReadFollowers" | "readCommitted" | "endOf" | "onFetch" | "onAhead" | "detour"
+  | "isReplica"
+  | "mayReadFollowers"
+  | "readCommitted"
+  | "endOf"
+  | "onFetch"
+  | "onAhead"
+  | "mustCopyAgain"
+  | "detour"
 >;
 
 /** The options for reading one partition: who reads, from which replica, and how many bytes. */
@@ -88,6 +95,12 @@ export function readPartition(
     return refusedRead(ErrorCode.NOT_LEADER_OR_FOLLOWER, replica);
   }
   if (diverging !== undefined) return { ...describe(found, reader), divergingEpoch: diverging };
+  if (reader.mustCopyAgain(found, wanted)) {
+    // The follower keeps its log while this one is damaged, because the repair may need it.
+    if (found.log.integrity.needsRepair) return refusedRead(ErrorCode.NOT_LEADER_OR_FOLLOWER, replica);
+    // A divergence at the log start offset empties the follower's log, in every release.
+    return { ...describe(found, reader), divergingEpoch: { epoch: -1, endOffset: found.log.logStartOffset } };
+  }
   const refusal = isFirst ? reader.onFetch(found, wanted) : ErrorCode.NONE;
   if (refusal !== ErrorCode.NONE) return refusedRead(refusal, replica);
   const detour = reader.detour(found, wanted, isFirst);

@@ -74,6 +74,8 @@ export interface FetchReader {
    * its records and retry the fetch, rather than truncate its log.
    */
   onAhead(partition: Partition): boolean;
+  /** Whether the sender is a follower that has missed a tombstone or marker, and must copy the log from its start. */
+  mustCopyAgain(partition: Partition, wanted: FetchedPartition): boolean;
   /**
    * Returns the reason why the fetch gets no records of this partition now, or null if it may read them. `isFirst` is
    * true for the first read of a request, and false when the fetch has waited and reads again.
@@ -156,6 +158,10 @@ class ConsumerReader implements FetchReader {
     return false;
   }
 
+  mustCopyAgain(): boolean {
+    return false;
+  }
+
   detour(partition: Partition, { fetchOffset }: FetchedPartition, isFirst: boolean): Detour | null {
     const rackId = this.#rackId;
     if (!this.mayReadFollowers || rackId === "" || !isFirst) return null;
@@ -222,6 +228,11 @@ class FollowerReader implements FetchReader {
 
   onAhead(partition: Partition): boolean {
     return partition.onFollowerAhead(this.#id);
+  }
+
+  mustCopyAgain({ log, leading }: Partition, { fetchOffset, logStartOffset }: FetchedPartition): boolean {
+    return log.config.cleanupCompact &&
+      leading?.mustCopyAgain({ replicaId: this.#id, fetchOffset, logStartOffset }, log) === true;
   }
 
   /**

@@ -61,6 +61,24 @@ export async function findCopy(
   return { kind: isEveryoneHeard && isStoreHeard || log.integrity.isLossAccepted ? "lost" : "unknown", to };
 }
 
+/** Returns the first part of a lost range that another replica has again, because an operator has put a file back. */
+export async function findRestored(
+  others: Pick<OtherReplicas, "of" | "ask">,
+  partition: Partition,
+  lost: OffsetRange,
+): Promise<OffsetRange | null> {
+  for (const id of others.of(partition)) {
+    for (let from = Math.max(lost.from, partition.log.logStartOffset); from < lost.to;) {
+      const answer = await others.ask(partition, id, { offset: from, maxBytes: 1 });
+      if (answer === null) break;
+      const held = holdingOf(partition, answer, { from, to: lost.to });
+      if (held.kind === "batches") return { from, to: lost.to };
+      from = held.to;
+    }
+  }
+  return null;
+}
+
 /**
  * Looks in remote storage for a copy of the missing offset range. If the whole local segment is missing, nothing is
  * downloaded, because consumers can read that segment directly from remote storage.

@@ -23,6 +23,7 @@ import type { Platform } from "../../platform/platform.ts";
 import type { Partition } from "../replica/partition.ts";
 import { findCopy } from "./copy_source.ts";
 import { checkEnd } from "./end_check.ts";
+import { hasMissedDeletions } from "./missed_deletions.ts";
 import type { OtherReplicas } from "./other_replicas.ts";
 import { takeOver } from "./take_over.ts";
 
@@ -199,11 +200,32 @@ export class DamagedReplicas {
   async #repair(partition: Partition): Promise<void> {
     const { log } = partition;
     const isAlone = partition.state.replicas.length === 1;
-    await repairSegments(log, (range) => findCopy(this.#parts.others, partition, range), { isAlone });
+    const { others } = this.#parts;
+    let mustCopyAgain = false;
+    await repairSegments(log, async (range) => {
+      mustCopyAgain ||= await hasMissedDeletions(others, partition, range);
+      return mustCopyAgain ? { kind: "unknown", to: range.to } : await findCopy(others, partition, range);
+    }, { isAlone });
+    if (mustCopyAgain) return await this.#copyAgain(partition);
     if (partition.isLeader && partition.tier !== null) leaveToStore(log);
     const isReadable = () =>
       !log.isBusy && log.integrity.needsRepair && !log.integrity.ranges.some(isUnreadable);
     if (isReadable()) await partition.pause(() => isReadable() ? log.finishRepair() : Promise.resolve());
+  }
+
+  /** Empties the log, so that its fetcher fills it again. It waits until the controller counts on this replica no more. */
+  #copyAgain(partition: Partition): Promise<void> {
+    const { log, localId } = partition;
+    return partition.pause(async () => {
+      if (log.isBusy || directoryOf(partition.state, localId) !== LOST_DIRECTORY) return;
+      this.#parts.logger.warn(
+        "copying a compacted log again, because its damage may include tombstones or markers",
+        {
+          partition: log.name,
+        },
+      );
+      await log.truncateTo(log.logStartOffset);
+    });
   }
 
   async #reopen(partition: Partition, care: Care): Promise<void> {

@@ -108,7 +108,12 @@ async function takeEnd(
   if (from === null || !isWanted()) return from === null;
   const isRepair = partition.predecessor === null || from < log.logEndOffset;
   if (isRepair) log.integrity.repairs++;
-  await log.truncateTo(from);
+  if (from < (first.deletionsEnd ?? 0) && from > log.logStartOffset) {
+    // Tombstones or markers after `from` are gone, so the whole log is copied. It must not lead before that is done.
+    const expectedEnd = Math.max(log.integrity.expectedEnd, from);
+    await log.truncateTo(log.logStartOffset);
+    log.integrity.expectedEnd = expectedEnd;
+  } else await log.truncateTo(from);
   for (let answer: ReplicaAnswer | null = first; log.logEndOffset < answer.logEndOffset;) {
     const offset: number = Math.max(log.logEndOffset, answer.logStartOffset);
     answer = await others.ask(partition, first.id, { offset, maxBytes: REPAIR_BYTES });

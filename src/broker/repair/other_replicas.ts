@@ -43,6 +43,8 @@ export interface ReplicaAnswer extends History {
    * requested offset.
    */
   readonly missingTo: number;
+  /** See {@link PartitionLog.deletionsEnd}; 0 by default. */
+  readonly deletionsEnd?: number;
   /** Whole batches with valid checksums. */
   readonly batches: Uint8Array;
 }
@@ -106,7 +108,13 @@ export class OtherReplicas {
       }
       const { logStartOffset, highWatermark } = data;
       return {
-        ...{ id, logStartOffset, highWatermark, missingTo: response.missingTo },
+        ...{
+          id,
+          logStartOffset,
+          highWatermark,
+          missingTo: response.missingTo,
+          deletionsEnd: response.deletionsEnd,
+        },
         // Kafka and older Sluice releases report neither the log end offset nor the epochs. The high watermark and an
         // empty list are used instead.
         logEndOffset: Math.max(response.logEndOffset, highWatermark),

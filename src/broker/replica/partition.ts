@@ -82,7 +82,9 @@ export class Partition {
     this.#settings = settings;
     const onDamaged = () => context.onDamaged(this);
     const onOffline = () => (this.fetches.onLogChanged(), onDamaged());
-    log.listen({ onExpired: () => this.#onExpired(), onOffline, onDamaged });
+    const mayRemoveDeletions = (endOffset: number) =>
+      this.#leading?.mayRemoveDeletions(endOffset, context.clock.monotonicMs()) ?? true;
+    log.listen({ onExpired: () => this.#onExpired(), onOffline, onDamaged, mayRemoveDeletions });
     this.#step({ type: "assigned", before: null });
   }
 
@@ -204,7 +206,7 @@ export class Partition {
    */
   get repeatsEndCheck(): boolean {
     const role = steadyRoleOf(this.#role);
-    return role.name === "checking-end" && role.ahead !== null;
+    return role.name === "checking-end" && role.isRepeated;
   }
 
   get #isElected(): boolean {

@@ -9,6 +9,7 @@ import {
   partitionDirectoryName,
   type TopicPartition,
 } from "../../log/files/file_names.ts";
+import { namesTopic } from "../../log/files/partition_metadata.ts";
 import type { LogManager } from "../../log/log_manager.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { RetentionClock } from "../../log/retention/retention_clock.ts";
@@ -393,7 +394,7 @@ export class ReplicaManager {
       if (existing === undefined && hasFailed(directoryOf(state, nodeId))) return;
       // Moves an existing log aside if it has another topic id. The log of a deleted topic must not become the data of
       // a new topic with the same name (KIP-516).
-      if (existing !== undefined && existing.topicId !== null && existing.topicId !== id) {
+      if (existing !== undefined && existing.topicId !== null && !namesTopic(existing.topicId, id)) {
         this.#setAside(name, index);
       }
       const config = logConfigOf(hosted.config);

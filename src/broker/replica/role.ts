@@ -62,8 +62,10 @@ interface CheckingEnd extends Omit<Leading, "name"> {
   readonly predecessor: Awaited | null;
   /** Whether the local log may have lost records, so that it must be compared with all other replicas. */
   readonly isInDoubt: boolean;
-  /** The follower that showed records beyond the local log end after this replica had begun to lead. */
-  readonly ahead: Awaited | null;
+  /** The replicas that probably have records beyond the local log end. The check waits for their responses. */
+  readonly ahead: readonly Awaited[];
+  /** Whether a follower has shown such records after this replica had begun to lead. */
+  readonly isRepeated: boolean;
 }
 
 /** A role in which the log is not being truncated. */
@@ -193,11 +195,17 @@ function elected(before: PartitionImage | null, { state, isEndProven, nowMs }: R
   // An unclean election gives up the records that exist only on offline replicas. The leader must not copy these
   // records when such a replica comes back. So all replicas are marked as already compared with the local log.
   const isGivenUp = state.leaderRecoveryState !== 0 && before?.lastKnownElr.includes(state.leader) === false;
+  // The controller lists several last known replicas if this one is an old copy.
+  const others = before?.lastKnownElr.includes(state.leader) === true ? before.lastKnownElr : [];
   return {
     name: "checking-end",
     predecessor: isPlanned(before, state) ? { id: before.leader, untilMs: nowMs + HANDOVER_MS } : null,
     isInDoubt: state.replicas.length > 1 && !isEndProven,
-    ahead: null,
+    ahead: others.filter((id) => id !== state.leader).map((id) => ({
+      id,
+      untilMs: nowMs + AHEAD_TIMEOUT_MS,
+    })),
+    isRepeated: false,
     compared: isGivenUp ? state.replicas : [],
   };
 }
@@ -205,19 +213,18 @@ function elected(before: PartitionImage | null, { state, isEndProven, nowMs }: R
 function endChecked(role: Leading | CheckingEnd, responded: readonly NodeId[], { nowMs }: RoleFacts) {
   const compared = [...new Set([...role.compared, ...responded])];
   if (role.name === "leading") return { ...role, compared };
-  const { ahead } = role;
-  if (ahead !== null && !responded.includes(ahead.id) && nowMs < ahead.untilMs) return role;
-  return { ...role, isInDoubt: false, ahead: null, compared };
+  if (role.ahead.some(({ id, untilMs }) => !responded.includes(id) && nowMs < untilMs)) return role;
+  return { ...role, isInDoubt: false, ahead: [], isRepeated: false, compared };
 }
 
 function followerAhead(role: Leading | CheckingEnd, id: NodeId, { isEndProven, nowMs }: RoleFacts) {
   if (isEndProven || role.compared.includes(id)) return role;
-  const ahead = { id, untilMs: nowMs + AHEAD_TIMEOUT_MS };
-  return { ...checkingEnd(role), isInDoubt: true, ahead, compared: [...role.compared, id] };
+  const ahead = [{ id, untilMs: nowMs + AHEAD_TIMEOUT_MS }];
+  return { ...checkingEnd(role), isInDoubt: true, ahead, isRepeated: true, compared: [...role.compared, id] };
 }
 
 function checkingEnd(role: Leading | CheckingEnd): CheckingEnd {
-  return { predecessor: null, isInDoubt: false, ahead: null, ...role, name: "checking-end" };
+  return { predecessor: null, isInDoubt: false, ahead: [], isRepeated: false, ...role, name: "checking-end" };
 }
 
 /** An elected replica leads exactly when nothing is left to check. */

@@ -23,6 +23,11 @@ export class FollowerProgress {
   caughtUpMs: number;
   /** Whether the high watermark waits for this follower: it is in the ISR, or about to join it. */
   counts = false;
+  /**
+   * Whether the follower began with an empty log under this leader, and has missed no tombstone or marker since. It may
+   * then read on through the compacted part of the log.
+   */
+  isCopyingWhole = false;
   /** The leader's log end offset at the last fetch, and the time of that fetch. */
   #leaderEndOffset = -1;
   #fetchMs = -Infinity;
@@ -66,6 +71,11 @@ export class FollowerProgress {
   onLeft(): void {
     this.caughtUpMs = -Infinity;
     this.#fetchMs = -Infinity;
+  }
+
+  /** Whether the follower has fetched this partition within the last `maxLagMs`. */
+  isFetching(nowMs: number, maxLagMs: number): boolean {
+    return nowMs - this.#fetchMs <= maxLagMs;
   }
 
   /** Whether the follower is caught up, or was caught up within the last `maxLagMs`. */

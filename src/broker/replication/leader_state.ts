@@ -158,6 +158,30 @@ export class LeaderState {
     return true;
   }
 
+  /**
+   * Returns whether compaction may remove a tombstone or marker that ends at `endOffset`. It waits for the followers
+   * that are catching up, but not for those that are away: they copy the log again when they return.
+   */
+  mayRemoveDeletions(endOffset: number, nowMs: number): boolean {
+    const behind = this.#followers.filter((one) => !one.counts && one.endOffset < endOffset);
+    if (behind.some((one) => one.isFetching(nowMs, this.#context.maxLagMs))) return false;
+    for (const follower of behind) follower.isCopyingWhole = false;
+    return true;
+  }
+
+  /** Returns whether a follower may have missed a tombstone or marker, so that it must begin with an empty log. */
+  mustCopyAgain(
+    { replicaId, fetchOffset, logStartOffset }: Omit<FollowerFetch, "brokerEpoch">,
+    log: { readonly logStartOffset: number; readonly deletionsEnd: number },
+  ): boolean {
+    const follower = this.follower(replicaId);
+    if (follower === undefined) return false;
+    const isBehind = fetchOffset < log.deletionsEnd;
+    const isEmpty = fetchOffset <= Math.max(logStartOffset, log.logStartOffset);
+    follower.isCopyingWhole = isBehind && (isEmpty || follower.isCopyingWhole);
+    return isBehind && !follower.isCopyingWhole && !follower.counts;
+  }
+
   /** Returns whether this follower has caught up, so that the ISR should be expanded. */
   mayExpand(id: NodeId, at: LeaderPoint): boolean {
     if (this.#proposed !== null) return false;

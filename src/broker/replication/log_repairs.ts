@@ -12,6 +12,7 @@ import { messageOf } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { Logger } from "../../core/logger.ts";
 import { cutOffset } from "../../log/divergence.ts";
+import { keepCommitted } from "../../log/recovery/cut_records.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { BatchView } from "../../records/batch.ts";
 import type { FetchedData, FollowedPartition } from "./followed_partition.ts";
@@ -104,13 +105,18 @@ export class LogRepairs {
     const epoch = log.epochs.latestEpoch;
     hold(followed);
     const offset = cutOffset(data.divergingEpoch, log.epochs, from);
-    void this.#cutAt(followed, offset, data.logStartOffset).then((isCut) => {
+    const isCopiedAgain = data.divergingEpoch.epoch < 0;
+    void this.#cutAt(followed, offset, { ...data, isCopiedAgain }).then((isCut) => {
       if (!isCut) return resume(followed, backoffMs);
       const to = log.logEndOffset;
       const fields = { partition: followed.name, leader: leaderId, from, to };
-      // Truncation below the high watermark loses acknowledged records. It happens only after an unclean leader
-      // election.
-      if (to < highWatermark) {
+      if (isCopiedAgain) {
+        logger.warn(
+          "copying a compacted log again, because this replica has missed tombstones or markers",
+          fields,
+        );
+      } else if (to < highWatermark) {
+        // Acknowledged records are lost. It happens only after an unclean leader election.
         logger.warn("truncated a log below its high watermark", { ...fields, highWatermark });
       } else if (to < from) logger.info("truncated a log to match the leader", fields);
       // Backs off if the truncation changed nothing. Otherwise the leader could return the same divergence in an
@@ -202,7 +208,7 @@ export class LogRepairs {
         to: logStartOffset,
       });
     } else return resume(followed, FIRST_BACKOFF_MS);
-    const isCut = await this.#cutAt(followed, Math.min(log.logEndOffset, logEndOffset), logStartOffset);
+    const isCut = await this.#cutAt(followed, Math.min(log.logEndOffset, logEndOffset), range);
     resume(followed, isCut ? FIRST_BACKOFF_MS : backoffMs);
   }
 
@@ -214,16 +220,36 @@ export class LogRepairs {
    * - The leader has deleted them, so they cannot be compared with the leader's log.
    * - A crash could make them visible again, because the log start offset is saved with a delay.
    */
-  async #cutAt(followed: FollowedPartition, offset: number, leaderLogStartOffset: number): Promise<boolean> {
-    const { partition } = followed;
+  async #cutAt(
+    followed: FollowedPartition,
+    offset: number,
+    { logStartOffset: leaderLogStartOffset, isCopiedAgain = false }: {
+      logStartOffset: number;
+      isCopiedAgain?: boolean;
+    },
+  ): Promise<boolean> {
+    const { partition, partition: { log } } = followed;
+    const cut = (truncate: () => Promise<void>) =>
+      partition.cut(async () => {
+        const records = isCopiedAgain
+          ? null
+          : await keepCommitted(log, Math.max(offset, leaderLogStartOffset));
+        if (records !== null) {
+          this.#parts.logger.warn("the leader lacks committed records", {
+            partition: followed.name,
+            records,
+          });
+        }
+        if (!log.closed) await truncate();
+      });
     if (offset > leaderLogStartOffset) {
-      await partition.cut(() => partition.log.truncateTo(offset));
+      await cut(() => log.truncateTo(offset));
       return true;
     }
     const asked = { replicaId: this.#parts.localId, offset: leaderLogStartOffset };
     const producers = await this.#ask(followed, (leader) => leaderProducers(leader, followed, asked));
     if (producers === null) return false;
-    await partition.cut(() => partition.log.truncateFullyAndStartAt(leaderLogStartOffset, producers));
+    await cut(() => log.truncateFullyAndStartAt(leaderLogStartOffset, producers));
     return true;
   }
 

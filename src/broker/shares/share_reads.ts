@@ -51,6 +51,7 @@ export function* readBatches(
     endOf: () => readableEnd(partition, readCommitted),
     onFetch: () => ErrorCode.NONE,
     onAhead: () => false,
+    mustCopyAgain: () => false,
     detour: () => null,
   };
   const reading = readPartition(

@@ -47,6 +47,12 @@ export const sluiceConfigs = {
     52_428_800,
     { min: 1, orElse: -1, update: "cluster-wide", acts: true, own: true },
   ),
+  "controller.quorum.first.election.wait.ms": long(
+    "How long controllers without metadata wait for a listed voter that does not respond, before a majority of " +
+      "them forms a new cluster.",
+    5_000,
+    { min: 0, acts: true, own: true },
+  ),
   "controller.seat.timeout.ms": long(
     "How long a controller may be unreachable before another node replaces it as a voter, if controllers " +
       "become voters automatically; 0 disables this.",

@@ -24,6 +24,8 @@ interface BrokerEvent {
   readonly added?: NodeId;
   /** A broker that stopped without flushing. It leaves every ISR, and may lack acknowledged records (KIP-966). */
   readonly unclean?: NodeId;
+  /** Whether the broker in `unclean` has an older copy of its directory. */
+  readonly isOldCopy?: boolean;
   /** A broker that is shutting down. Other in-sync replicas take over its leaderships where possible. */
   readonly stopping?: NodeId;
 }
@@ -116,6 +118,8 @@ export function unregisterBroker(view: ClusterView, broker: BrokerImage): Metada
 export interface Successor {
   /** Whether the previous process flushed all acknowledged records. */
   readonly stoppedCleanly: boolean;
+  /** Whether the directory was last used by a process before the previous one, as a restored backup was. */
+  readonly isOldCopy?: boolean;
   readonly logDirs: readonly Uuid[];
 }
 
@@ -129,15 +133,17 @@ export interface Successor {
 export function replaceIncarnation(
   view: ClusterView,
   id: NodeId,
-  { stoppedCleanly, logDirs }: Successor,
+  { stoppedCleanly, isOldCopy = false, logDirs }: Successor,
 ): MetadataRecordDraft[] {
   const isLossy = (partition: PartitionImage) =>
     view.isElrEnabled && (!stoppedCleanly || !isDirectoryIn(logDirs, directoryOf(partition, id)));
   return [
     ...partitionChanges(
       view,
-      { unclean: id },
-      (partition) => isLossy(partition) && (partition.isr.includes(id) || partition.elr.includes(id)),
+      { unclean: id, isOldCopy },
+      (partition) =>
+        isLossy(partition) &&
+        [partition.isr, partition.elr, partition.lastKnownElr].some((ids) => ids.includes(id)),
     ),
     ...partitionChanges(
       view,
@@ -225,7 +231,7 @@ function partitionChanges(
 
 function partitionChangeFor(
   view: ClusterView,
-  { removed, added, unclean, unregistered, stopping }: BrokerEvent,
+  { removed, added, unclean, isOldCopy, unregistered, stopping }: BrokerEvent,
   topic: TopicImage,
   partitionId: number,
 ): MetadataRecordDraft | null {
@@ -246,5 +252,6 @@ function partitionChangeFor(
     isr: (target.isr ?? partition.isr).filter((id) => !leaves(id)),
     election: view.isUncleanElectionEnabled(topic.name) ? "unclean" : "online",
     uncleanShutdown: unclean === undefined ? [] : [unclean],
+    oldCopy: isOldCopy ? unclean : undefined,
   }, view.partition(topic, partitionId, mayLead));
 }

@@ -34,6 +34,8 @@ export function brokerRegistrationHandler(controller: ControllerContext): Handle
   const told = new Map<NodeId, string>();
   return handler(brokerRegistration, async (request, { connection }) => {
     const id = request.brokerId as NodeId;
+    const formerId = formerIdOf(controller, request);
+    if (formerId !== undefined) return { errorCode: ErrorCode.DUPLICATE_BROKER_REGISTRATION, formerId };
     const outcome = await register(controller, request, connection);
     if (isRefusal(outcome)) {
       if (outcome.errorCode !== ErrorCode.NOT_CONTROLLER && outcome.message !== told.get(id)) {
@@ -50,6 +52,17 @@ export function brokerRegistrationHandler(controller: ControllerContext): Handle
     controller.logger.info("registered a broker", { broker: id, epoch: outcome.result });
     return { errorCode: ErrorCode.NONE, brokerEpoch: outcome.result };
   }, { needs: controller.access.onCluster(ClusterRight.CLUSTER_ACTION) });
+}
+
+/**
+ * Returns the id under which the sender's address is registered, if the sender wants that id and has asked for another.
+ * The sender has bound the address, so the registered process has ended.
+ */
+function formerIdOf(controller: ControllerContext, request: BrokerRegistrationRequest): NodeId | undefined {
+  if (!request.wantsFormerId || !controller.isActive) return undefined;
+  const ids = [...controller.quorum.image.brokers.values()]
+    .filter((broker) => inherited(controller, broker, request).hasAddress).map(({ id }) => id);
+  return ids.some((id) => id === request.brokerId) ? undefined : ids[0];
 }
 
 /** The previously registered process with the same broker id: its epoch, and whether it has ended. */
@@ -210,11 +223,26 @@ function registrationRecords(
     );
   }
   const stoppedCleanly = before !== undefined && hasEverything(before, request.previousBrokerEpoch);
+  const isOldCopy = !isSameProcess && !stoppedCleanly && request.previousBrokerEpoch >= 0 &&
+    request.previousBrokerEpoch < (before?.epoch ?? -1);
+  if (isOldCopy) {
+    controller.logger.warn(
+      "a broker has come back with an older copy of its directory; the partitions that it led last wait for all their replicas",
+      {
+        broker: request.brokerId,
+        help: 'if a replica is gone for good, run "sluice cluster elect --unclean"',
+      },
+    );
+  }
   // Updates the partitions for every new process, even if the broker is not currently registered. A partition may still
   // list an unregistered broker as an eligible leader, although that broker may have lost records since.
   const replaced = isSameProcess ? [] : [
     ...letIn(image, request.brokerId),
-    ...replaceIncarnation(view, request.brokerId as NodeId, { stoppedCleanly, logDirs: request.logDirs }),
+    ...replaceIncarnation(view, request.brokerId as NodeId, {
+      stoppedCleanly,
+      isOldCopy,
+      logDirs: request.logDirs,
+    }),
   ];
   return [...replaced, {
     type: "RegisterBrokerRecord",

@@ -49,6 +49,8 @@ export interface PartitionTarget {
   readonly leaderRecoveryState?: LeaderRecoveryState;
   /** Replicas whose brokers stopped without flushing: they may lack acknowledged records (KIP-966). */
   readonly uncleanShutdown?: readonly NodeId[];
+  /** A replica whose broker has come back with an older copy of its directory. Any other replica may have more. */
+  readonly oldCopy?: NodeId | undefined;
 }
 
 type ChangeDraft = Extract<MetadataRecordDraft, { type: "PartitionChangeRecord" }>;
@@ -187,13 +189,15 @@ class PartitionChange {
    * Returns the last known leader as a candidate for the election. Returns undefined unless the ISR and the ELR are
    * both empty and that broker may lead. With both sets empty, no replica is certain to have all records, and the last
    * leader is the best choice (KIP-966).
+   *
+   * If the last leader came back as an old copy, the list names all replicas, and the election waits for all of them.
+   * The new leader then copies what the others have beyond its log.
    */
   #lastKnownLeader(): NodeId | undefined {
-    const [only, ...more] = this.#before.lastKnownElr;
-    if (!this.#context.isElrEnabled || only === undefined || more.length > 0) return undefined;
+    const awaited = this.#before.lastKnownElr.filter((id) => this.#replicas.includes(id));
+    if (!this.#context.isElrEnabled) return undefined;
     const nobodyElse = this.#isr.length === 0 && this.#elr.length === 0;
-    const mayLead = this.#replicas.includes(only) && this.#context.isAcceptableLeader(only);
-    return nobodyElse && mayLead ? only : undefined;
+    return nobodyElse && awaited.every(this.#context.isAcceptableLeader) ? awaited[0] : undefined;
   }
 
   #setIsr(record: ChangeFields): void {
@@ -241,11 +245,12 @@ class PartitionChange {
   #lastKnownElr(record: ChangeFields): readonly NodeId[] {
     const before = this.#before;
     if (!this.#context.isElrEnabled || (record.leader ?? before.leader) !== NO_NODE) return [];
-    if (record.isr?.length === 0) {
-      const last = before.leader === NO_NODE ? before.isr[0] : before.leader;
-      if (last !== undefined) return [last];
-    }
-    return before.lastKnownElr;
+    const last = before.leader === NO_NODE ? before.isr[0] : before.leader;
+    const known = record.isr?.length === 0 && last !== undefined ? [last] : before.lastKnownElr;
+    const { oldCopy } = this.#target;
+    return oldCopy !== undefined && known[0] === oldCopy
+      ? [oldCopy, ...without(this.#replicas, [oldCopy])]
+      : known;
   }
 
   #setAssignment(record: ChangeFields): void {

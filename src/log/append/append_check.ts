@@ -156,6 +156,8 @@ export class AppendCheck {
 
 /** The offset range and largest timestamp of the batches that a follower has received. */
 export interface FollowerBatches {
+  /** The end of the last batch that has fewer records than offsets, or that follows a gap; 0 if there is none. */
+  readonly sparseTo: number;
   readonly baseOffset: number;
   readonly lastOffset: number;
   readonly maxTimestamp: Long;
@@ -173,6 +175,7 @@ export function checkFollowerBatches(
   let nextOffset = logEndOffset;
   let baseOffset = -1;
   let maxTimestamp: Long = -1;
+  let sparseTo = 0;
   while (cursor.next()) {
     const fault = verifyBatch(records, cursor.at);
     if (fault !== null) return refused("corrupt-message", `append as follower: ${fault} at ${cursor.at}`);
@@ -183,13 +186,14 @@ export function checkFollowerBatches(
       );
     }
     if (baseOffset < 0) baseOffset = cursor.baseOffset;
+    if (cursor.recordsCount < cursor.nextOffset - nextOffset) sparseTo = cursor.nextOffset;
     nextOffset = cursor.nextOffset;
     if (cursor.maxTimestamp > maxTimestamp) maxTimestamp = cursor.maxTimestamp;
   }
   if (cursor.fault !== null) {
     return refused("corrupt-message", `append as follower: ${cursor.fault} at ${cursor.nextAt}`);
   }
-  return { baseOffset, lastOffset: nextOffset - 1, maxTimestamp };
+  return { baseOffset, lastOffset: nextOffset - 1, maxTimestamp, sparseTo };
 }
 
 function refuseProducer(fault: ProducerFault, batch: BatchView): AppendRefused {

@@ -107,8 +107,11 @@ export class LogAppender {
     if (lastOffset - logEndOffset > MAX_RELATIVE_OFFSET) state.logEndOffset = baseOffset;
     const refusal = this.#makeRoom(records.length, lastOffset, maxTimestamp);
     if (refusal !== null) return refusal;
-    return this.#write(new BatchCursor(records)) ??
-      this.#appended({ baseOffset, lastOffset, appendedAtMs: nowMs, duplicate: false });
+    const failure = this.#write(new BatchCursor(records));
+    if (failure !== null) return failure;
+    // The leader's compaction has removed some of these records, and they may have been tombstones or markers.
+    if (checked.sparseTo > 0 && this.#log.config.cleanupCompact) state.deletionsEnd = checked.sparseTo;
+    return this.#appended({ baseOffset, lastOffset, appendedAtMs: nowMs, duplicate: false });
   }
 
   #refuseOffline(cause: DiskError): AppendRefused {

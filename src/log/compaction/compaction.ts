@@ -158,6 +158,7 @@ class Compaction {
         outcomes: this.#outcomes,
         nowMs: log.context.clock.wallMs(),
         deleteRetentionMs: log.config.deleteRetentionMs,
+        releaseDeletions: (endOffset) => log.releaseDeletions(endOffset),
       });
       for (const group of groupSegments(log, this.#map.latestOffset + 1)) {
         // Stops if the log was truncated, because the key map may then refer to records that no longer exist.
@@ -176,13 +177,12 @@ class Compaction {
 
   /** Reads the keys of the dirty records into the map, until it is full. */
   *#mapDirtyKeys(): Steps<void> {
-    const { segments, config } = this.#log;
+    const { segments } = this.#log;
     const { firstDirtyOffset, firstUncleanableOffset } = this.#plan;
     for (const segment of segments.list.slice(segments.indexOf(firstDirtyOffset))) {
       if (segment.baseOffset >= firstUncleanableOffset) break;
-      const { offsets } = yield* waitFor(segments.ensureIndexes(segment, config.indexIntervalBytes));
-      const from = offsets.positionFor(firstDirtyOffset);
-      const reader = new BatchReader(this.#log, segment, { from, windowBytes: this.#bufferBytes });
+      // Reads from the segment's start. A wrong offset index could hide a tombstone, and its key would come back.
+      const reader = new BatchReader(this.#log, segment, { from: 0, windowBytes: this.#bufferBytes });
       while (yield* this.#fill(reader)) {
         while (reader.next()) {
           yield;

@@ -198,6 +198,8 @@ export class CompactionRunner {
     if (result.outcome !== "done") return false;
     this.#short.delete(log);
     this.#report(log, result);
+    // A checkpoint that is ahead of the inventory would mean that another program has compacted the log.
+    await this.#attempt(log, () => log.saveInventory());
     await directory.writeCheckpoint("cleanerOffsets");
     return log.firstDirtyOffset > before;
   }

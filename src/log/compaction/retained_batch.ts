@@ -33,6 +33,8 @@ export interface RetentionRules {
   /** The wall time. */
   readonly nowMs: number;
   readonly deleteRetentionMs: number;
+  /** See {@link PartitionLog.releaseDeletions}. */
+  readonly releaseDeletions: (endOffset: number) => boolean;
 }
 
 /** The label under which metrics report the time spent on compaction. */
@@ -117,9 +119,14 @@ export class BatchFilter {
     this.#readRecords(this.#batch, batch.payload);
   }
 
+  /** Whether the tombstones or the marker of a batch have outlived their delete horizon, and no replica needs them. */
+  #mayLoseDeletions(batch: BatchView): boolean {
+    const { nowMs, releaseDeletions } = this.#rules;
+    return nowMs >= (horizonOf(batch) ?? Infinity) && releaseDeletions(batch.nextOffset);
+  }
+
   #readRecords(batch: BatchView, payload: Uint8Array): void {
-    const horizonMs = horizonOf(batch);
-    this.#keepsTombstones = horizonMs === undefined || this.#rules.nowMs < horizonMs;
+    this.#keepsTombstones = !this.#mayLoseDeletions(batch);
     this.#kept.clear();
     this.#cursor = new RecordCursor(batch, { payload });
   }
@@ -265,9 +272,8 @@ export class BatchFilter {
     const endsSomething = this.#inTxn.delete(batch.producerId);
     if (endsSomething || batch.producerId < 0) return batch;
     if (batch.recordsCount > 0) {
-      const horizonMs = horizonOf(batch);
-      if (horizonMs === undefined) return withHorizon(batch, nowMs + deleteRetentionMs);
-      if (nowMs < horizonMs) return batch;
+      if (!batch.hasDeleteHorizon) return withHorizon(batch, nowMs + deleteRetentionMs);
+      if (!this.#mayLoseDeletions(batch)) return batch;
     }
     const entry = producers.find(batch.producerId);
     const fences = entry !== undefined && entry.batches.length === 0 &&

@@ -61,8 +61,8 @@ export function isReported(range: DamagedRange): boolean {
 export class LogIntegrity implements SavedDamage {
   expectedEnd: number;
   /**
-   * False if the newest records may be missing, for example because the previous process did not close the log. Such a
-   * loss cannot always be detected from the local files.
+   * False if the newest records may be missing, which holds for every log that was opened from the disk. The local files
+   * cannot show such a loss.
    */
   isEndProven = true;
   /**

@@ -6,6 +6,8 @@
  * - the closed segments and their sizes
  * - the known damage
  * - the checksums of the aborted-transaction indexes
+ * - how far the log is compacted
+ * - its own checksum
  *
  * A log with a single segment and nothing else to list has no inventory. Kafka ignores the file.
  *
@@ -19,6 +21,7 @@
 import { DecodeError } from "../../core/errors.ts";
 import { SharedRuns } from "../../core/work/shared_runs.ts";
 import { DiskError } from "../../platform/disk.ts";
+import { checksumOf, expectChecksum } from "../files/checked_text.ts";
 import { checkpointNumber, decodeCheckpoint, encodeCheckpoint } from "../files/checkpoint_file.ts";
 import { INVENTORY } from "../files/file_names.ts";
 import type { LogParts } from "../log_parts.ts";
@@ -43,17 +46,33 @@ export interface Holdings extends SavedDamage {
    * checksum of the open segment is updated only at a clean shutdown.
    */
   readonly aborted: readonly { readonly baseOffset: number; readonly crc: number }[];
+  /** The log's first dirty offset. Null in the inventory of an earlier release. */
+  readonly cleanedTo: number | null;
+  /** See {@link PartitionLog.deletionsEnd}; 0 if `cleanedTo` covers it. */
+  readonly deletionsEnd: number;
 }
 
+/**
+ * Earlier releases reject a file with an unknown word, but ignore `aborted` for a segment that does not exist. So newer
+ * entries use that word with a base offset that no log reaches.
+ */
+const CHECKSUM = Number.MAX_SAFE_INTEGER;
+const CLEANED_TO = CHECKSUM - 1;
+const DELETIONS_END = CHECKSUM - 2;
+
 /** Encodes an inventory in the format of Kafka's checkpoint files. Each line has a word and two numbers. */
-function encodeHoldings({ closed, open, aborted, ranges, expectedEnd }: Holdings): Uint8Array {
-  return encodeCheckpoint([
+function encodeHoldings(holdings: Holdings): Uint8Array {
+  const { closed, open, aborted, ranges, expectedEnd, cleanedTo, deletionsEnd } = holdings;
+  const entries = [
     ...closed.map(({ baseOffset, sizeBytes }) => `closed ${baseOffset} ${sizeBytes}`),
     ...open === null ? [] : [`open ${open.baseOffset} ${open.writtenTo}`],
     ...aborted.map(({ baseOffset, crc }) => `aborted ${baseOffset} ${crc}`),
     ...ranges.map(({ kind, from, to }) => `${kind} ${from} ${to}`),
     ...expectedEnd === 0 ? [] : [`end ${expectedEnd} 0`],
-  ]);
+    `aborted ${CLEANED_TO} ${cleanedTo}`,
+    `aborted ${DELETIONS_END} ${deletionsEnd}`,
+  ];
+  return encodeCheckpoint([...entries, `aborted ${CHECKSUM} ${checksumOf(entries.join())}`]);
 }
 
 /** Parses the content of an inventory file. Throws DecodeError. */
@@ -63,12 +82,19 @@ export function decodeHoldings(bytes: Uint8Array): Holdings {
   const ranges: DamagedRange[] = [];
   let open: Holdings["open"] = null;
   let expectedEnd = 0;
-  for (const [word, ...numbers] of decodeCheckpoint(bytes, 3)) {
+  let cleanedTo: number | null = null;
+  let deletionsEnd = 0;
+  const entries = decodeCheckpoint(bytes, 3);
+  for (const [word, ...numbers] of entries) {
     const [first, second] = numbers.map(checkpointNumber) as [number, number];
     const kind = DAMAGE_KINDS.find((one) => one === word);
     if (kind !== undefined) ranges.push({ kind, from: first, to: second });
     else if (word === "end") expectedEnd = first;
-    else if (word === "aborted") aborted.push({ baseOffset: first, crc: second });
+    else if (word === "aborted" && first === CLEANED_TO) cleanedTo = second;
+    else if (word === "aborted" && first === DELETIONS_END) deletionsEnd = second;
+    else if (word === "aborted" && first === CHECKSUM) {
+      expectChecksum(entries.slice(0, -1).map((fields) => fields.join(" ")).join(), second);
+    } else if (word === "aborted") aborted.push({ baseOffset: first, crc: second });
     else if (open !== null || first <= (closed.at(-1)?.baseOffset ?? -1)) {
       throw new DecodeError(`cannot read the segment list of the log: segment ${first} is out of order`);
     } else if (word === "closed") closed.push({ baseOffset: first, sizeBytes: second });
@@ -82,7 +108,7 @@ export function decodeHoldings(bytes: Uint8Array): Holdings {
   if (closed.length > 0 && open === null) {
     throw new DecodeError("cannot read the segment list of the log: the open segment is missing");
   }
-  return { closed, open, aborted, ranges, expectedEnd };
+  return { closed, open, aborted, ranges, expectedEnd, cleanedTo, deletionsEnd };
 }
 
 /** Keeps the inventory file of an open log up to date. The file lists the segments that the log should have. */
@@ -102,13 +128,14 @@ export class Inventory {
 
   /** Whether the inventory file is out of date. Appends to the open segment do not count as a change. */
   get isUnsaved(): boolean {
-    const { segments, integrity, isRepairable } = this.#log;
+    const { segments, integrity, isRepairable, deletionsEnd, firstDirtyOffset } = this.#log;
     if (!isRepairable) return false;
     const saved = this.#saved;
-    const hasNoDamage = integrity.ranges.length === 0 && integrity.expectedEnd === 0;
-    if (saved === null && hasNoDamage && segments.count === 1 && !this.#isClosing) return false;
+    const isPlain = integrity.ranges.length === 0 && integrity.expectedEnd === 0 &&
+      deletionsEnd <= firstDirtyOffset;
+    if (saved === null && isPlain && segments.count === 1 && !this.#isClosing) return false;
     const now = this.#holdings();
-    if (saved === null) return !hasNoDamage || now.closed.length + now.aborted.length > 0;
+    if (saved === null) return !isPlain || now.closed.length + now.aborted.length > 0;
     const { open } = saved;
     const hasGrown = open !== null && open.baseOffset === now.open?.baseOffset &&
       open.writtenTo <= now.open.writtenTo;
@@ -151,6 +178,7 @@ export class Inventory {
 
   #holdings(): Holdings {
     const { segments: { list }, integrity: { ranges, expectedEnd }, logEndOffset } = this.#log;
+    const { firstDirtyOffset, deletionsEnd } = this.#log;
     const { settledOffset } = this.#parts.flusher;
     const settled = list.filter((_, index) => (list[index + 1]?.baseOffset ?? Infinity) <= settledOffset);
     const baseOffset = list[settled.length]?.baseOffset ?? logEndOffset;
@@ -167,6 +195,8 @@ export class Inventory {
       aborted: [...aborted, ...ofOpen ?? []],
       ranges,
       expectedEnd,
+      cleanedTo: firstDirtyOffset,
+      deletionsEnd: deletionsEnd > firstDirtyOffset ? deletionsEnd : 0,
     };
   }
 }

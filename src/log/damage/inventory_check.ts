@@ -14,6 +14,10 @@ export interface FoundFiles {
   readonly logStartOffset: number;
   readonly recoveryPoint: number;
   readonly epochs: readonly EpochEntry[];
+  /** The offset in the cleaner's checkpoint file; 0 by default. */
+  readonly firstDirtyOffset?: number | undefined;
+  /** The end of a segment that was read and found to hold the offsets of listed segments after it; 0 by default. */
+  readonly mergedTo?: number;
   /**
    * True if the operating system has kept running since the last write. All written data has then survived, including
    * unsynced data.
@@ -30,6 +34,8 @@ export interface InventoryFindings {
   readonly settledOffset: number;
   /** The expected minimum log end offset. */
   readonly endOffset: number;
+  /** Why the inventory was found outdated, so that the segments were believed instead. */
+  readonly outdated?: string;
 }
 
 export const NO_FINDINGS: InventoryFindings = { absent: [], damage: [], settledOffset: 0, endOffset: 0 };
@@ -42,7 +48,38 @@ function sizesOf({ names, sizeOf }: FoundFiles, suffix: string): Map<number, num
   }));
 }
 
-export function checkInventory({ closed, open }: Holdings, found: FoundFiles): InventoryFindings {
+/**
+ * Returns the offset below which Kafka or an older release has compacted the log since the inventory was saved. Those
+ * programs leave the inventory as it is.
+ */
+function compactedByOthers(
+  { closed, cleanedTo }: Holdings,
+  found: FoundFiles,
+  segments: Map<number, number>,
+): number {
+  const { firstDirtyOffset = 0, mergedTo = 0 } = found;
+  const isRewritten = ({ baseOffset, sizeBytes }: Holdings["closed"][number]) =>
+    baseOffset < firstDirtyOffset && (segments.get(baseOffset) ?? sizeBytes) !== sizeBytes;
+  const isAhead = cleanedTo === null ? closed.some(isRewritten) : firstDirtyOffset > cleanedTo;
+  return Math.max(isAhead ? firstDirtyOffset : 0, mergedTo);
+}
+
+function absence(from: number, to: number): InventoryFindings["damage"][number] {
+  return { kind: "shortened", from, to, reason: `${offsetName(from)}${LOG_SUFFIX} is missing` };
+}
+
+/**
+ * Finds the missing first segments of a log without an inventory. Otherwise the log would seem trimmed, and as a leader
+ * it would make its followers delete their copies. The log start offset in `found` must be complete.
+ */
+export function checkStart(found: FoundFiles): InventoryFindings {
+  const [to = 0] = [...sizesOf(found, LOG_SUFFIX).keys()].sort((a, b) => a - b);
+  const from = Math.max(found.logStartOffset, found.epochs[0]?.startOffset ?? Infinity);
+  return from >= to ? NO_FINDINGS : { ...NO_FINDINGS, absent: [from], damage: [absence(from, to)] };
+}
+
+export function checkInventory(holdings: Holdings, found: FoundFiles): InventoryFindings {
+  const { closed, open } = holdings;
   if (open === null) return NO_FINDINGS;
   const segments = sizesOf(found, LOG_SUFFIX);
   // Segments with a `.deleted` file were deleted or replaced on purpose, so they do not count as damage.
@@ -57,16 +94,23 @@ export function checkInventory({ closed, open }: Holdings, found: FoundFiles): I
   // before the recovery point moves past that segment. So an unlisted segment below the recovery point must have been
   // written by Kafka or by an older Sluice release.
   if (later.some((baseOffset) => baseOffset < found.recoveryPoint)) return NO_FINDINGS;
+  const listed = new Set([...closed, open].map(({ baseOffset }) => baseOffset));
+  const unlisted = bases.find((base) =>
+    base > (closed[0] ?? open).baseOffset && base < open.baseOffset && !listed.has(base)
+  );
+  if (unlisted !== undefined) return { ...NO_FINDINGS, outdated: `it lacks the segment ${unlisted}` };
+  const compactedTo = compactedByOthers(holdings, found, segments);
   const absent: number[] = [];
   const damage: InventoryFindings["damage"][number][] = [];
   const noteAbsent = (from: number, to: number) => {
     absent.push(from);
-    damage.push({ kind: "shortened", from, to, reason: `${offsetName(from)}${LOG_SUFFIX} is missing` });
+    damage.push(absence(from, to));
   };
   for (const [index, { baseOffset: from, sizeBytes }] of closed.entries()) {
     const to = (closed[index + 1] ?? open).baseOffset;
     const size = segments.get(from);
     if (size === sizeBytes || to <= startOffset || deleted.get(from) === sizeBytes) continue;
+    if (from < compactedTo) continue;
     if (size === undefined) noteAbsent(from, to);
     else {
       const reason = `${offsetName(from)}${LOG_SUFFIX} has ${size} bytes, expected ${sizeBytes}`;
@@ -74,11 +118,19 @@ export function checkInventory({ closed, open }: Holdings, found: FoundFiles): I
     }
   }
   const { baseOffset, writtenTo } = open;
-  if (!segments.has(baseOffset) && !deleted.has(baseOffset)) {
+  if (!segments.has(baseOffset) && !deleted.has(baseOffset) && baseOffset >= compactedTo) {
     const [next = Infinity] = later;
     if (later.length === 0 && closed.length > 0) absent.push(baseOffset);
     else if (later.length > 0 && found.isAllWritten && next > startOffset) noteAbsent(baseOffset, next);
   }
   const settledOffset = closed.length === 0 ? 0 : baseOffset;
-  return { absent, damage, settledOffset, endOffset: found.isAllWritten ? writtenTo : settledOffset };
+  const findings = {
+    absent,
+    damage,
+    settledOffset,
+    endOffset: found.isAllWritten ? writtenTo : settledOffset,
+  };
+  return compactedTo === 0
+    ? findings
+    : { ...findings, outdated: `the log was compacted up to ${compactedTo} since` };
 }

@@ -3,10 +3,10 @@
  * is to find damage while other replicas still have a copy. A file stores the scrubber's position across restarts.
  */
 
-import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { runSteps, Stopped } from "../../core/work/runner.ts";
 import type { Steps } from "../../core/work/steps.ts";
 import { DiskError } from "../../platform/disk.ts";
+import { checkedOrEmpty, encodeChecked } from "../files/checked_text.ts";
 import { readIfPresent } from "../files/checkpoint_file.ts";
 import { LOG_SUFFIX, SCRUB_POSITION } from "../files/file_names.ts";
 import type { LogContext } from "../log_context.ts";
@@ -77,7 +77,7 @@ export class Scrubber {
     }
     if (options.isStopped()) return;
     const { log, baseOffset } = this.#position;
-    await this.#context.disk.writeFileAtomic(path, encodeUtf8(`${log} ${baseOffset}\n`)).catch((error) => {
+    await this.#context.disk.writeFileAtomic(path, encodeChecked(`${log} ${baseOffset}\n`)).catch((error) => {
       // Ignores a failure to save the position on a full disk. The only effect is that some segments are scrubbed again
       // after a restart.
       if (!(error instanceof DiskError && error.isPassing)) throw error;
@@ -136,8 +136,7 @@ export class Scrubber {
 
 /** Parses the saved scrub position. If it is missing or invalid, scrubbing starts from the beginning. */
 function decodePosition(bytes: Uint8Array | null): Position {
-  const [, log = "", baseOffset = "-1"] =
-    /^(\S+) (\d+)\s*$/.exec(new TextDecoder().decode(bytes ?? undefined)) ?? [];
+  const [, log = "", baseOffset = "-1"] = /^(\S+) (\d+)\s*$/.exec(checkedOrEmpty(bytes)) ?? [];
   return { log, baseOffset: Number(baseOffset) };
 }
 

@@ -49,6 +49,8 @@ export interface SegmentCheckOptions {
    * millions of such gaps, which are harmless.
    */
   readonly isWanted?: (gap: OffsetRange) => boolean;
+  /** Selects the placeholder batches that are reported as gaps too; by default none. */
+  readonly isReplaced?: (placeholder: OffsetRange) => boolean;
   /** Called with the position that the check has reached. */
   readonly onProgress?: (position: number) => void;
 }
@@ -57,7 +59,7 @@ export interface SegmentCheckOptions {
 export function* checkSegment(
   log: PartitionLog,
   segment: Segment,
-  { isWanted = () => false, onProgress }: SegmentCheckOptions = {},
+  { isWanted = () => false, isReplaced = () => false, onProgress }: SegmentCheckOptions = {},
 ): Steps<SegmentFindings> {
   const endOffset = log.endOf(segment);
   const gaps: Gap[] = [];
@@ -97,10 +99,14 @@ export function* checkSegment(
           : { from: baseOffset, epoch, position: at, batches: 0 };
         oddEpochs.push({ ...run, to: nextOffset, batches: run.batches + 1 });
       }
-      if (isPlaceholder(batch)) placeholders.push({ from: baseOffset, to: nextOffset });
       from = nextOffset;
       lastCrc = batch.crc;
       position = at + batch.sizeBytes;
+      if (isPlaceholder(batch)) {
+        const range = { from: baseOffset, to: nextOffset };
+        placeholders.push(range);
+        if (isReplaced(range)) gaps.push({ ...range, position: at, endPosition: position, fault: null });
+      }
       onProgress?.(position);
     },
   });

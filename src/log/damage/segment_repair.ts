@@ -183,7 +183,11 @@ class SegmentRepair {
     const isWanted = (gap: OffsetRange) =>
       integrity.within(gap, "missing").length > 0 ||
       isShortened && (gap.to === span.to || !log.config.cleanupCompact);
-    const { gaps, oddEpochs, placeholders } = yield* checkSegment(log, this.#old, { isWanted });
+    // A placeholder is replaced if its offsets count as missing again, because a copy has appeared. A repair that crashed
+    // before it recorded the loss leaves the same state.
+    const isReplaced = (range: OffsetRange) =>
+      range.to > log.logStartOffset && integrity.within(range, "missing").length > 0;
+    const { gaps, oddEpochs, placeholders } = yield* checkSegment(log, this.#old, { isWanted, isReplaced });
     for (const odd of oddEpochs) yield* this.#correctEpoch(odd);
     // If the batches are valid, the read failed because of a corrupt index.
     if (gaps.length === 0) yield log.segments.rebuildIndexes(this.#old, log.config.indexIntervalBytes);
@@ -194,11 +198,6 @@ class SegmentRepair {
     // A repair puts empty placeholder batches in place of lost records. If records are marked as lost but the segment
     // has no placeholders, an operator must have restored the original file. So the mark is removed.
     if (lost.length > 0 && placeholders.length === 0) integrity.remove(span, "lost");
-    // Marks the offsets of placeholder batches as lost. An earlier repair may have written the placeholders, and
-    // crashed before it recorded the loss.
-    for (const range of placeholders) {
-      if (range.to > log.logStartOffset && known.some((one) => overlaps(one, range))) log.noteLost(range);
-    }
     for (const { from, to } of gaps) {
       integrity.add({ kind: "missing", from, to });
       if (from === to || to <= log.logStartOffset || known.some((one) => overlaps(one, { from, to }))) {
@@ -250,7 +249,9 @@ class SegmentRepair {
     repaired.seal();
     // Marks all bytes of the new file as unverified, so that the next read verifies their checksums.
     repaired.writtenFrom = repaired.sizeBytes;
-    const damaged = gaps.filter(({ position, endPosition }) => position < endPosition);
+    const damaged = gaps.filter(({ fault, position, endPosition }) =>
+      fault !== null && position < endPosition
+    );
     if (damaged.length === 0) return;
     const cut = new CutRecords(log.context, log.directory);
     yield cut.keep(

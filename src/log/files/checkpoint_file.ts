@@ -6,8 +6,14 @@
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { DecodeError } from "../../core/errors.ts";
 import { type Disk, DiskError } from "../../platform/disk.ts";
+import { checksumOf, expectChecksum } from "./checked_text.ts";
 
 const VERSION = "0";
+/**
+ * Kafka's format has no place for a checksum, so it is the name in a last entry with the offset 0. Kafka and earlier
+ * releases ignore that entry, and drop it when they write the file. No topic can have this name.
+ */
+const CHECKSUM_TOPIC = "crc32c:";
 
 /** Encodes `entries` as the content of a checkpoint file. */
 export function encodeCheckpoint(entries: readonly string[]): Uint8Array {
@@ -66,10 +72,23 @@ export function readOffsetCheckpoint(disk: Disk, path: string): OffsetsByPartiti
   const offsets: OffsetsByPartition = new Map();
   const bytes = readIfPresent(disk, path);
   if (bytes === null) return offsets;
-  for (const [topic, partition, offset] of decodeCheckpoint(bytes, 3)) {
+  for (const [topic, partition, offset] of decodeOffsetCheckpoint(bytes)) {
     offsets.set(`${topic}-${checkpointNumber(partition)}`, checkpointNumber(offset));
   }
   return offsets;
+}
+
+/** Parses and verifies the entries of a checkpoint of offsets. Throws {@link DecodeError}. */
+export function decodeOffsetCheckpoint(bytes: Uint8Array): string[][] {
+  const entries = decodeCheckpoint(bytes, 3);
+  const [topic = ""] = entries.at(-1) ?? [];
+  if (!topic.startsWith(CHECKSUM_TOPIC)) return entries;
+  entries.pop();
+  expectChecksum(
+    entries.map((fields) => fields.join(" ")).join(),
+    Number(topic.slice(CHECKSUM_TOPIC.length)),
+  );
+  return entries;
 }
 
 /** Replaces a checkpoint of offsets per partition; resolves when it is durable. */
@@ -79,6 +98,7 @@ export function writeOffsetCheckpoint(disk: Disk, path: string, offsets: Offsets
     const dash = name.lastIndexOf("-");
     entries.push(`${name.slice(0, dash)} ${name.slice(dash + 1)} ${offset}`);
   }
+  if (entries.length > 0) entries.push(`${CHECKSUM_TOPIC}${checksumOf(entries.join())} 0 0`);
   return disk.writeFileAtomic(path, encodeCheckpoint(entries));
 }
 

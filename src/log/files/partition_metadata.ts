@@ -23,3 +23,11 @@ export function decodePartitionMetadata(bytes: Uint8Array): Uuid {
   }
   return parseUuid(match[1]!);
 }
+
+/**
+ * Whether the id in `partition.metadata` names the topic `wanted`. The file has no checksum. But ids are random, so one
+ * that differs in a single character is damaged, and not the id of another topic.
+ */
+export function namesTopic(saved: Uuid, wanted: Uuid): boolean {
+  return saved === wanted || [...wanted].filter((character, at) => character !== saved[at]).length === 1;
+}

@@ -2,7 +2,7 @@
 
 import { decodeUtf8 } from "../../core/bytes/bytes.ts";
 import { DecodeError } from "../../core/errors.ts";
-import { checkpointNumber, decodeCheckpoint } from "../files/checkpoint_file.ts";
+import { checkpointNumber, decodeCheckpoint, decodeOffsetCheckpoint } from "../files/checkpoint_file.ts";
 import { decodePartitionMetadata } from "../files/partition_metadata.ts";
 import type { FileKind } from "./file_kind.ts";
 
@@ -13,7 +13,7 @@ export type TextEntry = Readonly<Record<string, string | number | null>>;
 export function textEntries(kind: FileKind, bytes: Uint8Array): TextEntry[] {
   switch (kind) {
     case "offset-checkpoint":
-      return decodeCheckpoint(bytes, 3).map(([topic, partition, offset]) => ({
+      return decodeOffsetCheckpoint(bytes).map(([topic, partition, offset]) => ({
         topic: topic!,
         partition: checkpointNumber(partition),
         offset: checkpointNumber(offset),

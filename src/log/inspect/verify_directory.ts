@@ -176,5 +176,6 @@ function partitionFacts(
     logStartOffset: logStartOffsets.get(name),
     highWatermark: highWatermarks.get(name),
     isCompacted: cleaned.has(name),
+    firstDirtyOffset: cleaned.get(name),
   });
 }

@@ -38,6 +38,7 @@ export interface PartitionFacts {
   readonly highWatermark: number | undefined;
   /** The log has been compacted, so offsets may be missing anywhere. */
   readonly isCompacted: boolean;
+  readonly firstDirtyOffset?: number | undefined;
 }
 
 export interface VerifyPartitionOptions extends PartitionFacts {
@@ -153,7 +154,14 @@ function compareInventory(
     // Skips the comparison for a running broker, because it may change the files between two reads.
     if (options.isLive) return;
     const sizeOf = (name: string) => disk.fileSize(join(directory, name));
-    const facts = { ...found, sizeOf, logStartOffset, recoveryPoint, isAllWritten: !options.isUnclean };
+    const facts = {
+      ...found,
+      sizeOf,
+      firstDirtyOffset: options.firstDirtyOffset,
+      logStartOffset,
+      recoveryPoint,
+      isAllWritten: !options.isUnclean,
+    };
     for (const range of checkInventory(holdings, facts).damage) {
       report.damage(directory, `${range.reason}: ${rangeText(range)}`);
     }

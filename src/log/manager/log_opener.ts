@@ -112,6 +112,7 @@ export class LogOpener {
       ...options,
       ...saved,
       isStartUnknown: directory.unread.has("logStartOffsets"),
+      isStartComplete: lastEnd === "closed" && directory.wasOurs && !directory.unread.has("logStartOffsets"),
       cleanShutdown: lastEnd === "closed",
       isAllWritten: lastEnd === "killed",
       isRepairable: true,

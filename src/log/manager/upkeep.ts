@@ -1,4 +1,4 @@
-/** Regular work on all logs of a node: flushes, rolls, checkpoints, and the expiry of producers. */
+/** Regular work on all logs of a node: flushes, rolls, checks of files, checkpoints, and the expiry of producers. */
 
 import { runSteps } from "../../core/work/runner.ts";
 import type { PlainSteps } from "../../core/work/steps.ts";
@@ -11,6 +11,8 @@ import type { LogScheduler } from "./scheduler.ts";
 
 /** The interval of the check for logs that are due to be flushed or rolled, in milliseconds. */
 const FLUSH_CHECK_INTERVAL_MS = 1000;
+/** The active file of a log without new records is checked once in so many intervals. */
+const IDLE_FILE_CHECK_TURNS = 15;
 /** New records may stay unsynced until this many milliseconds have passed since the last flush of their log. */
 const UNFLUSHED_MS = 60_000;
 
@@ -55,6 +57,14 @@ export function startUpkeep(
   const forEachLog = (task: (log: PartitionLog) => void) => async () => {
     await runSteps(eachLog(logs, task), { loop: context, what: "log: upkeep" });
   };
+  // The files of idle logs are checked in turns, so that an idle node with many logs stays idle.
+  let [turn, checks] = [0, 0];
+  const checkedEnds = new WeakMap<PartitionLog, number>();
+  const checkFiles = forEachLog((log) => {
+    const isDue = checks++ % IDLE_FILE_CHECK_TURNS === turn % IDLE_FILE_CHECK_TURNS;
+    if (isDue || checkedEnds.get(log) !== log.logEndOffset) log.checkActiveFile();
+    checkedEnds.set(log, log.logEndOffset);
+  });
   const flushAndRoll = forEachLog((log) => {
     log.rollIfOld();
     if (unflushedMs(log, clock) >= log.config.flushMs) void log.flush();
@@ -74,6 +84,7 @@ export function startUpkeep(
   scheduler.every(checkpointIntervalMs, checkpoint("recoveryPoints"));
   scheduler.every(checkpointIntervalMs, checkpoint("logStartOffsets"));
   scheduler.every(FLUSH_CHECK_INTERVAL_MS, flushAndRoll);
+  scheduler.every(FLUSH_CHECK_INTERVAL_MS, () => ([turn, checks] = [turn + 1, 0], checkFiles()));
   scheduler.every(FLUSH_CHECK_INTERVAL_MS, saveRecoveryPointsEarly);
   scheduler.every(checkpointIntervalMs, () => flushOld(parts));
   scheduler.every(producerIdCheckIntervalMs, expireProducers);

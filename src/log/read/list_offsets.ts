@@ -14,6 +14,7 @@ import { RecordCursor } from "../../records/record.ts";
 import { NO_RECORDS } from "./log_read.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { isAboutRemoved, type Segment } from "../segments/segment.ts";
+import { checkLargestTimestamp, positionBefore } from "../segments/time_checks.ts";
 import { scanBatches } from "../recovery/segment_scan.ts";
 
 /** The label under which metrics report the time spent on timestamp lookups. */
@@ -118,6 +119,9 @@ export async function largestTimestamp(log: PartitionLog, segment: Segment): Pro
   if (Number.isNaN(segment.maxTimestamp) && !segment.readMaxTimestamp()) {
     await log.segments.ensureIndexes(segment, log.config.indexIntervalBytes);
   }
+  if (segment.isTimeUnchecked) {
+    await runSteps(checkLargestTimestamp(log, segment), { loop: log.context, what: SEARCH });
+  }
   return segment.maxTimestamp;
 }
 
@@ -162,12 +166,12 @@ function* findInSegment(
   segment: Segment,
   timestampMs: Long,
 ): Steps<TimestampSearch> {
-  const indexes = yield* waitFor(log.segments.ensureIndexes(segment, log.config.indexIntervalBytes));
+  const from = yield* positionBefore(log, segment, timestampMs);
   let found: TimestampSearch = null;
   // Set if the scan reaches a batch that is too large to search in one step. That batch is searched after the scan.
   let large: { readonly baseOffset: number } | null = null;
   yield* scanBatches(segment, {
-    from: indexes.offsets.positionFor(indexes.times.offsetBefore(timestampMs)),
+    from,
     endOffset: log.endOf(segment),
     checkCrc: true,
     onFault: (fault) => (log.noteDamage(`a timestamp lookup found ${fault}`, segment.baseOffset), false),

@@ -9,6 +9,7 @@
 
 import { DiskError } from "../../platform/disk.ts";
 import { CUT_SUFFIX, LOG_SUFFIX, offsetName } from "../files/file_names.ts";
+import type { PartitionLog } from "../partition_log.ts";
 import type { LogContext } from "../log_context.ts";
 import { join } from "../files/paths.ts";
 import type { Segment } from "../segments/segment.ts";
@@ -108,6 +109,25 @@ export class CutRecords {
       this.#failure = error.message;
     }
   }
+}
+
+/**
+ * Keeps the committed records from `offset` on in `.cut` files, before a truncation removes them. They may be the last
+ * copy of acknowledged records. Returns a text that names the offsets and the files, or null if there are none.
+ */
+export async function keepCommitted(log: PartitionLog, offset: number): Promise<string | null> {
+  const { segments, highWatermark: to, context } = log;
+  const from = Math.max(offset, log.logStartOffset);
+  if (from >= to) return null;
+  const cut = new CutRecords(context, log.directory);
+  let leftBytes = MAX_CUT_BYTES;
+  for (const segment of segments.list.slice(segments.indexOf(from), segments.indexOf(to - 1) + 1)) {
+    const position = segment.indexes?.offsets.positionFor(from) ?? 0;
+    if ((leftBytes -= segment.sizeBytes - position) < 0) break;
+    await cut.keep(segment, [{ from: position, to: segment.sizeBytes }]);
+  }
+  cut.prune();
+  return `offsets ${from} to ${to - 1}${cut.place}`;
 }
 
 /** Returns the `.cut` files among `names`, oldest first. */

@@ -4,12 +4,19 @@
  */
 
 import { messageOf } from "../../core/errors.ts";
+import type { Steps } from "../../core/work/steps.ts";
 import { readIfPresent } from "../files/checkpoint_file.ts";
 import type { Holdings } from "../damage/inventory.ts";
-import { checkInventory, type FoundFiles, type InventoryFindings } from "../damage/inventory_check.ts";
+import {
+  checkInventory,
+  checkStart,
+  type FoundFiles,
+  type InventoryFindings,
+} from "../damage/inventory_check.ts";
 import {
   CLEANED_SUFFIX,
   DELETED_SUFFIX,
+  INVENTORY,
   LEADER_EPOCH_CHECKPOINT,
   LOG_START_OFFSET_CHECKPOINT,
   LOG_SUFFIX,
@@ -24,6 +31,7 @@ import { createSegment } from "../segments/log_segments.ts";
 import { baseName, join } from "../files/paths.ts";
 import { UNREAD } from "../append/roll_policy.ts";
 import { Segment } from "../segments/segment.ts";
+import { scanBatches } from "./segment_scan.ts";
 
 /** What the checkpoint files say about the start offset of a log. */
 interface SavedStart {
@@ -84,7 +92,7 @@ export class FoundSegments {
   /**
    * Returns the saved log start offset.
    *
-   * The checkpoint file of this offset has no checksum. So after a clean shutdown, the offset is compared with the
+   * The checkpoint file has no checksum if Kafka wrote it. So after a clean shutdown, the offset is compared with the
    * start of the first leader epoch, which should be equal. If they differ, the lower offset is used, so that a corrupt
    * number cannot cause records to be deleted.
    */
@@ -113,13 +121,19 @@ export class FoundSegments {
    * Compares the segment files with the saved list of expected segments (the inventory). Adds an empty segment in place
    * of each missing segment. Throws DiskError.
    */
-  compare(holdings: Holdings, facts: Omit<FoundFiles, "names" | "sizeOf">): InventoryFindings {
+  *compare(holdings: Holdings | null, facts: Omit<FoundFiles, "names" | "sizeOf">): Steps<InventoryFindings> {
     const sizes = new Map(
       this.list.map(({ baseOffset, sizeBytes }) => [offsetName(baseOffset) + LOG_SUFFIX, sizeBytes]),
     );
     const sizeOf = (name: string) =>
       sizes.get(name) ?? this.#context.disk.fileSize(join(this.#directory, name));
-    const findings = checkInventory(holdings, { ...facts, names: this.names, sizeOf });
+    const files = { ...facts, names: this.names, sizeOf };
+    let findings = holdings === null ? checkStart(files) : checkInventory(holdings, files);
+    const mergedTo = holdings === null ? 0 : yield* this.#mergedTo(findings);
+    if (mergedTo > 0) findings = checkInventory(holdings!, { ...files, mergedTo });
+    if (findings.outdated !== undefined) {
+      this.#reportRebuilt(`${INVENTORY} in ${this.#directory} is outdated: ${findings.outdated}`);
+    }
     for (const baseOffset of findings.absent) {
       const segment = createSegment(this.#context, this.#directory, baseOffset);
       segment.seal();
@@ -128,6 +142,25 @@ export class FoundSegments {
     }
     this.list.sort((a, b) => a.baseOffset - b.baseOffset);
     return findings;
+  }
+
+  /**
+   * Reads each changed segment that comes before a missing one. Returns the highest end offset of those that hold
+   * offsets of the missing segment, or 0. An empty segment in place of the missing one would hide these records.
+   */
+  *#mergedTo({ absent, damage }: InventoryFindings): Steps<number> {
+    let mergedTo = 0;
+    for (const { from, to } of damage) {
+      const segment = this.list.find(({ baseOffset }) => baseOffset === from);
+      if (segment === undefined || !absent.includes(to)) continue;
+      let endOffset = from;
+      const { fault } = yield* scanBatches(segment, {
+        checkCrc: true,
+        onBatch: (batch) => void (endOffset = batch.nextOffset),
+      });
+      if (fault === null && endOffset > to) mergedTo = Math.max(mergedTo, endOffset);
+    }
+    return mergedTo;
   }
 
   /**

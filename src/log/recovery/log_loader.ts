@@ -45,6 +45,8 @@ export interface OpenLogOptions {
   readonly logStartOffset: number;
   /** True if `log-start-offset-checkpoint` is missing or corrupt. */
   readonly isStartUnknown?: boolean;
+  /** True if `logStartOffset` reflects every deletion, because Sluice saved it when it closed the log. */
+  readonly isStartComplete?: boolean;
   /** The high watermark from the file `replication-offset-checkpoint`; 0 if the file has no entry for this log. */
   readonly highWatermark: number;
   /**
@@ -96,9 +98,9 @@ function* openFound(context: LogContext, found: FoundSegments, saved: OpenLogOpt
   const hasInventory = isRepairable && found.names.includes(INVENTORY);
   const holdings = hasInventory ? found.readSmallFile(INVENTORY, decodeHoldings) : null;
   if (hasInventory && holdings === null) context.disk.remove(join(directory, INVENTORY));
-  const findings = holdings === null
+  const findings = holdings === null && saved.isStartComplete !== true
     ? NO_FINDINGS
-    : found.compare(holdings, { ...options, epochs: savedEpochs, isAllWritten });
+    : yield* found.compare(holdings, { ...options, epochs: savedEpochs, isAllWritten });
   if (holdings !== null) found.compareAborted(holdings, options);
   const { log, opened } = yield* assemble(context, found, {
     ...{ ...options, epochs, holdings },
@@ -132,7 +134,8 @@ function markDamage(
   for (const { baseOffset, reason } of opened.suspects) log.noteDamage(reason, baseOffset);
   integrity.remove({ from: logEndOffset, to: Infinity }, ...DAMAGE_KINDS);
   integrity.onDeleted(logStartOffset);
-  integrity.isEndProven = options.cleanShutdown && opened.intact;
+  // Even a directory that was closed cleanly may be an old copy, or may have been in doubt before that stop.
+  integrity.isEndProven = false;
   // A log that ends below its saved high watermark counts as damaged. The check is skipped if the machine may have lost
   // power, because a power cut can remove unflushed records from an undamaged log.
   const written = options.isAllWritten ? options.highWatermark : 0;

@@ -8,6 +8,7 @@ import { isFields } from "../../core/text/exact_json.ts";
 import { type Disk, DiskError } from "../../platform/disk.ts";
 import { RETENTION_CLOCK } from "../files/file_names.ts";
 import type { LogDirectory } from "../log_directory.ts";
+import { checksumOf } from "../files/checked_text.ts";
 import { join } from "../files/paths.ts";
 import type { DoubtfulTime, LastUse, RetentionClock } from "./retention_clock.ts";
 
@@ -23,7 +24,10 @@ export function readLastUse(disk: Disk, directories: readonly LogDirectory[]): L
 function readDoubtful(disk: Disk, path: string): readonly DoubtfulTime[] {
   try {
     const found: unknown = disk.exists(path) ? JSON.parse(textOf(disk.readFile(path)) ?? "") : [];
-    return Array.isArray(found) ? found.filter(isDoubtful) : [];
+    if (!Array.isArray(found)) return [];
+    const doubtful = found.filter(isDoubtful);
+    const checksum = found.find(Number.isInteger) ?? checksumOf(JSON.stringify(doubtful));
+    return checksum === checksumOf(JSON.stringify(doubtful)) ? doubtful : [];
   } catch (error) {
     if (!(error instanceof DiskError || error instanceof SyntaxError)) throw error;
     return [];
@@ -76,7 +80,9 @@ export class DoubtfulTimeFiles {
   async #write(path: string, doubtful: readonly DoubtfulTime[]): Promise<void> {
     try {
       if (doubtful.length > 0) {
-        await this.#disk.writeFileAtomic(path, encodeUtf8(JSON.stringify(doubtful)));
+        // Earlier releases skip the last element, which is the checksum.
+        const content = [...doubtful, checksumOf(JSON.stringify(doubtful))];
+        await this.#disk.writeFileAtomic(path, encodeUtf8(JSON.stringify(content)));
       } else {
         await this.#disk.removeAside(path);
       }

@@ -4,7 +4,6 @@
  * module handles the local retention.
  */
 
-import type { Long } from "../../core/bytes/long.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import { type Steps, waitFor } from "../../core/work/steps.ts";
 import { DiskError } from "../../platform/disk.ts";
@@ -13,7 +12,6 @@ import { LOG_SUFFIX } from "../files/file_names.ts";
 import { refuseFailure } from "../append/log_appender.ts";
 import { largestTimestamp } from "../read/list_offsets.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { scanBatches } from "../recovery/segment_scan.ts";
 import { firstTimestampOf } from "../append/roll_policy.ts";
 import { isAboutRemoved, type Segment } from "../segments/segment.ts";
 import type { RetentionClock } from "./retention_clock.ts";
@@ -143,29 +141,9 @@ function endOfExcess(log: PartitionLog, excessBytes: number): number {
  * - If the segment has no timestamps, returns the file's modification time.
  */
 export async function newestMs(log: PartitionLog, segment: Segment): Promise<number> {
-  let largestMs = await largestTimestamp(log, segment);
-  if (segment.isTimeUnchecked && segment.sealed) largestMs = await checkedTimestamp(log, segment);
+  const largestMs = await largestTimestamp(log, segment);
   const timestampMs = largestMs >= 0 ? largestMs : firstTimestampOf(segment);
   return timestampMs >= 0 ? Number(timestampMs) : log.context.disk.modifiedMs(segment.path(LOG_SUFFIX));
-}
-
-/**
- * Returns a segment's largest timestamp. First compares the time index with the segment's last batches, because a
- * corrupt index could make the segment expire too early.
- */
-async function checkedTimestamp(log: PartitionLog, segment: Segment): Promise<Long> {
-  const { segments, config, context } = log;
-  const { offsets } = await segments.ensureIndexes(segment, config.indexIntervalBytes);
-  let isWrong = false;
-  const scan = scanBatches(segment, {
-    from: offsets.positionFor(log.endOf(segment)),
-    headersOnly: true,
-    onBatch: (batch) => !(isWrong = batch.recordsCount > 0 && batch.maxTimestamp > segment.maxTimestamp),
-  });
-  const { fault } = await runSteps(scan, { loop: context, what: "log: retention" });
-  if (isWrong || fault !== null) await segments.rebuildIndexes(segment, config.indexIntervalBytes);
-  segment.isTimeUnchecked = false;
-  return segment.maxTimestamp;
 }
 
 /**

@@ -71,8 +71,13 @@ export class TimeIndex {
    * returned offset are older than `timestamp`.
    */
   offsetBefore(timestamp: Long): number {
-    const older = partitionPoint(this.count, (entry) => this.timestampAt(entry) < timestamp);
-    return older === 0 ? this.baseOffset : this.offsetAt(older - 1);
+    const entry = this.entryBefore(timestamp);
+    return entry < 0 ? this.baseOffset : this.offsetAt(entry);
+  }
+
+  /** Returns the last entry that is older than `timestamp`, or -1 if there is none. */
+  entryBefore(timestamp: Long): number {
+    return partitionPoint(this.count, (entry) => this.timestampAt(entry) < timestamp) - 1;
   }
 
   /** Drops the entries at or after `offset`. */

@@ -12,6 +12,10 @@ import type { QuorumMember } from "../quorum_member.ts";
 const FIRST_WARNING_MS = 5_000;
 const LAST_WARNING_MS = 60_000;
 
+const EMPTY_HELP =
+  "this node has no metadata, and begins no new cluster beside a controller that has some; if most " +
+  'controllers have lost their disks, see "sluice help troubleshooting"';
+
 export class LeaderWatch {
   readonly #member: QuorumMember;
   readonly #transport: PeerTransport;
@@ -58,7 +62,10 @@ export class LeaderWatch {
     this.#timer = this.#timers.after(delayMs, () => {
       const voters = this.#member.quorum.voters.map(({ id }) => id).join();
       const reasons = this.#transport.troubles.join("; ");
-      this.#logger.warn("this node cannot find an active controller", { voters, reasons });
+      const help = this.#member.quorum.logEndOffset === 0 && this.#member.controller !== null
+        ? { help: EMPTY_HELP }
+        : {};
+      this.#logger.warn("this node cannot find an active controller", { voters, reasons, ...help });
       void this.#recall();
       this.#arm(Math.min(delayMs * 2, LAST_WARNING_MS));
     });

@@ -137,6 +137,9 @@ function rolesOf(config: BrokerConfig, joining: ClusterFacts | null): readonly s
  *
  * Two brokers that join at the same time may choose the same id. To detect this, a new broker registers with the
  * controller immediately. If the id is taken, it tries the next one.
+ *
+ * Nobody can give ids to the brokers of a machine with several cores. After the loss of its disk, each of them takes the
+ * id that is registered with its address, and so gets its replicas back.
  */
 export async function nodeIdOf(
   config: BrokerConfig,
@@ -154,29 +157,47 @@ export async function nodeIdOf(
   }
   if (joining === null) return existing?.nodeId ?? config.get("node.id");
   const free = Math.max(0, ...joining.takenIds) + 1;
-  return roles.includes("broker") ? await registerAs(free, joining, newcomer, search) : free;
+  const wantsFormerId = config.get("broker.cores") !== "1";
+  return roles.includes("broker")
+    ? await registerAs({ brokerId: free, wantsFormerId }, joining, newcomer, search)
+    : free;
 }
 
 const RETRY_MS = 200;
 const MAX_ATTEMPTS = 50;
 
+/** The id that a new broker asks for. */
+interface WantedId {
+  readonly brokerId: number;
+  readonly wantsFormerId: boolean;
+}
+
 async function registerAs(
-  firstId: number,
+  first: WantedId,
   cluster: ClusterFacts,
   newcomer: Registrant,
   search: MembershipSearch,
 ): Promise<number> {
   let facts = cluster;
-  let brokerId = firstId;
+  let { brokerId } = first;
   let reason = "no controller is active";
   const logWaiting = waitingLog(search, "waiting for a node id from the controller");
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     if (facts.leader !== null) {
       try {
-        const code = await tryId(brokerId, facts, facts.leader, newcomer, search);
+        const { errorCode: code, formerId } = await tryId(
+          { ...first, brokerId },
+          facts,
+          facts.leader,
+          newcomer,
+          search,
+        );
         if (code === ErrorCode.NONE) return brokerId;
         reason = errorInfo(code).name;
-        if (code === ErrorCode.DUPLICATE_BROKER_REGISTRATION) brokerId++;
+        if (formerId >= 0) brokerId = formerId;
+        else if (code === ErrorCode.DUPLICATE_BROKER_REGISTRATION) {
+          brokerId = Math.max(brokerId + 1, first.brokerId);
+        }
       } catch (error) {
         reason = messageOf(error);
       }
@@ -189,22 +210,21 @@ async function registerAs(
 }
 
 async function tryId(
-  brokerId: number,
+  wanted: WantedId,
   { clusterId }: ClusterFacts,
   leader: Address,
   newcomer: Registrant,
   search: MembershipSearch,
-): Promise<number> {
+): Promise<{ readonly errorCode: number; readonly formerId: number }> {
   const connection = await ClientConnection.open(leader, search);
   try {
     // The real log directory ids are assigned only after the node has its node id. So this registration uses a
     // temporary directory id, and the broker registers again later.
     const logDirs = [uuidFromRandom((length) => search.random.bytes(length))];
-    const response = await connection.send(
+    return await connection.send(
       brokerRegistration,
-      registrationRequest(newcomer, { brokerId, clusterId, logDirs, previousBrokerEpoch: -1, joins: true }),
+      registrationRequest(newcomer, { ...wanted, clusterId, logDirs, previousBrokerEpoch: -1, joins: true }),
     );
-    return response.errorCode;
   } finally {
     connection.close();
   }

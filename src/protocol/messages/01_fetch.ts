@@ -119,6 +119,8 @@ export const fetchResponse = message("FetchResponse", {
     logEndOffset: int64("12+", { default: -1, tag: OWN_TAGS + 1 }),
     /** If this replica lacks the records at the fetch offset, the end offset of that gap; otherwise -1. */
     missingTo: int64("12+", { default: -1, tag: OWN_TAGS + 2 }),
+    /** For a repair fetch: compaction may have removed tombstones and transaction markers below this offset. */
+    deletionsEnd: int64("12+", { tag: OWN_TAGS + 4 }),
     /** For a repair fetch: the leader epochs in the responding replica's log. */
     epochs: array("12+", {
       epoch: int32("12+"),

@@ -45,6 +45,8 @@ export const brokerRegistrationRequest = message("BrokerRegistrationRequest", {
     machine: string("0+", { default: "", tag: OWN_TAGS }),
     /** Sluice extension: true if the node is new or started with --join. It may then reuse a removed node id. */
     joins: bool("0+", { tag: OWN_TAGS + 1 }),
+    /** Sluice extension: true if the broker has no id, and wants the one that is registered with its address. */
+    wantsFormerId: bool("0+", { tag: OWN_TAGS + 2 }),
   },
 });
 
@@ -55,6 +57,8 @@ export const brokerRegistrationResponse = message("BrokerRegistrationResponse", 
     throttleTimeMs: int32("0+", { default: 0 }),
     errorCode: int16("0+"),
     brokerEpoch: int64("0+", { default: -1 }),
+    /** Sluice extension: the id with which the broker must register instead; otherwise -1. */
+    formerId: int32("0+", { default: -1, tag: OWN_TAGS }),
   },
 });
 

@@ -12,11 +12,11 @@ import { messageOf, UsageError } from "../../core/errors.ts";
 import type { LeaderEpoch, Offset } from "../../core/ids.ts";
 import type { Logger } from "../../core/logger.ts";
 import { SharedRuns } from "../../core/work/shared_runs.ts";
+import { checksumOf } from "../../log/files/checked_text.ts";
 import { readIfPresent } from "../../log/files/checkpoint_file.ts";
-import { DiskError } from "../../platform/disk.ts";
+import { type Disk, DiskError } from "../../platform/disk.ts";
 import type { Platform, Timer } from "../../platform/platform.ts";
 import type { OffsetAndEpoch } from "../../raft/types.ts";
-import { crc32c } from "../../records/checksums/crc32c.ts";
 import type { MetadataLog } from "./metadata_log.ts";
 
 export const COMMIT_MARK = ".sluice_committed";
@@ -48,9 +48,8 @@ export class CommitMark {
   constructor(parts: CommitMarkParts) {
     this.#parts = parts;
     this.path = `${parts.directory}/${COMMIT_MARK}`;
-    const bytes = readIfPresent(parts.disk, this.path);
-    this.found = bytes && decode(bytes);
-    if (bytes !== null && this.found === null) {
+    this.found = readCommitMark(parts.disk, parts.directory);
+    if (this.found === null && parts.disk.exists(this.path)) {
       parts.logger.warn("ignored a corrupt file that stores the committed offset of the metadata log", {
         path: this.path,
       });
@@ -154,11 +153,13 @@ export function checkTruncation(endOffset: Offset, { found, path }: CommitMark):
 /** Formats the line of the commit mark file: offset, epoch, number of voters, and a checksum of these three. */
 function lineOf({ offset, epoch, voters }: Committed): string {
   const numbers = `${offset} ${epoch} ${voters}`;
-  return `${numbers} ${crc32c(encodeUtf8(numbers)) >>> 0}\n`;
+  return `${numbers} ${checksumOf(numbers)}\n`;
 }
 
-function decode(bytes: Uint8Array): Committed | null {
-  const text = new TextDecoder().decode(bytes).trim();
+/** Reads the commit mark in a data directory; null if it is missing or corrupt. Throws DiskError. */
+export function readCommitMark(disk: Disk, directory: string): Committed | null {
+  const text = new TextDecoder().decode(readIfPresent(disk, `${directory}/${COMMIT_MARK}`) ?? undefined)
+    .trim();
   const [offset = NaN, epoch = NaN, voters = NaN] = text.split(" ").map(Number);
   const committed = { offset: offset as Offset, epoch: epoch as LeaderEpoch, voters };
   return lineOf(committed).trim() === text ? committed : null;

@@ -139,7 +139,10 @@ function parseMetaProperties(
   }
   if (version !== "1" || clusterId === undefined || nodeId === undefined || !/^\d+$/.test(nodeId)) {
     throw new UsageError(
-      `cannot read ${path}: expected version=1, cluster.id and node.id, got "${text.trim()}"`,
+      `cannot read ${path}: expected version=1, cluster.id and node.id, got "${
+        text.trim().slice(0, 200)
+      }"; delete the ` +
+        "file, and the node restores it or says what to write into it",
     );
   }
   const directoryId = entries.get("directory.id");

@@ -105,8 +105,14 @@ export class MetadataLog {
   async #leadsTo({ offset, epoch }: OffsetAndEpoch): Promise<boolean> {
     if (this.endOffset < offset) return false;
     if (this.startOffset >= offset) return true;
-    const bytes = await this.read((offset - 1) as Offset, { upTo: this.endOffset, maxBytes: 1 });
-    return new BatchView(bytes).partitionLeaderEpoch === epoch;
+    try {
+      const bytes = await this.read((offset - 1) as Offset, { upTo: this.endOffset, maxBytes: 1 });
+      return bytes.length === 0 || new BatchView(bytes).partitionLeaderEpoch === epoch;
+    } catch (error) {
+      // The later records are kept. `summarize` meets the damage again, and its caller deals with it.
+      if (error instanceof DecodeError) return true;
+      throw error;
+    }
   }
 
   get startOffset(): Offset {
@@ -126,13 +132,16 @@ export class MetadataLog {
     return this.#log.offline;
   }
 
-  /** Summarizes the log for raft; reads all of it once. Throws `DecodeError` when a control record is damaged. */
+  /** Summarizes the log for raft; reads all of it once. Throws `DecodeError` when a batch is damaged or missing. */
   async summarize(snapshot: SnapshotContent | null): Promise<LogSummary> {
     const control = emptyControlSummary();
     const epochStarts: EpochStart[] = [];
     for (let at: number = this.startOffset; at < this.endOffset;) {
       const bytes = await this.read(at as Offset, { upTo: this.endOffset, maxBytes: READ_BYTES });
+      const isMissing = () => new DecodeError(`cannot read metadata log at ${at}: the batch is missing`);
+      if (bytes.length === 0) throw isMissing();
       for (const batch of batches(bytes)) {
+        if (batch.baseOffset > at) throw isMissing();
         if (batch.isControl) summarizeControlBatch(batch, control);
         noteEpoch(epochStarts, batch);
         at = batch.nextOffset;
@@ -178,6 +187,7 @@ export class MetadataLog {
    * durable.
    */
   flushedTo(offset: Offset): Promise<boolean> {
+    this.#log.checkActiveFile();
     return this.#log.flushedTo(offset);
   }
 
@@ -230,6 +240,11 @@ export class MetadataLog {
   /** Drops the log and starts an empty one at the end of a snapshot. */
   restartAt(id: OffsetAndEpoch): Promise<void> {
     return this.#log.truncateFullyAndStartAt(id.offset);
+  }
+
+  /** Gives up the records that a snapshot covers, and keeps the later ones. */
+  startAt({ offset }: OffsetAndEpoch): void {
+    this.#log.raiseLogStartOffset(offset);
   }
 
   /**

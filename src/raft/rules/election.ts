@@ -113,8 +113,20 @@ function pollUnattached(replica: Replica, electionDeadlineMs: number): boolean {
   return true;
 }
 
+/**
+ * Returns the earliest time at which a replica that has won its pre-vote may become a candidate.
+ *
+ * An empty log cannot tell a new cluster from lost disks. A majority of empty replicas would begin a new history, and
+ * push out the voter that has the old one. So an empty replica stands only if every voter agrees, or if no voter has
+ * refused it for a while.
+ */
+function standsAtMs(replica: Replica, { standsAtMs, tally }: ProspectiveState): number {
+  if (replica.log.logEndOffset > 0 || tally.isUnanimous) return standsAtMs;
+  return Math.max(standsAtMs, replica.refusedMs + (replica.config.firstElectionWaitMs ?? 0));
+}
+
 function pollProspective(replica: Replica, state: ProspectiveState): boolean {
-  if (state.tally.isWon && replica.nowMs >= state.standsAtMs) {
+  if (state.tally.isWon && replica.nowMs >= standsAtMs(replica, state)) {
     becomeCandidate(replica);
     return true;
   }
@@ -192,7 +204,8 @@ export function electionDeadlineMs(replica: Replica): number {
   let deadlineMs = state.electionDeadlineMs;
   if (state.role === "candidate" && state.isLost) return deadlineMs;
   if (state.role === "prospective" && state.tally.isWon) {
-    return Math.min(deadlineMs, Math.max(replica.nowMs, state.standsAtMs));
+    deadlineMs = Math.min(deadlineMs, Math.max(replica.nowMs, standsAtMs(replica, state)));
+    if (replica.log.logEndOffset > 0) return deadlineMs;
   }
   for (const voter of state.tally.awaited) {
     deadlineMs = Math.min(deadlineMs, replica.peers.readyAtMs(voter.id));

@@ -62,6 +62,8 @@ export class Replica {
   resumedMs = -Infinity;
   /** The earliest time at which a follower may start another pre-vote because its leader seems unreachable. */
   nextDoubtMs = 0;
+  /** When this replica was started, or when a voter last refused it a vote. */
+  refusedMs = 0;
 
   nowMs = 0;
   effects: Effect[] = [];

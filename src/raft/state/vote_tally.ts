@@ -29,6 +29,10 @@ export class VoteTally {
     return this.#count(true) >= majorityOf(this.#voters.length);
   }
 
+  get isUnanimous(): boolean {
+    return this.#count(true) === this.#voters.length;
+  }
+
   /** Whether a majority is no longer possible. */
   get isLost(): boolean {
     return this.#voters.length - this.#count(false) < majorityOf(this.#voters.length);

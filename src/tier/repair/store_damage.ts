@@ -56,13 +56,15 @@ export class StoreDamage {
   }
 
   /**
-   * Chooses the segments that serve reads. A corrupt segment is left out if other segments have all its records.
+   * Chooses the segments that serve reads. A corrupt segment is left out if other segments have all its records, or the
+   * disk, which has those from `logStartOffset` on. They are then uploaded again.
    *
    * `select` takes segments that may overlap, and returns the offset range that each of them serves.
    */
   choose(
     segments: readonly SegmentEntry[],
     select: (segments: readonly SegmentEntry[]) => SegmentInForce[],
+    logStartOffset: number,
   ): SegmentInForce[] {
     let [rest, inForce] = [segments, select(segments)];
     for (const key of this.#faults.keys()) {
@@ -70,7 +72,9 @@ export class StoreDamage {
       if (part === undefined) continue;
       const others = rest.filter((one) => one !== part.segment);
       const without = select(others);
-      if (gapsIn(without, part).length === 0) [rest, inForce] = [others, without];
+      if (gapsIn(without, part).every(({ from }) => from >= logStartOffset)) {
+        [rest, inForce] = [others, without];
+      }
     }
     return inForce;
   }

@@ -17,7 +17,7 @@ export function buildCluster(
 ): SimCluster {
   const shared = drawSharedConfig(prng, plan);
   if (kinds.includes("idle-connections")) shared["connections.max.idle.ms"] = SHORT_IDLE_MS;
-  const losesDisks = kinds.some((kind) => ["wipe", "restored-node"].includes(kind));
+  const losesDisks = kinds.some((kind) => ["wipe", "restored-node", "restored-backup"].includes(kind));
   const bucket = plan.isTiered ? new Bucket(world.scheduler, prng.fork()) : null;
   const nodes = plan.nodes.map((each) => {
     const machine = world.addMachine(each.host);

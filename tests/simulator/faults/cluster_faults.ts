@@ -195,6 +195,11 @@ export class ClusterFaults {
     if (isSafe && prng.chance(0.5)) this.#injector.restart(node);
   }
 
+  /** A node stays away for longer than tombstones are kept, while the others go on. */
+  longAbsence(node: SimNode, prng: Prng): void {
+    if (this.#cluster.areUp) this.#injector.whileStopped(node, () => {}, prng.pick([4000, 10_000]));
+  }
+
   /** All clients rest for so long that the nodes close the idle connections among themselves. */
   idleConnections(): void {
     const untilUs = this.#world.scheduler.nowUs + 1500 * SHORT_IDLE_MS;

@@ -122,6 +122,8 @@ export class FaultInjector {
     "stop-at-power-cut": (node, prng) => this.#ofClusters.stopAtPowerCut(node, prng),
     "election-race": (_, prng) => this.#ofClusters.electionRace(prng),
     "restored-node": (node, prng) => this.#ofCopies.restoreNode(node, prng),
+    "restored-backup": (node, prng) => this.#ofCopies.restoreBackup(node, prng),
+    "long-absence": (node, prng) => this.#ofClusters.longAbsence(node, prng),
     "restored-cluster": (_, prng) => this.#ofCopies.restoreCluster(prng),
     "other-history": (_, prng) => this.#ofCopies.addOtherHistory(prng),
     "missing-objects": (_, prng) => loseObjects(this.#cluster, this, prng),
@@ -212,6 +214,17 @@ export class FaultInjector {
     if (node.state !== "up") return;
     node.stop();
     this.#startAfter("stopping", node, onStarted);
+  }
+
+  /** Stops a node in the usual way, runs `task` while it is down, and starts it `awayMs` later. */
+  whileStopped(node: SimNode, task: () => void, awayMs = 1): void {
+    if (node.state !== "up") return;
+    node.stop();
+    this.when(() => node.state !== "stopping", { everyMs: 100 }, () => {
+      if (node.state !== "down") return;
+      task();
+      this.startLater(node, awayMs);
+    });
   }
 
   /** Once a node has left a state, starts the node if it is down. */

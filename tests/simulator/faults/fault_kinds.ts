@@ -39,6 +39,8 @@ const ofClusters = {
   "lost-datagrams": 4000,
   "planned-move": 2500,
   "idle-connections": 12_000,
+  "long-absence": 4000,
+  "restored-backup": 6000,
 };
 
 /** The faults that damage the files of replicas in a cluster. */

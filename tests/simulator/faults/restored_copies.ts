@@ -7,8 +7,8 @@ import { claimKey, encodeClaim } from "../../../src/tier/history/claim.ts";
 import { newObjectId } from "../../../src/tier/history/history.ts";
 import { startKey } from "../../../src/tier/catalogue/object_keys.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
+import { copyOf, place } from "../disk/copies.ts";
 import { Directory } from "../disk/directory.ts";
-import { FileContent } from "../disk/file_content.ts";
 import { LOG_DIRS } from "../cluster/node_config.ts";
 import type { SimNode } from "../cluster/sim_node.ts";
 import { putStranger, tieredPartitions } from "../store/stranger_segments.ts";
@@ -26,28 +26,43 @@ export class RestoredCopies {
     this.#injector = injector;
   }
 
-  /**
-   * A node's disk is set back to a snapshot of some seconds ago, while the cluster has gone on. A controller keeps its
-   * metadata log: it would vote twice otherwise.
-   */
+  /** A node's disk is set back to a snapshot of some seconds ago, while the cluster has gone on. */
   restoreNode(node: SimNode, prng: Prng): void {
-    const { machine: { medium, host }, plan } = node;
     if (this.#cluster.loses.together || node.state !== "up") return;
-    const { root } = medium;
+    const { root } = node.machine.medium;
     const snapshot = copyOf(root);
     this.#injector.later(prng.pick([300, 2000, 6000]), () => {
-      if (medium.root !== root || node.state === "down" || !this.#cluster.mayEnd(node, "power")) return;
-      node.crash("power");
-      this.#world.scheduler.note(host, "is restored from a snapshot");
-      const data = snapshot.get(LOG_DIRS[0].slice(1));
-      const metadata = medium.entryAt(`${LOG_DIRS[0]}/${METADATA_LOG}`);
-      if (plan.roles.includes("controller") && data instanceof Directory && metadata !== undefined) {
-        place(data, METADATA_LOG, metadata);
-      }
-      medium.root = snapshot;
-      medium.powerCut(prng);
-      this.#injector.revive(node, prng);
+      if (node.machine.medium.root === root && node.state !== "down") this.#restore(node, snapshot, prng);
     });
+  }
+
+  /** Like {@link restoreNode}, but the node is stopped cleanly for the backup, and again for the restore. */
+  restoreBackup(node: SimNode, prng: Prng): void {
+    if (this.#cluster.loses.together) return;
+    const { root } = node.machine.medium;
+    this.#injector.whileStopped(node, () => {
+      const backup = copyOf(node.machine.medium.root);
+      this.#injector.later(prng.pick([1500, 4000]), () =>
+        this.#injector.whileStopped(node, () => {
+          if (node.machine.medium.root === root) this.#restore(node, backup, prng);
+        }));
+    });
+  }
+
+  /** A controller keeps its metadata log: it would vote twice otherwise. */
+  #restore(node: SimNode, copy: Directory, prng: Prng): void {
+    const { machine: { medium, host }, plan } = node;
+    if (!this.#cluster.mayEnd(node, "power")) return;
+    node.crash("power");
+    this.#world.scheduler.note(host, "is restored from a copy");
+    const data = copy.get(LOG_DIRS[0].slice(1));
+    const metadata = medium.entryAt(`${LOG_DIRS[0]}/${METADATA_LOG}`);
+    if (plan.roles.includes("controller") && data instanceof Directory && metadata !== undefined) {
+      place(data, METADATA_LOG, metadata);
+    }
+    medium.root = copy;
+    medium.powerCut(prng);
+    this.#injector.revive(node, prng);
   }
 
   /**
@@ -90,26 +105,4 @@ export class RestoredCopies {
     }
     for (const node of staying) this.#injector.revive(node, prng);
   }
-}
-
-/** A copy in which everything is durable. */
-function copyOf(directory: Directory): Directory {
-  const copy = new Directory();
-  for (const [name, entry] of directory.entries()) {
-    place(copy, name, entry instanceof Directory ? copyOf(entry) : copyOfFile(entry));
-  }
-  return copy;
-}
-
-function copyOfFile(file: FileContent): FileContent {
-  const copy = new FileContent();
-  copy.write(file.view(), 0);
-  copy.sync(copy.changeCount);
-  copy.modifiedMs = file.modifiedMs;
-  return copy;
-}
-
-function place(directory: Directory, name: string, entry: Directory | FileContent): void {
-  directory.set(name, entry, "now");
-  directory.set(name, entry, "disk");
 }

@@ -2,7 +2,7 @@
  * Plays every transcript of this folder for the replica on node 1. A line that begins with "> " is a command, and the
  * next line shows the role and the effects. `deno test -A tests/transcripts/role -- --record` records them anew.
  *
- * Commands: assign LEADER EPOCH ISR [REPLICAS]; unclean LEADER EPOCH; log proven|unproven|short; time MS; cut; pause;
+ * Commands: assign LEADER EPOCH ISR [REPLICAS]; unclean LEADER EPOCH; last-known IDS; log proven|unproven|short; time MS; cut; pause;
  * truncated; took-over; checked [IDS]; ahead ID; asks EPOCH; handed-over; close.
  */
 
@@ -30,7 +30,7 @@ function textOf(role: Role): string {
   const reasons = [
     predecessor && `after ${predecessor.id}`,
     isInDoubt && "in doubt",
-    ahead && `behind ${ahead.id}`,
+    ...ahead.map(({ id }) => `behind ${id}`),
   ];
   return [role.name, ...reasons.filter(Boolean)].join(", ");
 }
@@ -55,6 +55,7 @@ function newReplica(): (command: string) => string[] {
   return (command) => {
     const words = command.split(" ");
     if (words[0] === "log") return (log = words[1]!, []);
+    if (words[0] === "last-known") return (state = { ...state!, lastKnownElr: idsOf(words[1]) }, []);
     if (words[0] === "time") return (nowMs += Number(words[1]), []);
     const event = eventOf(words);
     const facts = { localId: nodeId(1), isEndProven: log === "proven", isShort: log === "short", nowMs };

@@ -59,7 +59,7 @@ Deno.test("a checkpoint of many logs is made in slices, and says the last of eac
   first.highWatermark = 1;
   await Promise.all([written, manager.checkpoint("highWatermarks"), manager.checkpoint("highWatermarks")]);
   const lines = new TextDecoder().decode(disk.readFile("/data/replication-offset-checkpoint")).split("\n");
-  assert.deepEqual(lines.slice(0, 3), ["0", String(MANY), "a 0 1"]);
+  assert.deepEqual(lines.slice(0, 3), ["0", String(MANY + 1), "a 0 1"]);
   assert.ok(time.most > 0 && time.most <= MOST, `${time.most} logs in one turn`);
   assert.ok(time.all <= 2 * MANY, `${time.all} looks at ${MANY} logs for three who ask`);
 });

@@ -5,6 +5,7 @@ import { decodeSnapshot, listSnapshots } from "../../../src/quorum/snapshots/sna
 import { UsageError } from "../../../src/core/errors.ts";
 import type { NodeId } from "../../../src/core/ids.ts";
 import { Prng } from "../../../src/core/prng.ts";
+import type { QuorumState } from "../../../src/raft/types.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { DIRECTORY, NODE, World } from "../controller/world.ts";
 
@@ -31,7 +32,9 @@ Deno.test("a data directory that Kafka wrote is taken over: same cluster, topics
   const world = await World.start();
   await world.controller.shutdown();
   world.disk = await kafkaDisk();
-  const kafkaState = new QuorumStateFile(world.disk, `${DIRECTORY}/__cluster_metadata-0`).read();
+  const kafkaState = new QuorumStateFile(world.disk, `${DIRECTORY}/__cluster_metadata-0`).read(
+    0,
+  ) as QuorumState;
   await world.open();
   const { image, quorum } = world.controller;
   assert.equal(image.clusterId, "Sluice-GoldenCluster-0");
@@ -51,11 +54,12 @@ Deno.test("a data directory that Kafka wrote is taken over: same cluster, topics
   await world.controller.shutdown();
 });
 
-Deno.test("quorum-state is read and written as Kafka does", async () => {
+Deno.test("quorum-state is read and written as Kafka does, with a checksum at its end", async () => {
   const disk = await kafkaDisk();
   const directory = `${DIRECTORY}/__cluster_metadata-0`;
-  const state = new QuorumStateFile(disk, directory).read();
-  assert.equal(text(encodeQuorumState(state)), text(disk.readFile(`${directory}/quorum-state`)));
+  const state = new QuorumStateFile(disk, directory).read(0) as QuorumState;
+  const withoutChecksum = text(encodeQuorumState(state)).replace(/,"crc32c":\d+}$/, "}");
+  assert.equal(withoutChecksum, text(disk.readFile(`${directory}/quorum-state`)));
   assert.equal(state.leaderId, 1);
 });
 

@@ -239,6 +239,24 @@ Deno.test("tier: the disk keeps a segment whose copy has disappeared, and copies
   assert.deepEqual(await readStored(tier, 0, 60), range(0, 60));
 });
 
+Deno.test("tier: the disk keeps a segment whose copy has a flipped bit, and copies it again", async () => {
+  const { objects, log, leader, keys } = await storedPartition();
+  fillLog(log, 2);
+  const tier = leader();
+  await work(tier);
+  const key = keys(LOG)[5]!;
+  objects.set(key, objects.get(key)!.map((byte, at, { length }) => at === length - 2 ? byte ^ 1 : byte));
+  log.config = { ...log.config, retentionBytes: 1 };
+  const retain = () => enforceRetention(log, { limitMs: () => 0 });
+  await retain();
+  await until(() => tier.isStale, "the answer of the store");
+  assert.equal(log.logStartOffset, 50);
+  await work(tier);
+  await retain();
+  await until(() => log.logStartOffset === 60, "the next segment");
+  assert.deepEqual(await readStored(tier, 0, 60), range(0, 60));
+});
+
 Deno.test("tier: each removal is logged with its reason", async () => {
   const { objects, leader, keys, lines } = await storedPartition();
   objects.set(keys(LOG)[3]!.replace(/...\.log$/, "zzQ.log"), new Uint8Array(5));

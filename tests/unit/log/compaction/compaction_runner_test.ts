@@ -135,7 +135,7 @@ Deno.test("how far a log is compacted is in Kafka's checkpoint, and is not taken
   await node.manager.compaction.run();
   const end = log.active.baseOffset;
   const checkpoint = () => new TextDecoder().decode(node.disk.readFile("/data/cleaner-offset-checkpoint"));
-  assert.equal(checkpoint(), `0\n1\nt 0 ${end}\n`);
+  assert.match(checkpoint(), new RegExp(`^0\n2\nt 0 ${end}\ncrc32c:\\d+ 0 0\n$`));
   await node.manager.close();
   const again = await Node.open(node.disk);
   assert.equal(again.manager.get("t", 0)?.firstDirtyOffset, end);

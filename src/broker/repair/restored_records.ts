@@ -1,0 +1,57 @@
+/**
+ * Looks for records that were declared lost, and that an operator has since put back on another replica. Such records
+ * count as missing again, so that the usual repair copies them.
+ */
+
+import { rangeText } from "../../log/damage/integrity.ts";
+import type { Timer, Timers } from "../../platform/platform.ts";
+import type { Partition } from "../replica/partition.ts";
+import { findRestored } from "./copy_source.ts";
+import type { OtherReplicas } from "./other_replicas.ts";
+
+const LOOK_INTERVAL_MS = 5_000;
+
+export interface RestoredRecordsParts {
+  readonly timers: Timers;
+  readonly others: Pick<OtherReplicas, "of" | "ask">;
+  readonly partitions: () => Iterable<Partition>;
+}
+
+export class RestoredRecords {
+  readonly #parts: RestoredRecordsParts;
+  /** Null once stopped. */
+  #timer: Timer | null = null;
+
+  constructor(parts: RestoredRecordsParts) {
+    this.#parts = parts;
+    this.#arm();
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#timer = null;
+  }
+
+  #arm(): void {
+    this.#timer = this.#parts.timers.after(LOOK_INTERVAL_MS, () => {
+      void this.#lookAtAll().then(() => this.#timer !== null && this.#arm());
+    });
+  }
+
+  async #lookAtAll(): Promise<void> {
+    for (const partition of this.#parts.partitions()) {
+      if (partition.log.integrity.ranges.length > 0) await this.#lookAt(partition);
+    }
+  }
+
+  async #lookAt(partition: Partition): Promise<void> {
+    const { log, log: { integrity } } = partition;
+    for (const lost of integrity.within({ from: log.logStartOffset, to: Infinity }, "lost", "accepted")) {
+      const restored = await findRestored(this.#parts.others, partition, lost);
+      if (restored === null || log.isBusy || partition.closed || !integrity.ranges.includes(lost)) continue;
+      integrity.remove(restored, lost.kind);
+      integrity.add({ ...restored, kind: "missing" });
+      log.reportDamage(`another replica has the lost ${rangeText(restored)} again`);
+    }
+  }
+}

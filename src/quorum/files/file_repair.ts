@@ -1,0 +1,134 @@
+/**
+ * Repairs the files beside the metadata log when a node starts. The records decide: a damaged snapshot gives way to an
+ * older one and the log, or to the other controllers, and a lost `quorum-state` is derived from the log.
+ */
+
+import { DecodeError, messageOf, UsageError } from "../../core/errors.ts";
+import { type LeaderEpoch, NO_NODE, type Offset } from "../../core/ids.ts";
+import { CUT_SUFFIX, LOG_SUFFIX, offsetName, offsetOfName } from "../../log/files/file_names.ts";
+import type { Disk } from "../../platform/disk.ts";
+import type { LogSummary, QuorumState } from "../../raft/types.ts";
+import type { QuorumOptions } from "../options.ts";
+import { quorumVoters } from "../raft_config.ts";
+import {
+  decodeSnapshot,
+  listSnapshots,
+  type SnapshotContent,
+  snapshotName,
+} from "../snapshots/snapshot_files.ts";
+import { readCommitMark } from "./commit_mark.ts";
+import { METADATA_LOG, MetadataLog } from "./metadata_log.ts";
+import type { QuorumStateFile } from "./quorum_state_file.ts";
+
+/**
+ * Opens the metadata log, with a sound snapshot that the log follows on from. Throws DiskError, and {@link UsageError}
+ * if there is no such snapshot and no other controller.
+ */
+export async function openRepaired(options: QuorumOptions): Promise<MetadataLog> {
+  const { platform, directory: dataDirectory, config, logger } = options;
+  const directory = `${dataDirectory}/${METADATA_LOG}`;
+  if (platform.disk.exists(directory)) await setDamagedAside(directory, options);
+  return await MetadataLog.open(platform, { dataDirectory, config, logger });
+}
+
+async function setDamagedAside(directory: string, options: QuorumOptions): Promise<void> {
+  const { platform: { disk }, logger } = options;
+  const { damaged, soundTo } = checkSnapshots(disk, directory);
+  const segments = disk.list(directory).flatMap(({ name }) => offsetOfName(name, LOG_SUFFIX) ?? []);
+  const isCutOff = segments.length > 0 && Math.min(...segments) > soundTo;
+  if (damaged.length === 0 && !isCutOff) return;
+  const reason = damaged.map(({ path, fault }) => `${path} is damaged (${fault})`).join("; ") ||
+    `the snapshot in ${directory} that reaches offset ${Math.min(...segments)} is missing`;
+  if (isCutOff) expectOthers(reason, options);
+  // The newest segment goes first, so that a crash in between leaves a log that is still cut off.
+  const useless = isCutOff ? segments.toSorted((a, b) => b - a) : [];
+  const paths = useless.map((offset) => `${directory}/${offsetName(offset)}${LOG_SUFFIX}`);
+  for (const path of [...paths, ...damaged.map(({ path }) => path)]) disk.rename(path, path + CUT_SUFFIX);
+  await disk.syncDirectory(directory);
+  const source = isCutOff ? "the other controllers" : "the metadata log";
+  logger.warn(`repairing the metadata from ${source}`, { reason, kept: `${directory}/*${CUT_SUFFIX}` });
+}
+
+/** Throws {@link UsageError} unless another controller has the metadata that this node has lost for `reason`. */
+function expectOthers(reason: string, { canBeVoter, platform, directory, config }: QuorumOptions): void {
+  const voters = readCommitMark(platform.disk, directory)?.voters ?? quorumVoters(config).length;
+  if (!canBeVoter || voters > 1) return;
+  throw new UsageError(
+    `${reason}, and no other controller has the metadata. Restore it from a backup ("sluice help backup"), ` +
+      "or delete the directory to accept the loss of all topics and configs",
+  );
+}
+
+/**
+ * Summarizes the metadata log. Damaged records give way to the newest snapshot if it covers them, and otherwise to the
+ * other controllers. Throws DiskError, and {@link UsageError} if neither has them.
+ */
+export async function summarizeRepaired(
+  log: MetadataLog,
+  snapshot: SnapshotContent | null,
+  options: QuorumOptions,
+): Promise<LogSummary> {
+  try {
+    return await log.summarize(snapshot);
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    const reason = `the log in ${log.directory} is damaged (${error.message})`;
+    const newest = log.newestSnapshot ?? { offset: 0 as Offset, epoch: 0 as LeaderEpoch };
+    if (log.startOffset < newest.offset) {
+      options.logger.warn("repairing the metadata from its snapshot", { reason });
+      log.startAt(newest);
+    } else {
+      if (log.endOffset === newest.offset) throw error;
+      expectOthers(reason, options);
+      options.logger.warn("repairing the metadata from the other controllers", { reason });
+      await log.restartAt(newest);
+    }
+    return await summarizeRepaired(log, snapshot, options);
+  }
+}
+
+/** Finds the newest sound snapshot. Returns its end offset, or 0 if there is none, and the damaged ones after it. */
+function checkSnapshots(disk: Disk, directory: string) {
+  const damaged: { readonly path: string; readonly fault: string }[] = [];
+  for (const id of listSnapshots(disk, directory).toReversed()) {
+    const path = `${directory}/${snapshotName(id)}`;
+    try {
+      decodeSnapshot(disk.readFile(path));
+      return { damaged, soundTo: id.offset };
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      damaged.push({ path, fault: messageOf(error) });
+    }
+  }
+  return { damaged, soundTo: 0 };
+}
+
+/**
+ * Returns the saved quorum state, or a replacement if that is lost.
+ *
+ * The lost state may have held a vote, and a second vote in that epoch could elect a second leader. So the replacement
+ * counts as having voted in the log's last epoch. A later epoch is not known, so a voter first waits until each election
+ * that it may have voted in is over, and each leader that lost such an election has resigned.
+ */
+export async function savedQuorumState(
+  file: QuorumStateFile,
+  { epochStarts, latestSnapshot, voterSets }: LogSummary,
+  { platform, config, logger, meta, canBeVoter }: QuorumOptions,
+): Promise<QuorumState> {
+  const leaderEpoch = Math.max(epochStarts.at(-1)?.epoch ?? 0, latestSnapshot?.epoch ?? 0) as LeaderEpoch;
+  const saved = file.read(leaderEpoch);
+  if (typeof saved !== "string") return saved;
+  logger.warn("rebuilding the quorum state from the metadata log", { reason: saved });
+  const voters = voterSets.at(-1)?.voters ?? quorumVoters(config);
+  if (canBeVoter && voters.length > 1) {
+    const timeouts = ["controller.quorum.election.timeout.ms", "controller.quorum.fetch.timeout.ms"] as const;
+    await platform.timers.sleep(2 * Math.max(...timeouts.map((name) => config.get(name))));
+  }
+  const state = {
+    leaderId: NO_NODE,
+    leaderEpoch,
+    votedKey: { id: meta.nodeId, directoryId: meta.directoryId },
+  };
+  await file.write(state);
+  return state;
+}

@@ -1,0 +1,196 @@
+/** Replicas that were away, restored or damaged end up with the same records as the others. */
+
+import assert from "node:assert/strict";
+import { reportedMissing } from "../../src/broker/repair/damaged_replicas.ts";
+import { unlikeTables } from "../simulator/checks/table_likeness.ts";
+import { place } from "../simulator/disk/copies.ts";
+import type { Directory } from "../simulator/disk/directory.ts";
+import { segmentFiles } from "../simulator/disk/segment_files.ts";
+import { BOTH, SMALL_SEGMENTS, StagedCluster, tableOf } from "./staged_cluster.ts";
+
+const COMPACTED = {
+  ...SMALL_SEGMENTS,
+  ...{ "cleanup.policy": "compact", "delete.retention.ms": "500", "min.cleanable.dirty.ratio": "0.01" },
+};
+
+/** Brokers 1 and 2 have the topic "t", and node 3 is the controller. */
+async function twoReplicas(configs: Record<string, string> = SMALL_SEGMENTS): Promise<StagedCluster> {
+  const staged = new StagedCluster([["broker"], ["broker"], ["controller"]], {
+    // Compaction keeps the last marker of a producer that is still known.
+    "producer.id.expiration.ms": 1000,
+    "producer.id.expiration.check.interval.ms": 500,
+  });
+  await staged.start();
+  await staged.createTopic("t", [1, 2], configs);
+  return staged;
+}
+
+async function fill(staged: StagedCluster, batches: number): Promise<void> {
+  for (let count = 0; count < batches; count++) await staged.write("t", [{ key: "fill", value: "x" }]);
+}
+
+/** Writes until compaction has removed all that lies before the first record of "fill". */
+async function compactAway(staged: StagedCluster, offset: number): Promise<void> {
+  for (let rounds = 0; (await staged.leaderOf("t")).log.deletionsEnd <= offset; rounds++) {
+    assert(rounds < 20, "an absent replica must not keep tombstones and markers for ever");
+    await fill(staged, 9);
+    await staged.wait(1000);
+  }
+}
+
+function logOf(root: Directory): Directory {
+  return (root.get("data") as Directory).get("t-0") as Directory;
+}
+
+Deno.test("a key that was deleted, and a transaction that was aborted, stay so on a replica that was long away", async () => {
+  const staged = await twoReplicas(COMPACTED);
+  await staged.write("t", [{ key: "gone", value: "secret" }, { key: "kept", value: "v" }]);
+  const open = await staged.begin("t", [{ key: "aborted", value: "v" }]);
+  await staged.stop(1);
+  await staged.write("t", [{ key: "gone", value: null }]);
+  await compactAway(staged, await open.transaction("abort"));
+  await staged.start();
+  await staged.preferLeaders();
+  assert.deepEqual(tableOf(await staged.read("t")), ["fill=x", "kept=v"]);
+  assert.deepEqual(unlikeTables(staged.cluster), []);
+});
+
+Deno.test("a tombstone that one replica has lost, and the other has dropped, still deletes its key", async () => {
+  const staged = await twoReplicas(COMPACTED);
+  await staged.write("t", [{ key: "gone", value: "secret" }]);
+  staged.replica(1, "t")!.log.config = { ...staged.replica(1, "t")!.log.config, minCompactionLagMs: 1e9 };
+  await fill(staged, 9);
+  const offset = await staged.write("t", [{ key: "gone", value: null }]);
+  await fill(staged, 18);
+  await staged.stop(1);
+  await compactAway(staged, offset);
+  const log = logOf(staged.node(1).machine.medium.root);
+  place(log, segmentFiles(log).find(({ batches }) => batches.at(-1)!.nextOffset > offset)!.name, null);
+  staged.node(1).machine.wasDamaged = true;
+  await staged.start();
+  await staged.preferLeaders();
+  assert.deepEqual(tableOf(await staged.read("t")), ["fill=x"]);
+});
+
+for (const order of [[2, 1], [1, 2]]) {
+  Deno.test(`an old copy of the last leader costs no record if the brokers start as ${order}`, async () => {
+    const staged = await twoReplicas();
+    await fill(staged, 10);
+    await staged.stop(1);
+    const backup = staged.backUp(1);
+    await staged.start();
+    await staged.preferLeaders();
+    await fill(staged, 10);
+    await staged.stop(2, 1);
+    staged.restore(1, backup);
+    await staged.start(order[0]!);
+    // The doubt must survive a clean stop.
+    await staged.stop(order[0]!);
+    await staged.start(order[0]!);
+    await staged.wait(3000);
+    staged.node(order[1]!).start();
+    assert.equal(await staged.write("t", [{ value: "next" }]), 20);
+    assert.equal((await staged.read("t")).size, 21);
+  });
+}
+
+Deno.test("a lost segment that is put back on one replica reaches the other", async () => {
+  const staged = await twoReplicas();
+  await fill(staged, 30);
+  await staged.stop(2, 1);
+  const { name, content } = segmentFiles(logOf(staged.backUp(2)))[1]!;
+  const put = (id: number, file: typeof content | null) => {
+    place(logOf(staged.node(id).machine.medium.root), name, file);
+    staged.node(id).machine.wasDamaged = true;
+  };
+  for (const id of [1, 2]) put(id, null);
+  await staged.start();
+  await staged.preferLeaders();
+  assert((await staged.read("t")).size < 30);
+  await staged.stop(2);
+  put(2, content);
+  await staged.start();
+  await staged.reach(() => [1, 2].every((id) => reportedMissing(staged.replica(id, "t")!).length === 0));
+  await staged.preferLeaders();
+  assert.equal((await staged.read("t")).size, 30);
+});
+
+Deno.test("a log that another program has compacted opens whole, although its inventory is stale", async () => {
+  const staged = new StagedCluster([BOTH]);
+  await staged.start();
+  await staged.createTopic("t", [1], { ...COMPACTED, "min.compaction.lag.ms": "10000" });
+  for (let key = 0; key < 30; key++) await staged.write("t", [{ key: `k${key}`, value: "v" }]);
+  await staged.stop(1);
+  const stale = logOf(staged.backUp(1));
+  await staged.start();
+  const { log } = await staged.leaderOf("t");
+  log.config = { ...log.config, segmentIndexBytes: 100_000 };
+  await staged.reach(() => log.segments.count < segmentFiles(stale).length);
+  await staged.wait(1000);
+  await staged.stop(1);
+  const directory = logOf(staged.node(1).machine.medium.root);
+  for (const [name] of directory.entries()) if (name.endsWith(".deleted")) place(directory, name, null);
+  place(directory, ".sluice_inventory", stale.get(".sluice_inventory")!);
+  await staged.start();
+  assert.equal((await staged.read("t")).size, 30);
+  assert.deepEqual(reportedMissing(staged.replica(1, "t")!), []);
+});
+
+Deno.test("a broker notices within seconds that the file it writes to was removed", async () => {
+  const staged = await twoReplicas({});
+  await fill(staged, 1);
+  const { machine } = staged.node(1);
+  machine.wasDamaged = true;
+  const log = logOf(machine.medium.root);
+  machine.medium.removeEntry(log, segmentFiles(log)[0]!.name);
+  await fill(staged, 1);
+  await staged.wait(3000);
+  await fill(staged, 1);
+  await staged.preferLeaders();
+  assert.equal(segmentFiles(logOf(machine.medium.root)).flatMap(({ batches }) => batches).length, 3);
+});
+
+Deno.test("two controllers on empty disks begin no new cluster beside the one that has the data", async () => {
+  const staged = new StagedCluster([BOTH, BOTH, BOTH]);
+  await staged.start();
+  await staged.createTopic("t", [1, 2, 3]);
+  await fill(staged, 1);
+  await staged.wait(2000);
+  for (const node of [staged.node(1), staged.node(2)]) {
+    node.crash("power");
+    node.wipe();
+    node.start();
+  }
+  await staged.wait(30_000);
+  assert.equal(staged.node(3).state, "up");
+  for (const { state, image } of staged.cluster.nodes) {
+    assert(state !== "up" || image!.topics.byName.has("t"));
+  }
+});
+
+Deno.test("controllers on empty disks wait as long as configured for one that is silent", async () => {
+  const staged = new StagedCluster([BOTH, BOTH, BOTH], {
+    "controller.quorum.first.election.wait.ms": 20_000,
+  });
+  for (const id of [1, 2]) staged.node(id).start();
+  await staged.wait(19_000);
+  assert.equal(staged.cluster.activeController, undefined);
+  await staged.reach(() => staged.cluster.activeController !== undefined);
+});
+
+Deno.test("a controller whose snapshots are all gone gets the metadata from the others", async () => {
+  const staged = new StagedCluster([BOTH, BOTH, BOTH], {
+    "metadata.log.max.record.bytes.between.snapshots": 500,
+    "internal.metadata.log.segment.bytes": 2000,
+  });
+  await staged.start();
+  for (let count = 0; staged.node(1).parts!.quorum.logStartOffset < 60; count++) {
+    await staged.createTopic(`t${count}`, [1, 2, 3]);
+  }
+  await staged.stop(1);
+  const directory = staged.node(1).machine.medium.entryAt("/data/__cluster_metadata-0") as Directory;
+  for (const [name] of directory.entries()) if (name.endsWith(".checkpoint")) place(directory, name, null);
+  await staged.start();
+  await staged.preferLeaders();
+  assert(staged.node(1).image!.topics.byName.has("t0"));
+});

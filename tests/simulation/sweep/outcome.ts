@@ -1,0 +1,72 @@
+/** Starts a cluster with one damaged file, and judges what it serves. */
+
+import assert from "node:assert/strict";
+import { reportedMissing } from "../../../src/broker/repair/damaged_replicas.ts";
+import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
+import { fileOf, place } from "../../simulator/disk/copies.ts";
+import type { FileContent } from "../../simulator/disk/file_content.ts";
+import { type StagedCluster, tableOf } from "../staged_cluster.ts";
+import { newCluster, TOPICS, TRIMMED_TO, type UsedDisks } from "./used_disks.ts";
+
+/** From the best to the worst. Anything else fails the test. */
+export const OUTCOMES = ["all records", "the loss is named", "no start; the way out is named"] as const;
+export type Outcome = typeof OUTCOMES[number];
+
+/** `content` takes the place of the file at `path` on node 1; null removes it. */
+export async function outcomeOf(used: UsedDisks, path: string, content: Uint8Array | null): Promise<Outcome> {
+  const staged = newCluster(used.disks.length);
+  used.disks.forEach((disk, at) => staged.restore(at + 1, disk));
+  const { parent, name, entry } = staged.node(1).machine.medium.find("damage", path);
+  place(parent, name, content && fileOf(content, (entry as FileContent).modifiedMs));
+  try {
+    await staged.start();
+    await staged.preferLeaders();
+    return await judge(staged, used);
+  } catch (error) {
+    const { detail = "" } = staged.world.findings.first ?? {};
+    const isRefusal = detail.includes("UsageError") && detail.includes(path.slice(0, -name.length - 1)) &&
+      /[Rr]estore|delete/.test(detail);
+    if (isRefusal) return OUTCOMES[2];
+    for (const line of staged.world.scheduler.transcript.lines()) console.log(line);
+    throw error;
+  }
+}
+
+async function judge(staged: StagedCluster, used: UsedDisks): Promise<Outcome> {
+  const events = await staged.read("events", { from: TRIMMED_TO });
+  const table = await staged.read("table");
+  const isWhole = events.size === used.served.events.size;
+  const served = { events: isWhole ? events : await staged.read("events", { isolationLevel: 0 }), table };
+  const lost = TOPICS.flatMap((topic) => {
+    const named = reportedMissing(staged.replica(1, topic)!);
+    const absent = [...used.served[topic].keys()].filter((offset) => !served[topic].has(offset));
+    const isNamed = (offset: number) => named.some(({ from, to }) => from <= offset && offset < to);
+    const silent = absent.filter((offset) => !isNamed(offset));
+    // Compaction may go on, so only the table counts as long as nothing is called lost.
+    if (topic === "table" && named.length === 0) assert.deepEqual(tableOf(table), tableOf(used.served.table));
+    else assert.deepEqual(silent, [], `offsets of ${topic} are gone in silence`);
+    return named;
+  });
+  if (lost.length === 0) {
+    assert.deepEqual([...events], [...used.served.events]);
+    await checkTimes(staged, used);
+  }
+  assert(await staged.write("events", [{ value: "next" }]) >= used.endOffset, "an offset is used twice");
+  assert(staged.cluster.newestImage!.topics.byName.has("later"), "a topic is forgotten");
+  return OUTCOMES[lost.length === 0 ? 0 : 1];
+}
+
+/** A search by time never skips a record. */
+async function checkTimes(staged: StagedCluster, { times }: UsedDisks): Promise<void> {
+  const { localId } = await staged.leaderOf("events");
+  for (const [timestamp, offset] of times) {
+    if (offset < TRIMMED_TO) continue;
+    const topics = [{ name: "events", partitions: [{ partitionIndex: 0, timestamp }] }];
+    const response = await staged.send(localId, listOffsets, { replicaId: -1, topics });
+    const found = response.topics[0]!.partitions[0]!;
+    assert(
+      found.errorCode !== 0 || found.offset === offset,
+      `time ${timestamp}: ${found.offset}, not ${offset}`,
+    );
+  }
+}

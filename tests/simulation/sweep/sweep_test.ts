@@ -1,0 +1,60 @@
+/**
+ * Damages every kind of file that a used data directory has, on a single node and on one node of three. The outcomes are
+ * the table in the manual's page about damage, which the argument `--record` rewrites. `SWEEP_SEED` picks other bits and
+ * lengths and damages more files, and `SWEEP_ONLY` the cases whose names contain it.
+ */
+
+import assert from "node:assert/strict";
+import { messageOf } from "../../../src/core/errors.ts";
+import { Prng } from "../../../src/core/prng.ts";
+import { damages, kindOf, samplesOf } from "./damages.ts";
+import { outcomeOf, OUTCOMES } from "./outcome.ts";
+import { type UsedDisks, useDisks } from "./used_disks.ts";
+
+const PAGE = new URL("../../../src/manual/damage.md", import.meta.url);
+const TABLE = /(?<=\n)\| damaged file [^]*?\n(?=\n)/;
+const SEED = Deno.env.get("SWEEP_SEED");
+const ONLY = Deno.env.get("SWEEP_ONLY") ?? "";
+
+/** Notes the worst outcome of each kind of file in `worst`, and returns the cases that have none. */
+async function sweep(used: UsedDisks, worst: Map<string, number>): Promise<string[]> {
+  const failures: string[] = [];
+  const [files, older] = [new Map(used.disks[0]!.files("")), new Map(used.older.files(""))];
+  const prng = new Prng(Number(SEED ?? 1));
+  const done = new Set<string>();
+  for (const path of samplesOf(used.disks[0]!).toReversed()) {
+    for (const [how, damage] of Object.entries(damages)) {
+      const content = damage(files.get(path)!.view(), older.get(path)?.view(), prng);
+      const name = `${used.disks.length} ${used.ending}: ${path} ${how}`;
+      if (content === undefined || !name.includes(ONLY)) continue;
+      // Three nodes take long, so by default one file of each kind stands for the others.
+      if (SEED === undefined && used.disks.length > 1 && done.has(kindOf(path) + how)) continue;
+      done.add(kindOf(path) + how);
+      try {
+        const outcome = OUTCOMES.indexOf(await outcomeOf(used, path, content));
+        worst.set(kindOf(path), Math.max(outcome, worst.get(kindOf(path)) ?? 0));
+      } catch (error) {
+        failures.push(`${name}: ${messageOf(error).replace(/\s+/g, " ").slice(0, 400)}`);
+      }
+    }
+  }
+  return failures;
+}
+
+Deno.test("whichever file is damaged, all records are served or the loss is named, as the manual says", async () => {
+  const [alone, ofThree] = [new Map<string, number>(), new Map<string, number>()];
+  const failures = [
+    ...await sweep(await useDisks(1, "stopped"), alone),
+    ...await sweep(await useDisks(1, "killed"), alone),
+    ...await sweep(await useDisks(3, "stopped"), ofThree),
+  ];
+  assert(failures.length === 0, failures.join("\n"));
+  if (ONLY !== "") return;
+  const rows = [...new Set([...alone.keys(), ...ofThree.keys()])].sort()
+    .map((kind) => [`\`${kind}\``, OUTCOMES[ofThree.get(kind) ?? 0], OUTCOMES[alone.get(kind) ?? 0]]);
+  const lines = [["damaged file", "on one node of three", "on a single node"], ["-", "-", "-"], ...rows];
+  const table = lines.map((cells) => `| ${cells.join(" | ")} |\n`).join("");
+  const page = Deno.readTextFileSync(PAGE);
+  if (Deno.args.includes("--record")) Deno.writeTextFileSync(PAGE, page.replace(TABLE, table));
+  else assert.equal(TABLE.exec(page)?.[0].replace(/ +/g, " ").replace(/-{2,}/g, "-"), table);
+});
