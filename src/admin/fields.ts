@@ -33,6 +33,8 @@ export const topicName = string({
   examples: ["orders"],
 });
 
+export const topicNames = list(topicName, { minItems: 1, maxItems: 10_000 });
+
 export const partitionIndex = integer({
   description: "The number of a partition, from 0.",
   minimum: 0,
@@ -46,6 +48,9 @@ export const brokerId = integer({
   maximum: 2_147_483_647,
   examples: [1],
 });
+
+/** The fields that name a partition. */
+export const place = { topic: topicName, partition: partitionIndex };
 
 /** An optional input field that limits an operation to some partitions of a topic. */
 export const partitionIndexes = optional(

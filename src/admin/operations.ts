@@ -4,31 +4,53 @@ import * as acls from "./access/acls.ts";
 import * as connections from "./access/connections.ts";
 import * as explanations from "./access/explain.ts";
 import * as quotas from "./access/quotas.ts";
+import * as tokens from "./access/tokens.ts";
 import * as users from "./access/users.ts";
+import * as disks from "./cluster/disks.ts";
 import * as drain from "./cluster/drain.ts";
+import * as elect from "./cluster/elect.ts";
+import * as features from "./cluster/features.ts";
+import * as logLevels from "./cluster/log_levels.ts";
+import * as quorum from "./cluster/quorum.ts";
+import * as reassign from "./cluster/reassign.ts";
 import * as rebalance from "./cluster/rebalance.ts";
+import * as remove from "./cluster/remove.ts";
 import * as status from "./cluster/status.ts";
-import * as configs from "./configs.ts";
-import * as programs from "./programs.ts";
-import * as transactions from "./transactions.ts";
+import * as configs from "./configs/operations.ts";
 import * as groupChanges from "./groups/change.ts";
 import * as groups from "./groups/describe.ts";
 import * as redrive from "./groups/redrive.ts";
-import type { AnyOperation } from "./operation.ts";
+import * as groupTransfers from "./groups/transfer.ts";
+import * as health from "./health/operations.ts";
+import * as programs from "./programs.ts";
 import * as topicChanges from "./topics/change.ts";
+import * as topicDeletions from "./topics/delete.ts";
 import * as topics from "./topics/describe.ts";
+import * as transactions from "./transactions.ts";
+import type { AnyOperation } from "./operation.ts";
 
 const files: readonly object[] = [
   topics,
   topicChanges,
+  topicDeletions,
   groups,
   groupChanges,
+  groupTransfers,
   redrive,
   status,
+  health,
   rebalance,
+  reassign,
+  disks,
+  elect,
   drain,
+  remove,
+  quorum,
+  features,
+  logLevels,
   configs,
   users,
+  tokens,
   acls,
   explanations,
   quotas,
@@ -38,4 +60,4 @@ const files: readonly object[] = [
 ];
 
 export const operations: readonly AnyOperation[] = files.flatMap((file) => Object.values(file))
-  .filter((value) => typeof value === "object" && "route" in value && "run" in value);
+  .filter((value) => typeof value === "object" && "input" in value && "run" in value);

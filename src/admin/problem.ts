@@ -1,12 +1,13 @@
 /** Converts errors to "problems" (RFC 9457): an HTTP status, a message, and Kafka's error code where there is one. */
 
-import { OperationError } from "./operation.ts";
+import { OperationError, StalePlan } from "./errors.ts";
 import { BrokerError, UnreachableError } from "../client/errors.ts";
 import { DecodeError, UsageError } from "../core/errors.ts";
 import { NetworkError } from "../platform/network/network.ts";
 import { ErrorCode, errorInfo, type ErrorName } from "../protocol/error_codes.ts";
 import type { problemSchema } from "./problem_schema.ts";
 import type { Infer } from "./schema.ts";
+import { type ChangeResult, type ShownPlan } from "./change.ts";
 
 /** The HTTP status codes of error responses, with their titles. */
 export const statusTitles = {
@@ -43,6 +44,10 @@ interface ProblemFacts {
   /** The suggested delay before a retry, in seconds. */
   readonly retryAfterS?: number;
   readonly headers?: Readonly<Record<string, string>>;
+  /** The result of each change, when a plan has failed. */
+  readonly changes?: readonly ChangeResult[];
+  /** The current plan, when the one that was shown is stale. */
+  readonly plan?: ShownPlan;
 }
 
 /** An error that becomes an HTTP error response (a "problem" of RFC 9457). */
@@ -131,8 +136,20 @@ export function statusOfCode(code: number): ProblemStatus {
  * the log.
  */
 export function problemOf(error: unknown): Problem {
+  const problem = plainProblemOf(error);
+  if (!(error instanceof Error && "changes" in error)) return problem;
+  return new Problem(problem.status, problem.message, {
+    ...problem.facts,
+    changes: error.changes as ChangeResult[],
+  });
+}
+
+function plainProblemOf(error: unknown): Problem {
   if (error instanceof Problem) return error;
-  if (error instanceof OperationError) return new Problem(byKind[error.kind], error.message);
+  if (error instanceof StalePlan) return new Problem(409, error.message, { plan: error.plan });
+  if (error instanceof OperationError) {
+    return new Problem(byKind[error.kind], error.message + (error.advice ? `. ${error.advice}` : ""));
+  }
   if (error instanceof UsageError) return new Problem(400, error.message);
   if (error instanceof BrokerError) {
     return new Problem(statusOfCode(error.code), error.message, { code: error.code });
@@ -161,5 +178,7 @@ export function problemBody(
     ...(instance === undefined ? {} : { instance }),
     ...(info === undefined ? {} : { error: info.name, errorCode: info.code, retriable: info.retriable }),
     ...(facts.faults === undefined ? {} : { faults: [...facts.faults] }),
+    ...facts.changes && { changes: facts.changes },
+    ...facts.plan && { plan: facts.plan },
   };
 }

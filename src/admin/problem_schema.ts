@@ -1,6 +1,7 @@
 /** The schema of an error response in the OpenAPI document. */
 
 import { boolean, integer, list, named, optional, string, struct } from "./schema.ts";
+import { changeResult, shownPlanSchema } from "./change.ts";
 
 export const problemSchema = named(
   "Problem",
@@ -20,5 +21,9 @@ export const problemSchema = named(
       at: string({ description: "A JSON Pointer into the body, or the name of a parameter." }),
       detail: string(),
     }))),
+    changes: optional(
+      list(changeResult, { description: "The result of each change of a plan that failed." }),
+    ),
+    plan: optional(shownPlanSchema),
   }, { description: "An error (RFC 9457)." }),
 );

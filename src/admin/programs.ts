@@ -8,7 +8,8 @@ import { PROGRAM_LOGS_TOPIC, PROGRAMS_TOPIC } from "../protocol/records/stream_p
 import { ClusterRight, TopicRight } from "../security/acl/rights.ts";
 import { pause, type Program, type ProgramRecord, removal } from "../stream/deploy/programs.ts";
 import { ProgramsReader, storePrograms } from "../stream/deploy/topic.ts";
-import { operation, type OperationDefinition, OperationError } from "./operation.ts";
+import { changeOperation, type Declaration, operation } from "./operation.ts";
+import { OperationError } from "./errors.ts";
 import {
   boolean,
   type Infer,
@@ -22,6 +23,8 @@ import {
   withDefault,
 } from "./schema.ts";
 import { mustSeeTopic } from "./topics/partitions.ts";
+import { type Change } from "./change.ts";
+import { planOf, step } from "./plan.ts";
 
 const LOGS = { topic: PROGRAM_LOGS_TOPIC, partition: 0 } as const;
 const FETCH_BYTES = 262_144;
@@ -154,16 +157,17 @@ export const programLogs = operation({
 });
 
 function programChange(
-  declaration: Pick<OperationDefinition<never, void>, "name" | "route" | "summary">,
+  declaration: Pick<Declaration<never, void>, "name" | "route" | "summary">,
+  change: Pick<Change, "action" | "details">,
   recordsFor: (program: Program) => readonly ProgramRecord[],
 ) {
-  return operation({
+  return changeOperation({
     ...declaration,
     tag: "Streams",
     description: `The user also needs WRITE on the topic \`${PROGRAMS_TOPIC}\`.`,
     needs: [ClusterRight.ALTER],
     input: { program },
-    async run(cluster, { program }, caller) {
+    async plan(cluster, { program }, caller) {
       caller.demand(TopicRight.WRITE, PROGRAMS_TOPIC);
       const found = (await deployed(cluster))?.find(({ name }) => name === program);
       if (found === undefined) {
@@ -172,7 +176,9 @@ function programChange(
           `program "${program}" is not deployed; run "sluice stream list" to see the deployed programs`,
         );
       }
-      await storePrograms(cluster, recordsFor(found));
+      return planOf(
+        step({ ...change, kind: "program", name: program }, () => storePrograms(cluster, recordsFor(found))),
+      );
     },
   });
 }
@@ -183,15 +189,18 @@ export const pauseProgram = programChange(
     route: "POST /programs/{program}/pause",
     summary: "Stops a program until it is resumed",
   },
+  { action: "change", details: ["pause"] },
   ({ name }) => [pause(name, true)],
 );
 
 export const resumeProgram = programChange(
   { name: "resumeProgram", route: "POST /programs/{program}/resume", summary: "Runs a paused program again" },
+  { action: "change", details: ["resume"] },
   ({ name }) => [pause(name, false)],
 );
 
 export const removeProgram = programChange(
   { name: "removeProgram", route: "DELETE /programs/{program}", summary: "Stops a program and removes it" },
+  { action: "delete", details: [] },
   removal,
 );

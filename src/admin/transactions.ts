@@ -5,18 +5,24 @@
 
 import * as client from "../client/admin/transactions.ts";
 import type { Cluster } from "../client/cluster.ts";
-import { BrokerError } from "../client/errors.ts";
 import { storedTransactionStates } from "../protocol/records/transaction_states.ts";
 import { ClusterRight, TopicRight, TransactionRight } from "../security/acl/rights.ts";
 import { partitionIndex } from "./fields.ts";
-import { operation, OperationError } from "./operation.ts";
+import { changeOperation, operation } from "./operation.ts";
+import { OperationError } from "./errors.ts";
 import { integer, list, long, nullable, oneOf, optional, string, struct } from "./schema.ts";
+import { type Change } from "./change.ts";
+import { planOf, step } from "./plan.ts";
+import { keyOf } from "../client/group/topic_partitions.ts";
 
 /**
  * The idle time after which a transaction counts as hanging. It equals the default of `transaction.max.timeout.ms`. A
  * coordinator would have ended a normal transaction within that time.
  */
 const HANGING_AFTER_MS = 900_000;
+
+/** Whether a transaction in this state is open. */
+export const isOpen = client.isOpen;
 
 const transactionalId = string({
   description: "A transactional id.",
@@ -98,17 +104,24 @@ export const describeTransaction = operation({
   },
 });
 
-export const abortTransaction = operation({
+export const abortTransaction = changeOperation({
   name: "abortTransaction",
   route: "POST /transactions/{transactionalId}/abort",
   tag: "Transactions",
   summary: "Aborts the open transaction of a transactional id, and fences its producer",
   needs: [TransactionRight.WRITE],
   input: { transactionalId },
-  async run(cluster, { transactionalId }) {
+  async plan(cluster, { transactionalId }) {
     // Checks first that the transactional id exists. The abort works by starting a new producer with this id, which
     // would create the id if it did not exist.
-    await client.abortTransaction(cluster, await existingTransaction(cluster, transactionalId, "abort"));
+    const found = await existingTransaction(cluster, transactionalId, "abort");
+    const change: Change = {
+      ...{ action: "change", kind: "transaction", name: transactionalId },
+      ...isOpen(found)
+        ? { details: ["abort it", "fence its producer"], risk: "data" }
+        : { details: ["fence its producer"] },
+    };
+    return planOf({ ...step(change, () => client.abortTransaction(cluster, found)), isIndependent: true });
   },
 });
 
@@ -124,7 +137,7 @@ export const listHangingTransactions = operation({
   run: async (cluster) => ({ transactions: await hangingNow(cluster) }),
 });
 
-export const abortHangingTransactions = operation({
+export const abortHangingTransactions = changeOperation({
   name: "abortHangingTransactions",
   route: "POST /cluster/hanging-transactions/abort",
   tag: "Transactions",
@@ -136,15 +149,19 @@ export const abortHangingTransactions = operation({
       struct({ ...hanging, error: nullable(string({ description: "Null when it was aborted." })) }),
     ),
   }),
-  async run(cluster) {
-    const transactions = [];
-    for (const one of await hangingNow(cluster)) {
-      const error = await client.abortHanging(cluster, one).then(() => null, (error) => {
-        if (error instanceof BrokerError) return error.message;
-        throw error;
-      });
-      transactions.push({ ...one, error });
-    }
-    return { transactions };
+  reportsRefusals: true,
+  async plan(cluster) {
+    const found = await hangingNow(cluster);
+    const steps = found.map((one) => {
+      const details = [`abort the transaction of producer ${one.producerId} at offset ${one.startOffset}`];
+      const change: Change = { action: "change", kind: "partition", name: keyOf(one), details, risk: "data" };
+      return { ...step(change, () => client.abortHanging(cluster, one)), isIndependent: true };
+    });
+    return {
+      steps,
+      output: (results) => ({
+        transactions: found.map((one, index) => ({ ...one, error: results[index]!.error?.message ?? null })),
+      }),
+    };
   },
 });

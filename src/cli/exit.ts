@@ -55,7 +55,10 @@ function described(error: unknown, name: string): { readonly text: string; reado
     error instanceof Error &&
     ["BrokerError", "OperationError", "StoreError", "RegistryError"].includes(error.name)
   ) {
-    return { text: line + rightsHint(error), code: ExitCode.FAILED };
+    const advice = "advice" in error && error.advice
+      ? `\n${visible(String(error.advice))}`
+      : rightsHint(error);
+    return { text: line + advice, code: ExitCode.FAILED };
   }
   const stack = error instanceof Error ? error.stack ?? "" : "";
   return { text: `${line}\nThis is a bug in Sluice.\n${stack}`, code: ExitCode.FAILED };

@@ -14,6 +14,7 @@ import { connectionFlags, resultFlags, withCluster } from "./shared/connection/c
 import type { CliContext } from "./context.ts";
 import { argument, message, multiple, option, optional, toggle, valueOf } from "./shared/values/options.ts";
 import { type Cell, printJson, printResult } from "./shared/terminal/output.ts";
+import { dryRunFlag, runChange } from "./shared/change.ts";
 
 type Row = Readonly<Record<string, unknown>>;
 
@@ -26,19 +27,21 @@ export function commandOf(operation: AnyOperation, examples: Command["examples"]
   const parsers = Object.entries(fields).map((
     [name, schema],
   ) => [`input.${name}`, parserOf(name, schema, inPath.includes(name))]);
+  if ("plan" in operation && !("dryRun" in fields)) parsers.push(["dryRun", dryRunFlag]);
   return defineCommand({
     options: Object.fromEntries(parsers) as Record<never, Parser>,
     sharedOptions: output === undefined ? connectionFlags : resultFlags,
     description: message`${text(`${summary}. ${description}`.replaceAll("`", "").trim())}`,
     examples,
     async run(options, context) {
-      const given = Object.keys(fields).map((name) => [name, (options as Row)[`input.${name}`]]);
-      const result = await withCluster(
-        options,
-        context,
-        (cluster) => operation.run(cluster, Object.fromEntries(given)),
+      const input = Object.fromEntries(
+        Object.keys(fields).map((name) => [name, (options as Row)[`input.${name}`]]),
       );
-      if (output !== undefined) await printOutput(result, context);
+      const show = (result: Row) => output === undefined ? Promise.resolve() : printOutput(result, context);
+      if ("plan" in operation && !("dryRun" in fields)) {
+        return await runChange(operation, input, { options, context, show });
+      }
+      return await show(await withCluster(options, context, (cluster) => operation.run(cluster, input)));
     },
   });
 }

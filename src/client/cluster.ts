@@ -87,6 +87,8 @@ export class Cluster {
   readonly #topics: RecentMap<string, TopicMetadata>;
   clusterId: string | null = null;
   controllerId = -1;
+  /** Counts the requests that may have been carried out although no response said so, and that may be sent again. */
+  lostResponses = 0;
   /** Selects the broker that is tried first. Incrementing this counter moves on to the next broker. */
   #turn = 0;
   #closed = false;
@@ -245,6 +247,7 @@ export class Cluster {
         try {
           return await first.opened.send(api, request);
         } catch (error) {
+          this.lostResponses++;
           onFailure(first.address, error);
         }
         left = left.filter((one) => one !== first.address);

@@ -13,6 +13,7 @@ import { Retries } from "../platform/time/retries.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import { INVALID_SCHEMA, RegistryError } from "../registry/errors.ts";
 import type { Node } from "./node.ts";
+import { carryOut, mustBeDone } from "../admin/plan.ts";
 
 export { type FileAccess, readClusterFile } from "../admin/cluster_file/cluster_file.ts";
 
@@ -34,21 +35,31 @@ export async function applyAtStart(
   const options: PlanOptions = {
     cluster,
     prune: false,
+    scope: null,
+    force: false,
     resetSecrets: false,
     schemas: async () => storeOf(await node.openRegistry()),
-    hasPassword: (user, password) => node.hasPassword(user, password),
+    hasPassword: (user, password, mechanism) => node.hasPassword(user, password, mechanism),
     note: (text) => logger.warn(text),
   };
   const retries = new Retries(cluster.options, { timeoutMs: WAIT_MS, backoffMs: 500 });
   try {
     while (true) {
       try {
-        for (const { changes, run } of await plan(options)) {
-          await run();
-          for (const { details, ...change } of changes) {
-            logger.info("applied a change from the cluster file", { ...change, details: details.join(", ") });
+        const results = await carryOut(cluster, { steps: await plan(options) });
+        for (const { change: { action, kind, name, details, warning }, outcome } of results) {
+          if (outcome !== "done") continue;
+          logger.info("applied a change from the cluster file", {
+            action,
+            kind,
+            name,
+            details: details.join(", "),
+          });
+          if (warning !== undefined) {
+            logger.warn("a change from the cluster file has a risk", { kind, name, warning });
           }
         }
+        mustBeDone(results);
         return;
       } catch (error) {
         if (!mayPass(error, config) || !await retries.next()) throw error;

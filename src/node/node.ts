@@ -237,9 +237,9 @@ export class Node {
     return this.#parts.schemas.open();
   }
 
-  /** Whether a user of the cluster has this password. */
-  hasPassword(user: string, password: string): Promise<boolean> {
-    return this.#parts.accounts.check(user, password);
+  /** Whether a user of the cluster has this password for a SCRAM mechanism. */
+  hasPassword(user: string, password: string, mechanism: string): Promise<boolean> {
+    return this.#parts.accounts.check(user, password, mechanism);
   }
 
   /**

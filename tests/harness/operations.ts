@@ -117,6 +117,13 @@ async function groups(ask: Operator): Promise<void> {
   );
   await ask.done("PATCH", `${group}/configs`, { configs: { "consumer.session.timeout.ms": 50_000 } });
   await ask.shows(`${group}/configs`, valueOf("consumer.session.timeout.ms"), "50000");
+  await ask.done("POST", `${group}/reset`, { to: "latest", topics: [{ topic: "ops-copy" }] });
+  await ask.done("DELETE", `${group}/topics/ops`);
+  await ask.shows(group, ({ partitions }) => partitions.map((one: Body) => one.topic), [
+    "ops-copy",
+    "ops-copy",
+  ]);
+  await ask.refused(404, "DELETE", `${group}/topics/ops`);
   await ask.done("DELETE", group);
   await ask.refused(404, "GET", group);
 }
@@ -260,5 +267,8 @@ export async function checkOperations(t: Deno.TestContext, rest: Rest): Promise<
     await t.step(step.name, () => step(ask));
   }
   await ask.done("DELETE", "/topics/ops");
-  assert.deepEqual(operations.map(({ name }) => name).filter((name) => !ask.used.has(name)), []);
+  assert.deepEqual(
+    operations.filter(({ name, route }) => route && !ask.used.has(name)).map(({ name }) => name),
+    [],
+  );
 }

@@ -10,7 +10,8 @@ import { compareTexts } from "../../core/collections/lists.ts";
 import { type Acl, aclKey } from "../../security/acl/acl.ts";
 import { AclOperation, nameOf, PatternType, PermissionType, WILDCARD } from "../../security/acl/names.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { operation, OperationError } from "../operation.ts";
+import { changeOperation, operation, userOf } from "../operation.ts";
+import { OperationError } from "../errors.ts";
 import {
   boolean,
   type Infer,
@@ -25,6 +26,11 @@ import {
 } from "../schema.ts";
 import { storedNames, withoutType, withType } from "./principal.ts";
 import { parseResource, resourceText, type ResourceWord, storedResources } from "./resource.ts";
+import { type Change } from "../change.ts";
+import { batch, planOf, type Step } from "../plan.ts";
+import { whyUnmatchable } from "./unmatchable.ts";
+import { type Cluster } from "../../client/cluster.ts";
+import { type AclFilter, matchesFilter } from "../../security/acl/filter.ts";
 
 /** Returns the command-line name of an ACL operation code, such as `describe-configs`. */
 export function operationText(code: number): string {
@@ -96,6 +102,56 @@ function sortedRules(acls: Iterable<Acl>): { acls: AclRule[] } {
   return { acls: [...acls].map(ruleOf).sort((a, b) => compareTexts(JSON.stringify(a), JSON.stringify(b))) };
 }
 
+/** The maximum number of ACLs per request. Kafka's controller accepts at most 10,000 records at once. */
+const PER_REQUEST = 5_000;
+
+/** Describes the creation or deletion of an ACL. `user` is the user who makes the change. */
+export function aclChange(action: "create" | "delete", acl: Acl, user: string | undefined): Change {
+  const { user: name, permission, operation, resource, host } = ruleOf(acl);
+  const takesRights = (permission === "deny") === (action === "create");
+  const isOwn = [WILDCARD, user].some((one) => one !== undefined && acl.principal === withType(one));
+  const unmatchable = action === "create" ? whyUnmatchable(acl) : null;
+  return {
+    action,
+    kind: "acl",
+    name,
+    details: [`${permission} ${operation} on ${resource}${host === WILDCARD ? "" : ` from ${host}`}`],
+    ...takesRights && { risk: "access" },
+    ...takesRights && isOwn && user !== undefined && { warning: "you may lose this permission" },
+    ...unmatchable !== null && { warning: `this ACL can never match: ${unmatchable}` },
+  };
+}
+
+/**
+ * The steps that create or delete exactly these ACLs. A step sends many of them in one request, because once a resource
+ * has its first ACL, users whose ACLs are still missing may lose access.
+ */
+export function aclSteps(
+  cluster: Cluster,
+  acls: readonly Acl[],
+  changeOf: (acl: Acl) => Change,
+): Step[] {
+  return [...Map.groupBy(acls, (_, index) => Math.floor(index / PER_REQUEST)).values()].flatMap((some) => {
+    const changes = some.map(changeOf);
+    return batch(
+      changes,
+      async () =>
+        changes[0]!.action === "create"
+          ? await client.addAcls(cluster, some)
+          : (await client.removeAcls(cluster, some)).map(({ error }) => error),
+    );
+  });
+}
+
+/** The filter that matches every ACL. */
+export const ANY_ACL: AclFilter = {
+  ...parseResource("any"),
+  principal: null,
+  host: null,
+  operation: AclOperation.ANY,
+  permissionType: PermissionType.ANY,
+};
+
 export const listAcls = operation({
   name: "listAcls",
   route: "GET /acls",
@@ -107,7 +163,6 @@ export const listAcls = operation({
   output: struct({ acls: list(aclRule) }),
   async run(cluster, { user, resources = [] }) {
     const principals = user === undefined ? [null] : storedNames(user);
-    const everything = { host: null, operation: AclOperation.ANY, permissionType: PermissionType.ANY };
     // Removes duplicates, because one ACL may match several of the resources.
     const found = new Map<string, Acl>();
     for (
@@ -117,7 +172,7 @@ export const listAcls = operation({
         ? PatternType.MATCH
         : resource.patternType;
       for (const principal of principals) {
-        const filter = { ...resource, patternType, principal, ...everything };
+        const filter = { ...ANY_ACL, ...resource, patternType, principal };
         for (const acl of await client.listAcls(cluster, filter)) found.set(aclKey(acl), acl);
       }
     }
@@ -125,7 +180,7 @@ export const listAcls = operation({
   },
 });
 
-export const addAcls = operation({
+export const addAcls = changeOperation({
   name: "addAcls",
   route: "POST /acls",
   tag: "Access",
@@ -138,7 +193,19 @@ export const addAcls = operation({
     deny: withDefault(boolean({ description: "Deny it, whatever other ACLs allow." }), false),
     host,
   },
-  run: async (cluster, rule) => await client.addAcls(cluster, aclsOf(rule)),
+  async plan(cluster, rule, caller) {
+    const acls = aclsOf(rule);
+    const existing = new Set(
+      (await client.listAcls(cluster, { ...ANY_ACL, principal: withType(rule.user) })).map(aclKey),
+    );
+    // An ACL that seems to exist is sent too, because this broker may not have heard of its removal yet.
+    return planOf(...aclSteps(cluster, acls, (acl) => {
+      const change = aclChange("create", acl, userOf(cluster, caller));
+      return existing.has(aclKey(acl))
+        ? { ...change, details: [...change.details, "exists already"] }
+        : change;
+    }));
+  },
 });
 
 /**
@@ -186,7 +253,7 @@ export function aclsOf({ user, operations, resources, deny, host = WILDCARD }: {
   });
 }
 
-export const removeAcls = operation({
+export const removeAcls = changeOperation({
   name: "removeAcls",
   route: "DELETE /acls",
   tag: "Access",
@@ -200,7 +267,7 @@ export const removeAcls = operation({
     permission: optional(oneOf(["allow", "deny"], { description: "By default both." })),
   },
   output: struct({ acls: list(aclRule, { description: "The removed ACLs." }) }),
-  async run(cluster, { user, operations, resources, host = null, permission }) {
+  async plan(cluster, { user, operations, resources, host = null, permission }, caller) {
     const permissionType = {
       allow: PermissionType.ALLOW,
       deny: PermissionType.DENY,
@@ -211,8 +278,32 @@ export const removeAcls = operation({
         operations.map((operation) => ({ ...resource, principal, host, operation, permissionType }))
       )
     );
-    const removed = await client.removeAcls(cluster, filters);
-    if (removed.length === 0) throw new OperationError("missing", "no ACL matches");
-    return sortedRules(removed);
+    const principals = await Promise.all(
+      storedNames(user).map((principal) => client.listAcls(cluster, { ...ANY_ACL, principal })),
+    );
+    const matching = principals.flat().filter((acl) => filters.some((filter) => matchesFilter(acl, filter)));
+    const changeOf = (acl: Acl) => aclChange("delete", acl, userOf(cluster, caller));
+    const removed = new Map<string, Acl>();
+    // The request has the filters, because this broker may not have heard of the newest ACLs yet.
+    const run = async () => {
+      const results = await client.removeAcls(cluster, filters);
+      for (const acl of results.flatMap((one) => one.removed)) removed.set(aclKey(acl), acl);
+      const error = results.find((one) => one.error !== null)?.error ?? null;
+      const kept = matching.filter((acl) => !removed.has(aclKey(acl)));
+      if (error !== null && kept.length === 0 && removed.size === 0) throw error;
+      return [
+        ...[...removed.values()].map((acl) => ({ change: changeOf(acl), error: null })),
+        ...kept.map((acl) => ({ change: changeOf(acl), error })),
+      ];
+    };
+    return {
+      steps: [{ changes: matching.map(changeOf), run }],
+      output(results) {
+        if (results.length === 0) throw new OperationError("missing", "no ACL matches");
+        return sortedRules(
+          new Map([...matching.map((acl) => [aclKey(acl), acl] as const), ...removed]).values(),
+        );
+      },
+    };
   },
 });

@@ -6,7 +6,7 @@ import { NetworkError } from "../../platform/network/network.ts";
 import { listConnections as listConnectionsApi } from "../../protocol/own/list_connections.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
 import { brokerId } from "../fields.ts";
-import { operation, OperationError } from "../operation.ts";
+import { operation } from "../operation.ts";
 import {
   type Infer,
   integer,
@@ -18,6 +18,7 @@ import {
   struct,
   withDefault,
 } from "../schema.ts";
+import { runningBrokers } from "../cluster/brokers.ts";
 
 const openConnection = named(
   "Connection",
@@ -68,16 +69,8 @@ export const listConnections = operation({
     }),
   }),
   async run(cluster, { broker, match = "", limit }) {
-    await cluster.refresh([]);
-    const running = [...cluster.brokers.keys()].sort((a, b) => a - b);
-    if (broker !== undefined && !running.includes(broker)) {
-      throw new OperationError(
-        "missing",
-        `broker ${broker} is not running; the running brokers are ${running.join(", ")}`,
-      );
-    }
     const results = await Promise.all(
-      (broker === undefined ? running : [broker]).map((id) => connectionsOf(cluster, id)),
+      (await runningBrokers(cluster, broker)).map((id) => connectionsOf(cluster, id)),
     );
     const text = match.toLowerCase();
     const matching = results.flatMap((one) => "reason" in one ? [] : one)

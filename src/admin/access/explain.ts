@@ -11,13 +11,13 @@ import type { Acl } from "../../security/acl/acl.ts";
 import { AclIndex, type IndexedAcl } from "../../security/acl/acl_index.ts";
 import { decidingAcl, EVERYBODY } from "../../security/acl/authorizer.ts";
 import { canonicalHost, matchesHost } from "../../security/acl/hosts.ts";
-import { AclOperation, PatternType, PermissionType, WILDCARD } from "../../security/acl/names.ts";
+import { PatternType, WILDCARD } from "../../security/acl/names.ts";
 import { ClusterRight, operationsOf } from "../../security/acl/rights.ts";
 import { operation } from "../operation.ts";
 import { boolean, type Infer, list, optional, string, struct } from "../schema.ts";
-import { aclResource, aclUser, operationText, ruleOf } from "./acls.ts";
+import { aclResource, aclUser, ANY_ACL, operationText, ruleOf } from "./acls.ts";
 import { withoutType, withType } from "./principal.ts";
-import { parseResource, resourceText } from "./resource.ts";
+import { resourceText } from "./resource.ts";
 
 const decision = struct({
   user: string(),
@@ -46,13 +46,7 @@ export const explainAccess = operation({
     if (user === undefined && resourceName === null) {
       throw new UsageError("missing user and resource; specify at least one of them");
     }
-    const everything = {
-      principal: null,
-      host: null,
-      operation: AclOperation.ANY,
-      permissionType: PermissionType.ANY,
-    };
-    const acls = await listAcls(cluster, { ...parseResource("any"), ...everything });
+    const acls = await listAcls(cluster, ANY_ACL);
     const principal = user === undefined ? null : withType(user);
     const resources = resourceName === null
       ? acls.filter((acl) => isFor(acl, principal!))

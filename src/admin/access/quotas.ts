@@ -4,8 +4,12 @@ import * as client from "../../client/admin/access/quotas.ts";
 import { parseSize } from "../../config/units.ts";
 import { UsageError } from "../../core/errors.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { operation, OperationError } from "../operation.ts";
+import { changeOperation, operation } from "../operation.ts";
+import { OperationError } from "../errors.ts";
 import { list, mapOf, nullable, number, optional, type ShapeOf, string, struct } from "../schema.ts";
+import { type Change } from "../change.ts";
+import { planOf, type Step, step } from "../plan.ts";
+import { type Cluster } from "../../client/cluster.ts";
 
 const part = (what: string) =>
   optional(string({ description: `${what}; \`*\` is the default for all others.`, maxLength: 1_000 }));
@@ -40,6 +44,36 @@ export function parseLimit(name: string, text: string): number {
   return value;
 }
 
+type Limits = Readonly<Record<string, number>>;
+
+/** The limits of exactly this entity; undefined if it has none. */
+async function limitsOf(cluster: Cluster, input: ShapeOf<typeof entity>): Promise<Limits | undefined> {
+  const parts = requiredParts(input);
+  return (await client.listQuotas(cluster, parts)).find((one) => one.entity.length === parts.length)?.limits;
+}
+
+/** The step that sets limits of an entity; a null value removes one. `now` has its current limits. */
+export function quotaStep(
+  cluster: Cluster,
+  { user, clientId, ip }: ShapeOf<typeof entity>,
+  { now, limits }: { readonly now: Limits | undefined; readonly limits: ReadonlyMap<string, number | null> },
+): Step {
+  const target = { user, clientId, ip };
+  const parts = requiredParts(target);
+  const isEmptied = [...Object.keys(now ?? {}), ...limits.keys()].every((name) => limits.get(name) === null);
+  const change: Change = {
+    action: isEmptied ? "delete" : now === undefined ? "create" : "change",
+    kind: "quota",
+    name: Object.entries(target).flatMap(([part, name]) => name === undefined ? [] : `${part}=${name}`)
+      .join(),
+    details: [...limits].map(([name, value]) =>
+      `${name}: ${now?.[name] === undefined ? "" : `${now[name]} -> `}${value ?? "none"}`
+    ),
+  };
+  const send = (validateOnly: boolean) => client.alterQuota(cluster, parts, limits, { validateOnly });
+  return step(change, () => send(false), () => send(true));
+}
+
 export const listQuotas = operation({
   name: "listQuotas",
   route: "GET /quotas",
@@ -67,7 +101,7 @@ export const listQuotas = operation({
   },
 });
 
-export const setQuota = operation({
+export const setQuota = changeOperation({
   name: "setQuota",
   route: "PATCH /quotas",
   changesAccess: true,
@@ -81,11 +115,13 @@ export const setQuota = operation({
       maxProperties: 20,
     }),
   },
-  run: (cluster, input) =>
-    client.alterQuota(cluster, requiredParts(input), new Map(Object.entries(input.limits))),
+  async plan(cluster, input) {
+    const limits = new Map(Object.entries(input.limits));
+    return planOf(quotaStep(cluster, input, { now: await limitsOf(cluster, input), limits }));
+  },
 });
 
-export const removeQuota = operation({
+export const removeQuota = changeOperation({
   name: "removeQuota",
   route: "DELETE /quotas",
   changesAccess: true,
@@ -96,13 +132,10 @@ export const removeQuota = operation({
     ...entity,
     names: optional(list(string(), { description: "The limits to remove; by default all." })),
   },
-  async run(cluster, { names = [], ...input }) {
-    const parts = requiredParts(input);
-    const found = (await client.listQuotas(cluster, parts)).find((one) => one.entity.length === parts.length);
-    const removed = Object.keys(found?.limits ?? {}).filter((name) =>
-      names.length === 0 || names.includes(name)
-    );
+  async plan(cluster, { names = [], ...input }) {
+    const now = await limitsOf(cluster, input);
+    const removed = Object.keys(now ?? {}).filter((name) => names.length === 0 || names.includes(name));
     if (removed.length === 0) throw new OperationError("missing", "there is no such quota");
-    await client.alterQuota(cluster, parts, new Map(removed.map((name) => [name, null])));
+    return planOf(quotaStep(cluster, input, { now, limits: new Map(removed.map((name) => [name, null])) }));
   },
 });

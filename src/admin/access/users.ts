@@ -3,9 +3,19 @@
 import * as client from "../../client/admin/access/users.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { DEFAULT_ITERATIONS, MAX_ITERATIONS, MIN_ITERATIONS } from "../../security/sasl/scram/scram_keys.ts";
-import { operation, OperationError } from "../operation.ts";
-import { integer, list, string, struct, withDefault } from "../schema.ts";
+import {
+  DEFAULT_ITERATIONS,
+  MAX_ITERATIONS,
+  MIN_ITERATIONS,
+  SCRAM_MECHANISMS,
+} from "../../security/sasl/scram/scram_keys.ts";
+import { changeOperation, operation, userOf } from "../operation.ts";
+import { OperationError } from "../errors.ts";
+import { integer, list, type ShapeOf, string, struct, withDefault } from "../schema.ts";
+import { type Change } from "../change.ts";
+import { planOf, type Step, step } from "../plan.ts";
+import { BrokerError } from "../../client/errors.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
 
 const user = string({
   description: "The name of a user.",
@@ -44,6 +54,35 @@ export async function expectUser(
   }
 }
 
+/** The step that sets a user's password for every mechanism. `details` are those of a user who exists. */
+export function passwordStep(
+  cluster: Cluster,
+  { user, password, iterations }: ShapeOf<typeof credentials>,
+  details?: readonly string[],
+): Step {
+  const change: Change = details === undefined
+    ? { action: "create", kind: "user", name: user, details: [] }
+    : { action: "change", kind: "user", name: user, details, risk: "access" };
+  return step(
+    change,
+    SCRAM_MECHANISMS.map((mechanism) => () =>
+      client.setCredential(cluster, user, { mechanism, password, iterations })
+    ),
+  );
+}
+
+/** The step that deletes a user's password for every mechanism. */
+export function userDeletionStep(
+  cluster: Cluster,
+  { name, mechanisms }: client.UserSummary,
+  more: Partial<Pick<Change, "details" | "warning">>,
+): Step {
+  return step(
+    { action: "delete", kind: "user", name, details: [], risk: "access", ...more },
+    mechanisms.map((one) => () => client.deleteCredential(cluster, name, one.name)),
+  );
+}
+
 export const listUsers = operation({
   name: "listUsers",
   route: "GET /users",
@@ -59,7 +98,7 @@ export const listUsers = operation({
   run: async (cluster) => ({ users: await client.listUsers(cluster) }),
 });
 
-export const createUser = operation({
+export const createUser = changeOperation({
   name: "createUser",
   route: "POST /users/{user}",
   changesAccess: true,
@@ -67,13 +106,13 @@ export const createUser = operation({
   summary: "Creates a user",
   needs: [ClusterRight.ALTER],
   input: credentials,
-  async run(cluster, { user, ...password }) {
-    await expectUser(cluster, user, "new");
-    await client.setPassword(cluster, user, password);
+  async plan(cluster, input) {
+    await expectUser(cluster, input.user, "new");
+    return planOf(passwordStep(cluster, input));
   },
 });
 
-export const setPassword = operation({
+export const setPassword = changeOperation({
   name: "setPassword",
   route: "PATCH /users/{user}",
   changesAccess: true,
@@ -81,13 +120,13 @@ export const setPassword = operation({
   summary: "Changes the password of a user",
   needs: [ClusterRight.ALTER],
   input: credentials,
-  async run(cluster, { user, ...password }) {
-    await expectUser(cluster, user, "existing");
-    await client.setPassword(cluster, user, password);
+  async plan(cluster, input) {
+    await expectUser(cluster, input.user, "existing");
+    return planOf(passwordStep(cluster, input, ["new password"]));
   },
 });
 
-export const deleteUser = operation({
+export const deleteUser = changeOperation({
   name: "deleteUser",
   route: "DELETE /users/{user}",
   changesAccess: true,
@@ -96,5 +135,18 @@ export const deleteUser = operation({
   description: "The user's ACLs and quotas stay.",
   needs: [ClusterRight.ALTER],
   input: { user },
-  run: (cluster, { user }) => client.deleteUser(cluster, user),
+  async plan(cluster, { user }, caller) {
+    const found = (await client.listUsers(cluster)).find(({ name }) => name === user);
+    if (found === undefined) {
+      throw new BrokerError(
+        `cannot delete user "${user}"`,
+        ErrorCode.RESOURCE_NOT_FOUND,
+        "there is no such user",
+      );
+    }
+    const isOwn = user === userOf(cluster, caller);
+    return planOf(
+      userDeletionStep(cluster, found, isOwn ? { warning: "you are logged in as this user" } : {}),
+    );
+  },
 });

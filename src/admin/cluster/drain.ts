@@ -1,57 +1,33 @@
-/** The operation that drains a broker. */
+/** The operations that move all replicas off a broker, and that allow replicas on it again. */
 
-import { type BalanceFacts, balanceFacts } from "../../client/admin/moves/balance_input.ts";
+import { balanceFacts } from "../../client/admin/moves/balance_input.ts";
 import { cordonBroker } from "../../client/admin/brokers.ts";
-import { alterReassignments } from "../../client/admin/moves/reassignments.ts";
 import { mustSucceed } from "../../client/errors.ts";
-import { type BalancePartition, type PartitionMove, planDrain } from "../../placement/balance_plan.ts";
+import { type BalanceInput, type BalancePartition, planDrain } from "../../placement/balance_plan.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
-import { brokerId, partitionIndex } from "../fields.ts";
-import { operation, OperationError } from "../operation.ts";
-import {
-  boolean,
-  type Infer,
-  integer,
-  list,
-  named,
-  nullable,
-  string,
-  struct,
-  withDefault,
-} from "../schema.ts";
-
-export const plannedMove = named(
-  "PlannedMove",
-  struct({
-    topic: string(),
-    partition: partitionIndex,
-    from: list(integer(), { description: "The brokers that have the partition now." }),
-    to: list(integer(), { description: "The new brokers, the preferred leader first." }),
-    sizeBytes: nullable(integer({ description: "The size of one replica; null when it is unknown." })),
-  }),
-);
-export type PlannedMove = Infer<typeof plannedMove>;
-
-export function moveOf({ topic, index, from, to, sizeBytes }: PartitionMove): PlannedMove {
-  return { topic, partition: index, from, to, sizeBytes: sizeBytes ?? null };
-}
+import { brokerId } from "../fields.ts";
+import { changeOperation } from "../operation.ts";
+import { OperationError } from "../errors.ts";
+import { boolean, list, struct, withDefault } from "../schema.ts";
+import { planOf, type Step, step } from "../plan.ts";
+import { checkBrokers, runningBrokers } from "./brokers.ts";
+import { moveOf, moveSteps, type PlannedMove, plannedMove, throttle } from "./moves.ts";
+import { type Cluster } from "../../client/cluster.ts";
 
 const nameOf = ({ topic, index }: Pick<BalancePartition, "topic" | "index">) => `${topic}-${index}`;
 
 /**
  * Plans the moves that take all replicas off the broker `node`, except for the partitions in `givenUp`.
  *
- * If no other broker can take one of the replicas, the result has an `obstacle` and no moves. With `fewerReplicas`,
- * such a replica is dropped instead, provided that its partition has another replica.
+ * Throws if no other broker can take one of the replicas. With `fewerReplicas`, such a replica is dropped instead,
+ * provided that its partition has another replica.
  */
-export function drainPlan(
-  facts: BalanceFacts,
+export function drainMoves(
+  facts: BalanceInput,
   node: number,
   { fewerReplicas, givenUp }: { readonly fewerReplicas: boolean; readonly givenUp?: ReadonlySet<string> },
-): {
-  readonly moves: PartitionMove[];
-  readonly obstacle: { readonly text: string; readonly isLastReplica: boolean } | null;
-} {
+): PlannedMove[] {
+  checkBrokers([node], facts.brokers.map(({ id }) => id));
   const partitions = facts.partitions.filter((one) => !givenUp?.has(nameOf(one))).map((one) => ({
     ...one,
     isFixed: false,
@@ -64,14 +40,34 @@ export function drainPlan(
     to: replicas.filter((id) => id !== node),
   }));
   const blocked = shrunk.filter(({ to }) => !fewerReplicas || to.length === 0);
-  if (blocked.length === 0) return { moves: [...planned, ...shrunk], obstacle: null };
+  if (blocked.length === 0) return [...planned, ...shrunk].map(moveOf);
   const others = blocked.length - 1;
   const more = others === 0 ? "" : ` and ${others} other partition${others === 1 ? "" : "s"}`;
-  const text = `no other broker can take the replica of ${nameOf(blocked[0]!)}${more} from broker ${node}`;
-  return { moves: [], obstacle: { text, isLastReplica: blocked.some(({ to }) => to.length === 0) } };
+  throw new OperationError(
+    "conflict",
+    `no other broker can take the replica of ${nameOf(blocked[0]!)}${more} from broker ${node}`,
+    blocked.some(({ to }) => to.length === 0)
+      ? "Add a broker first."
+      : "Add a broker first, or reduce the replication factor with --fewer-replicas.",
+  );
 }
 
-export const drainBroker = operation({
+/** The step that blocks new replicas on a broker, or allows them again (KIP-1066). */
+export function cordonStep(cluster: Cluster, broker: number, isCordoned: boolean): Step {
+  const action = `${isCordoned ? "block" : "allow"} new replicas`;
+  return step(
+    { action: "change", kind: "broker", name: String(broker), details: [action] },
+    async () =>
+      mustSucceed(`cannot ${action} on broker ${broker}`, await cordonBroker(cluster, broker, isCordoned)),
+  );
+}
+
+export const fewerReplicas = withDefault(
+  boolean({ description: "Drop a replica when no other broker can take it." }),
+  false,
+);
+
+export const drainBroker = changeOperation({
   name: "drainBroker",
   route: "POST /brokers/{broker}/drain",
   tag: "Cluster",
@@ -82,31 +78,30 @@ export const drainBroker = operation({
   needs: [ClusterRight.ALTER, ClusterRight.ALTER_CONFIGS, TopicRight.DESCRIBE],
   input: {
     broker: brokerId,
-    fewerReplicas: withDefault(
-      boolean({ description: "Drop a replica when no other broker can take it." }),
-      false,
-    ),
+    fewerReplicas,
+    throttle,
     dryRun: withDefault(boolean({ description: "Only show the moves." }), false),
   },
   output: struct({ moves: list(plannedMove) }),
   isDryRun: ({ dryRun }) => dryRun,
-  async run(cluster, { broker, fewerReplicas, dryRun }, caller) {
-    const facts = await balanceFacts(cluster);
-    if (!facts.brokers.some(({ id }) => id === broker)) {
-      throw new OperationError("missing", `there is no broker ${broker}`);
-    }
-    const plan = drainPlan(facts, broker, { fewerReplicas });
-    if (plan.obstacle !== null) {
-      throw new OperationError("conflict", `${plan.obstacle.text}; add a broker first`);
-    }
-    const moves = plan.moves.map(moveOf);
-    if (dryRun) return { moves };
-    mustSucceed(`cannot cordon broker ${broker}`, await cordonBroker(cluster, broker, true));
-    caller.noteChange();
-    const targets = moves.map(({ topic, partition, to }) => ({ topic, partition, replicas: to }));
-    for (const outcome of targets.length === 0 ? [] : await alterReassignments(cluster, targets)) {
-      mustSucceed(`cannot move ${outcome.name}`, outcome);
-    }
-    return { moves };
+  async plan(cluster, { broker, fewerReplicas, throttle }) {
+    const moves = drainMoves(await balanceFacts(cluster), broker, { fewerReplicas });
+    return {
+      steps: [cordonStep(cluster, broker, true), ...moveSteps(cluster, moves, throttle)],
+      facts: moves,
+      output: () => ({ moves }),
+    };
+  },
+});
+
+export const cancelDrain = changeOperation({
+  name: "cancelDrain",
+  tag: "Cluster",
+  summary: "Allows new replicas on a broker again, without moving any",
+  needs: [ClusterRight.ALTER_CONFIGS],
+  input: { broker: brokerId },
+  async plan(cluster, { broker }) {
+    checkBrokers([broker], await runningBrokers(cluster, undefined));
+    return planOf(cordonStep(cluster, broker, false));
   },
 });

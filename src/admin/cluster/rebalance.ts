@@ -1,18 +1,24 @@
 /** The operations that balance a cluster: preview the moves, and start them. */
 
-import { moveOf, type PlannedMove, plannedMove } from "./drain.ts";
+import {
+  moveOf,
+  moveSteps,
+  movesTo,
+  type PlannedMove,
+  plannedMove,
+  throttle,
+  type WantedMove,
+} from "./moves.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import { balanceFacts } from "../../client/admin/moves/balance_input.ts";
 import { balanceSteps } from "../../placement/balance_plan.ts";
-import { alterReassignments, checkReassignments } from "../../client/admin/moves/reassignments.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { BrokerError } from "../../client/errors.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
 import { partitionIndex, topicName } from "../fields.ts";
 import { problemBody, problemOf } from "../problem.ts";
 import { problemSchema } from "../problem_schema.ts";
-import { operation, OperationError } from "../operation.ts";
+import { changeOperation, operation } from "../operation.ts";
+import { OperationError } from "../errors.ts";
 import {
   boolean,
   type Infer,
@@ -36,7 +42,7 @@ const maxMoves = optional(
   }),
 );
 
-async function planned(cluster: Cluster, most: number | undefined): Promise<PlannedMove[]> {
+async function balancingMoves(cluster: Cluster, most: number | undefined): Promise<PlannedMove[]> {
   const options = most === undefined ? {} : { maxMoves: most };
   const steps = balanceSteps(await balanceFacts(cluster), options);
   const moves = await runSteps(steps, { loop: cluster.options, what: "planning a rebalance" });
@@ -53,7 +59,7 @@ export const assignmentPlan = operation({
   input: { maxMoves },
   output: struct({ moves: list(plannedMove) }),
   waitsFor: "controller",
-  run: async (cluster, { maxMoves }) => ({ moves: await planned(cluster, maxMoves) }),
+  run: async (cluster, { maxMoves }) => ({ moves: await balancingMoves(cluster, maxMoves) }),
 });
 
 const requestedMove = struct({
@@ -66,7 +72,7 @@ const requestedMove = struct({
   })),
 });
 
-export const rebalance = operation({
+export const rebalance = changeOperation({
   name: "rebalance",
   route: "POST /admin/rebalance",
   tag: "Cluster",
@@ -83,6 +89,7 @@ export const rebalance = operation({
         maxItems: MAX_MOVES,
       }),
     ),
+    throttle,
     dryRun: withDefault(boolean({ description: "Only show the moves." }), false),
   },
   isBodyOptional: true,
@@ -97,26 +104,27 @@ export const rebalance = operation({
   }),
   isDryRun: ({ dryRun }) => dryRun,
   hasStarted: ({ dryRun, moves }) => !dryRun && moves.length > 0,
-  async run(cluster, { moves: requested, maxMoves, dryRun }) {
+  reportsRefusals: true,
+  async plan(cluster, { moves: requested, maxMoves, throttle, dryRun }) {
     if (requested !== undefined) checkRequested(requested, maxMoves);
-    const wanted = requested ?? await planned(cluster, maxMoves);
-    const moves = wanted.map(({ topic, partition, to }) => ({ topic, partition, to }));
-    if (moves.length === 0) return { dryRun, moves };
-    const replicas = moves.map(({ topic, partition, to }) => ({ topic, partition, replicas: to }));
-    const refused = new Map(
-      (await (dryRun ? checkReassignments : alterReassignments)(cluster, replicas))
-        .filter((one) => one.errorCode !== ErrorCode.NONE)
-        .map((
-          one,
-        ) => [one.name, new BrokerError(`cannot move ${one.name}`, one.errorCode, one.errorMessage)]),
-    );
-    if (refused.size === moves.length) throw [...refused.values()][0]!;
+    const planned: readonly WantedMove[] = requested === undefined
+      ? await balancingMoves(cluster, maxMoves)
+      : await movesTo(cluster, requested.map(({ to, ...place }) => ({ ...place, replicas: to })));
+    const moves = planned.map(({ topic, partition, to }) => ({ topic, partition, to }));
     return {
-      dryRun,
-      moves: moves.map((one) => {
-        const error = refused.get(`${one.topic}-${one.partition}`);
-        return error === undefined ? one : { ...one, problem: problemBody(problemOf(error)) };
-      }),
+      steps: moveSteps(cluster, planned, throttle),
+      facts: planned,
+      ...moves.length > 0 && moves.length <= MAX_MOVES && { pinnedInput: { moves, throttle } },
+      output(results) {
+        const errors = results.slice(results.length - moves.length).map(({ error }) => error);
+        if (errors.length > 0 && !errors.includes(null)) throw errors[0];
+        return {
+          dryRun,
+          moves: moves.map((one, at) =>
+            errors[at] ? { ...one, problem: problemBody(problemOf(errors[at])) } : one
+          ),
+        };
+      },
     };
   },
 });

@@ -1,38 +1,50 @@
-/** The operation that describes the whole cluster: its brokers, its controllers and its health. */
+/** The operations that describe the whole cluster: its brokers, its controllers and its health. */
 
-import { type ClusterOverview, describeOverview } from "../../client/admin/overview.ts";
+import {
+  type ClusterOverview,
+  describeOverview,
+  type ReassignmentProgress,
+} from "../../client/admin/overview.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
 import { partitionIndex } from "../fields.ts";
-import { operation } from "../operation.ts";
-import { boolean, integer, list, named, nullable, number, oneOf, string, struct } from "../schema.ts";
+import { operation, type OutputOf } from "../operation.ts";
+import {
+  boolean,
+  type Infer,
+  integer,
+  list,
+  named,
+  nullable,
+  number,
+  oneOf,
+  string,
+  struct,
+} from "../schema.ts";
+import { quorumFields, quorumReplicaFields } from "./quorum.ts";
+import { describeCluster } from "../../client/admin/cluster.ts";
+import { topicConfigValues } from "../../client/admin/configs.ts";
+import { isUnderReplicated, listTopics } from "../../client/admin/topics.ts";
+import { BrokerError, NotServedError } from "../../client/errors.ts";
 
 const time = (description: string) =>
   nullable(integer({ description: `${description} In Unix milliseconds; null for never.` }));
 
-const quorumReplica = named(
-  "QuorumReplica",
-  struct({
-    id: integer(),
-    isVoter: boolean({ description: "False for an observer." }),
-    logEndOffset: integer(),
-    lag: integer({ description: "How many metadata records it is behind the leader." }),
-    lastFetchMs: time("When it last fetched."),
-    lastCaughtUpMs: time("When it last had everything."),
-    isRemoved: boolean({
-      description: "It was removed from the cluster, still runs, and waits to be admitted.",
-    }),
-    endpoint: nullable(struct({ name: string(), host: string(), port: integer() })),
-  }),
-);
+const quorumReplica = named("QuorumReplica", struct(quorumReplicaFields(time)));
+
+const brokerFields = {
+  id: integer(),
+  host: string(),
+  port: integer(),
+  rack: nullable(string()),
+  isFenced: boolean(),
+};
 
 const broker = named(
   "Broker",
   struct({
-    id: integer(),
-    host: string(),
-    port: integer(),
-    rack: nullable(string()),
+    ...brokerFields,
+    machine: string({ description: "The same for all brokers of one machine." }),
     state: oneOf(["alive", "fenced", "draining", "drained"]),
     leaders: integer({ description: "The number of partitions that it leads." }),
     replicas: integer({ description: "The number of its replicas." }),
@@ -41,7 +53,7 @@ const broker = named(
   }),
 );
 
-const reassignment = named(
+export const reassignment = named(
   "Reassignment",
   struct({
     topic: string(),
@@ -72,9 +84,7 @@ export const clusterStatus = operation({
   output: struct({
     clusterId: string(),
     quorum: nullable(struct({
-      leaderId: integer(),
-      leaderEpoch: integer(),
-      highWatermark: integer(),
+      ...quorumFields,
       replicas: list(quorumReplica),
     })),
     brokers: list(broker),
@@ -102,34 +112,68 @@ function statusOf({ clusterId, quorum, brokers, totals, reassignments }: Cluster
     clusterId,
     quorum: quorum === null ? null : {
       ...quorum,
-      replicas: quorum.replicas.map(({ directoryId: _, ...one }) => ({
+      replicas: quorum.replicas.map((one) => ({
         ...one,
         lastFetchMs: one.lastFetchMs < 0 ? null : one.lastFetchMs,
         lastCaughtUpMs: one.lastCaughtUpMs < 0 ? null : one.lastCaughtUpMs,
       })),
     },
-    brokers: brokers.map(({ isFenced: _fenced, machine: _machine, lostDirectories, ...one }) => ({
-      ...one,
-      lostDirectories: [...lostDirectories],
-    })),
+    brokers,
     totals,
-    reassignments: reassignments?.map((one) => ({
-      ...one,
-      replicas: [...one.replicas],
-      adding: [...one.adding],
-      removing: [...one.removing],
-      progress: progressOf(one.leaderBytes, one.movedBytes, one.adding.length),
-    })) ?? null,
+    reassignments: reassignments?.map(reassignmentOf) ?? null,
   };
 }
 
-/** Returns the fraction of a reassignment's data that has been copied, from 0 to 1; null if a size is unknown. */
-function progressOf(
-  leaderBytes: number | null,
-  movedBytes: number | null,
-  adding: number,
-): number | null {
-  if (leaderBytes === null || movedBytes === null) return null;
-  const wanted = leaderBytes * adding;
-  return wanted === 0 ? 1 : Math.min(1, movedBytes / wanted);
+/** Adds the fraction of a move's data that has been copied, from 0 to 1; null if a size is unknown. */
+export function reassignmentOf(move: ReassignmentProgress): Reassignment {
+  const { leaderBytes, movedBytes, adding } = move;
+  if (leaderBytes === null || movedBytes === null) return { ...move, progress: null };
+  const wanted = leaderBytes * adding.length;
+  return { ...move, progress: wanted === 0 ? 1 : Math.min(1, movedBytes / wanted) };
 }
+
+export type Reassignment = Infer<typeof reassignment>;
+export type ClusterStatus = OutputOf<typeof clusterStatus>;
+
+export const describeLayout = operation({
+  name: "describeLayout",
+  tag: "Cluster",
+  summary: "Lists the brokers, and the replicas of all partitions",
+  needs: [ClusterRight.DESCRIBE, TopicRight.DESCRIBE],
+  input: {},
+  output: struct({
+    brokers: list(struct(brokerFields)),
+    topics: list(struct({
+      name: string(),
+      minInsyncReplicas: integer({
+        description: "Read only for a topic with replicas out of sync; otherwise 1.",
+      }),
+      partitions: list(struct({
+        leaderId: integer(),
+        leaderEpoch: integer(),
+        replicas: list(integer()),
+        isr: list(integer()),
+      })),
+    })),
+  }),
+  async run(cluster) {
+    const topics = await listTopics(cluster);
+    const incomplete = topics.filter(({ partitions }) => partitions.some(isUnderReplicated));
+    const minIsr = await topicConfigValues(
+      cluster,
+      incomplete.map(({ name }) => name),
+      "min.insync.replicas",
+    );
+    const brokers = await describeCluster(cluster, { fenced: true }).then(
+      ({ brokers }) => brokers,
+      (error) => {
+        if (!(error instanceof NotServedError || error instanceof BrokerError)) throw error;
+        return [...cluster.brokers].map(([id, address]) => ({ id, ...address, rack: null, isFenced: false }));
+      },
+    );
+    return {
+      brokers,
+      topics: topics.map((one) => ({ ...one, minInsyncReplicas: Number(minIsr.get(one.name) ?? 1) })),
+    };
+  },
+});

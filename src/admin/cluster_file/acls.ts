@@ -7,21 +7,23 @@ import { UsageError } from "../../core/errors.ts";
 import { compareTexts } from "../../core/collections/lists.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { type Acl, aclKey, aclText } from "../../security/acl/acl.ts";
+import { ResourceType, WILDCARD } from "../../security/acl/names.ts";
 import {
-  AclOperation,
-  PatternType,
-  PermissionType,
-  ResourceType,
-  WILDCARD,
-} from "../../security/acl/names.ts";
-import { aclResource, aclsOf, aclUser, addAcls, parseOperation, ruleOf } from "../access/acls.ts";
+  aclChange,
+  aclResource,
+  aclsOf,
+  aclSteps,
+  aclUser,
+  addAcls,
+  ANY_ACL,
+  parseOperation,
+  ruleOf,
+} from "../access/acls.ts";
 import { withType } from "../access/principal.ts";
 import { parseResource } from "../access/resource.ts";
 import type { Field } from "./field.ts";
-import type { Change, Section, Step } from "./section.ts";
-
-/** The maximum number of ACLs per request. Kafka's controller accepts at most 10,000 records at once. */
-const PER_REQUEST = 5_000;
+import { isPruned, type Section } from "./section.ts";
+import { type Change } from "../change.ts";
 
 function readRule(rule: Field): Acl[] {
   const fields = rule.fields(["user", "principal", "operations", "resources", "deny", "host"]);
@@ -43,42 +45,14 @@ function readRule(rule: Field): Acl[] {
   return rule.parsed(() => aclsOf(input)).map((acl) => fields.principal ? { ...acl, principal: user } : acl);
 }
 
-async function allAcls(cluster: Cluster): Promise<Acl[]> {
-  return await client.listAcls(cluster, {
-    resourceType: ResourceType.ANY,
-    resourceName: null,
-    patternType: PatternType.ANY,
-    principal: null,
-    host: null,
-    operation: AclOperation.ANY,
-    permissionType: PermissionType.ANY,
-  });
-}
+const allAcls = (cluster: Cluster) => client.listAcls(cluster, ANY_ACL);
 
 /**
- * Groups ACL changes into steps. Each step sends many ACLs in one request. Sending ACLs one by one would be unsafe:
- * once a resource has its first ACL, users whose ACLs are still missing may lose access.
+ * The name by which an ACL is in a scope or not: that of its resource, because a team decides who may use its topics.
+ * ACLs on the cluster or on all topics belong to no scope.
  */
-function stepsOf(
-  action: Change["action"],
-  acls: readonly Acl[],
-  run: (acls: Acl[]) => Promise<unknown>,
-  ownPrincipals: readonly string[] = [],
-): Step[] {
-  return [...Map.groupBy(acls, (_, index) => Math.floor(index / PER_REQUEST)).values()].map((some) => ({
-    changes: some.map(ruleOf).map(({ user, permission, operation, resource, host, principal }) => ({
-      action,
-      kind: "acl",
-      name: user,
-      details: [
-        `${permission} ${operation} on ${resource}${host === WILDCARD ? "" : ` from ${host}`}`,
-        ...permission === "allow" && ownPrincipals.includes(principal)
-          ? ["warning: you may lose this permission"]
-          : [],
-      ],
-    })),
-    run: () => run(some),
-  }));
+function scopedName({ resourceType, resourceName }: Acl): string | null {
+  return resourceType === ResourceType.CLUSTER || resourceName === WILDCARD ? null : resourceName;
 }
 
 /**
@@ -100,15 +74,24 @@ function isExportable(acl: Acl): boolean {
 export const aclsSection: Section = {
   read(section) {
     const wanted = new Map(section.list().flatMap(readRule).map((acl) => [aclKey(acl), acl]));
-    return async ({ cluster, prune }) => {
+    return async (options) => {
+      const { cluster, prune } = options;
       if (wanted.size === 0 && !prune) return [];
       const existing = new Map((await section.requested(allAcls(cluster))).map((acl) => [aclKey(acl), acl]));
       const missing = [...wanted].flatMap(([key, acl]) => existing.has(key) ? [] : acl);
-      const others = [...existing].flatMap(([key, acl]) => prune && !wanted.has(key) ? acl : []);
-      const own = [WILDCARD, cluster.options.login?.who?.user ?? []].flat().map((name) => `User:${name}`);
+      const others = [...existing].flatMap(([key, acl]) =>
+        isPruned(options, scopedName(acl)) && !wanted.has(key) ? acl : []
+      );
+      const user = cluster.options.login?.who?.user;
+      const deletion = (acl: Acl): Change => {
+        const { warning, ...change } = aclChange("delete", acl, user ?? WILDCARD);
+        return warning === undefined
+          ? change
+          : { ...change, details: [...change.details, `warning: ${warning}`] };
+      };
       return [
-        ...stepsOf("create", missing, (acls) => client.addAcls(cluster, acls)),
-        ...stepsOf("delete", others, (acls) => client.removeAcls(cluster, acls), own),
+        ...aclSteps(cluster, missing, (acl) => aclChange("create", acl, user)),
+        ...aclSteps(cluster, others, deletion),
       ];
     };
   },

@@ -18,9 +18,10 @@ import { groupsSection } from "./groups.ts";
 import { quotasSection } from "./quotas.ts";
 import { schemasSection } from "./schemas.ts";
 import { Variables } from "./secrets.ts";
-import type { Planner, Step, Target } from "./section.ts";
+import type { Planner, Target } from "./section.ts";
 import { topicsSection } from "./topics.ts";
 import { usersSection } from "./users.ts";
+import type { Step } from "../plan.ts";
 
 /**
  * The sections in the order in which they are applied. ACLs and users are last, because they may lock out the user who
@@ -60,7 +61,8 @@ export function readClusterFile(
   const root = Field.parse(path, content instanceof Uint8Array ? savedText(path, content) : content);
   // An empty file is rejected, because it may be the result of a failed export.
   if (root.isBlank) throw root.invalid('the file is empty; expected a section such as "topics:"');
-  const fields = root.fields(SECTION_NAMES);
+  // As in files of Docker Compose and GitLab, these keys hold anchors for merge keys.
+  const fields = root.fields(SECTION_NAMES, { ignores: /^(x-|\.)/ });
   const sources = { env, readFile: (other: string) => disk.readFile(resolve(dirname(path), other)) };
   const planners = SECTION_NAMES.flatMap((name) =>
     fields[name] ? sections[name].read(fields[name], sources) : []

@@ -4,35 +4,25 @@
  */
 
 import {
-  alterConfigs,
-  type ConfigChange,
   type ConfigEntry,
   type ConfigResource,
+  describeConfigs,
   ResourceType,
 } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { mustSucceed } from "../../client/errors.ts";
 import { misspelling, plainValue } from "../../config/sources/human_values.ts";
 import { baseName } from "../../config/listeners/listener_prefix.ts";
 import { brokerTable, definitionIn, type Table } from "../../config/table.ts";
-import { configsOf, setConfigs } from "../configs.ts";
 import type { Field } from "./field.ts";
-import { Secret, type Sources, type Variables } from "./secrets.ts";
-import { type PlanOptions, type Section, type Step, step } from "./section.ts";
-
-/** A change of a config with its description for the plan. */
-export interface PlannedConfig extends ConfigChange {
-  readonly detail: string;
-}
+import { overwritesSecret, Secret, type Sources, type Variables } from "./secrets.ts";
+import { isPruned, type PlanOptions, type Section } from "./section.ts";
+import { mustBeAccepted, type Step } from "../plan.ts";
+import { configStep, ownSource, type WantedConfig } from "../configs/step.ts";
+import { isSameValue } from "../configs/values.ts";
 
 /** Matches the replication throttle configs, which the tools set and remove during a partition reassignment. */
 const THROTTLE = /^(leader|follower)\.replication\.throttled\./;
 const ALL_BROKERS: ConfigResource = { type: ResourceType.BROKER, name: "" };
-const SOURCES: Readonly<Record<number, ConfigEntry["source"]>> = {
-  [ResourceType.TOPIC]: "topic",
-  [ResourceType.GROUP]: "group",
-  [ResourceType.BROKER]: "cluster",
-};
 /** The controller sets this config as the default for all brokers, and does not allow its removal (KIP-966). */
 const ALWAYS_SET = "min.insync.replicas";
 
@@ -41,21 +31,8 @@ const ALWAYS_SET = "min.insync.replicas";
  * default values.
  */
 export async function ownConfigs(cluster: Cluster, resource: ConfigResource): Promise<ConfigEntry[]> {
-  const source = SOURCES[resource.type];
-  return (await configsOf(cluster, resource)).filter((one) => one.source === source);
-}
-
-/** Throws `BrokerError` when the brokers would refuse the changes. */
-export async function validateConfigs(
-  cluster: Cluster,
-  resource: ConfigResource,
-  changes: readonly ConfigChange[],
-): Promise<void> {
-  mustSucceed("cannot set configs", await alterConfigs(cluster, resource, changes, { validateOnly: true }));
-}
-
-export function configsByName(changes: readonly ConfigChange[]): Record<string, string | null> {
-  return Object.fromEntries(changes.map(({ name, value }) => [name, value]));
+  const source = ownSource(resource);
+  return (await describeConfigs(cluster, resource)).filter((one) => one.source === source);
 }
 
 /** Formats configs for an export: numbers and booleans have no quotes, and a variable replaces each secret. */
@@ -92,7 +69,7 @@ export class WantedConfigs {
   }
 
   /** Computes the changes for a resource. `own` lists the configs that are currently set on the resource itself. */
-  changesOf(own: readonly ConfigEntry[], options: PlanOptions): PlannedConfig[] {
+  changesOf(own: readonly ConfigEntry[], options: PlanOptions): WantedConfig[] {
     const names = new Set(this.#values.keys());
     for (const { name, source } of options.prune ? own : []) {
       if (!THROTTLE.test(name) && !(source === "cluster" && name === ALWAYS_SET)) names.add(name);
@@ -102,51 +79,44 @@ export class WantedConfigs {
     );
   }
 
-  #changeOf(name: string, now: ConfigEntry | undefined, options: PlanOptions): PlannedConfig | null {
+  #changeOf(name: string, now: ConfigEntry | undefined, options: PlanOptions): WantedConfig | null {
     const { field, value = null } = this.#values.get(name) ?? {};
-    const before = now === undefined ? "default" : now.value ?? "secret";
-    if (value === null) {
-      return now === undefined ? null : { name, value, detail: `${name}: ${before} -> default` };
-    }
+    if (value === null) return now === undefined ? null : { name, value };
     if (value instanceof Secret) {
+      value.warn(options);
       const stays = now !== undefined &&
-        (now.value === null ? !value.overwrites(options) : now.value === value.need());
-      return stays ? null : { name, value: value.need(), detail: `${name}: new secret` };
+        (now.value === null
+          ? !value.overwrites(options)
+          : isSameValue(this.#table, name, [now.value, value.need()]));
+      return stays ? null : { name, value: value.need(), isSecret: true };
     }
+    // Brokers hide the value of a config whose type they do not know.
+    if (now?.value === null && !overwritesSecret(field!, options)) return null;
     // An unchanged value is not validated. An older broker may hold a value that the current config definitions would
     // reject.
-    if (value === now?.value) return null;
+    if (typeof now?.value === "string" && isSameValue(this.#table, name, [now.value, value])) return null;
     const definition = definitionIn(this.#table, baseName(name));
-    const plain = definition === undefined ? value : field!.parsed(() => plainValue(name, definition, value));
-    if (plain === now?.value) return null;
-    return {
-      name,
-      value: plain,
-      detail: now === undefined ? `${name}: ${plain}` : `${name}: ${before} -> ${plain}`,
-    };
+    if (definition !== undefined) field!.parsed(() => plainValue(name, definition, value));
+    return { name, value };
   }
 }
 
-/** Plans the step that sets the wanted configs on a group or on all brokers. The brokers validate the changes first. */
+/**
+ * Plans the step that gives a resource the wanted configs. The brokers validate the changes first. With a scope, other
+ * configs are reset only on the resources in it.
+ */
 export async function planConfigs(
   wanted: WantedConfigs,
   resource: ConfigResource,
   options: PlanOptions,
 ): Promise<Step[]> {
-  const { cluster } = options;
-  const changes = wanted.changesOf(await ownConfigs(cluster, resource), options);
-  if (changes.length === 0) return [];
-  await validateConfigs(cluster, resource, changes);
-  const subject = resource.type === ResourceType.GROUP
-    ? { kind: "group", name: resource.name } as const
-    : { kind: "config", name: "all brokers" } as const;
-  const details = changes.map(({ detail }) => detail);
-  return [
-    step(
-      { action: "change", ...subject, details },
-      () => setConfigs(cluster, resource, configsByName(changes)),
-    ),
-  ];
+  const { cluster, force } = options;
+  const prune = isPruned(options, resource.name === "" ? null : resource.name);
+  const configs = wanted.changesOf(await ownConfigs(cluster, resource), { ...options, prune });
+  if (configs.length === 0) return [];
+  const steps = [await configStep(cluster, { resource, configs }, { force, hidesInherited: true })];
+  await mustBeAccepted(cluster, steps);
+  return steps;
 }
 
 export const configsSection: Section = {

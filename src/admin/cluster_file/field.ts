@@ -15,7 +15,7 @@ import {
 } from "yaml";
 import { nearest } from "../../config/suggest.ts";
 import { UsageError } from "../../core/errors.ts";
-import { OperationError } from "../operation.ts";
+import { OperationError } from "../errors.ts";
 import { InvalidValue, type Schema } from "../schema.ts";
 
 interface Source {
@@ -24,10 +24,13 @@ interface Source {
   readonly aliases: ReadonlyMap<Alias, Node | undefined>;
   /** Converts offsets to line numbers. Null if the content was given as an object instead of text. */
   readonly lines: LineCounter | null;
+  /** Counts the merged maps, because lists of merges can double them at each level. */
+  readonly merged: { count: number };
 }
 
 /** The maximum nesting depth of YAML merge keys (`<<`). */
 const MAX_MERGES = 16;
+const MAX_MERGED = 200_000;
 /** The names of the error classes for a request that the cluster or its schema registry has rejected. */
 const REFUSALS = ["BrokerError", "OperationError", "RegistryError", "CommandError"];
 
@@ -60,7 +63,12 @@ export class Field {
     const text = typeof content === "string" ? content.replace(/\r\n?/g, "\n") : JSON.stringify(content);
     // Disables the parser's check for duplicate keys. That check is slow, because it compares each key with all others.
     const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false });
-    const source = { name, aliases: aliasesOf(document), lines: typeof content === "string" ? lines : null };
+    const source = {
+      name,
+      aliases: aliasesOf(document),
+      lines: typeof content === "string" ? lines : null,
+      merged: { count: 0 },
+    };
     const [problem] = [...document.errors, ...document.warnings];
     if (problem === undefined) return new Field(source, document.contents, "", 0);
     // Keeps only the start of the parser's message. The rest quotes text from the file, which may contain a password.
@@ -150,6 +158,9 @@ export class Field {
 
   /** Returns the entries of a YAML map by key, including the entries merged in with `<<`. */
   entries(merges = 0): Map<string, Field> {
+    if (merges > 0 && ++this.#source.merged.count > MAX_MERGED) {
+      throw this.invalid(`the file merges more than ${MAX_MERGED} maps`);
+    }
     const found = new Map<string, Field>();
     if (this.isNull) return found;
     if (!isMap(this.#node)) throw this.invalid("expected a map of names and values");
@@ -171,14 +182,19 @@ export class Field {
       throw merged.invalid(`more than ${MAX_MERGES} maps are merged into each other`);
     }
     found.delete("<<");
-    return new Map([...merged.entries(merges + 1), ...found]);
+    // Of several merged maps, the first one that has a key gives its value.
+    const maps = isSeq(merged.#node) ? merged.list().toReversed() : [merged];
+    return new Map([...maps.flatMap((one) => [...one.entries(merges + 1)]), ...found]);
   }
 
-  /** Returns the entries of a YAML map. Throws if the map has a key that is not in `keys`. */
-  fields<const Key extends string>(keys: readonly Key[]): Partial<Record<Key, Field>> {
+  /** Returns the entries of a YAML map. Throws if the map has a key that is not in `keys`, unless `ignores` matches it. */
+  fields<const Key extends string>(
+    keys: readonly Key[],
+    { ignores }: { readonly ignores?: RegExp } = {},
+  ): Partial<Record<Key, Field>> {
     const entries = this.entries();
     for (const [name, field] of entries) {
-      if (keys.includes(name as Key)) continue;
+      if (keys.includes(name as Key) || ignores?.test(name)) continue;
       const near = nearest(name, keys);
       throw field.invalid(
         `unknown key; ${near === null ? `expected ${keys.join(", ")}` : `did you mean ${near}?`}`,

@@ -4,7 +4,7 @@ import { groupsWithConfigs, ResourceType } from "../../client/admin/configs.ts";
 import { groupTable } from "../../config/table.ts";
 import { groupId } from "../fields.ts";
 import { exportedConfigs, ownConfigs, planConfigs, WantedConfigs } from "./configs.ts";
-import { forEach, type Section, type Target } from "./section.ts";
+import { forEach, isPruned, type Section, type Target } from "./section.ts";
 
 const resourceOf = (name: string) => ({ type: ResourceType.GROUP, name });
 
@@ -22,7 +22,8 @@ export const groupsSection: Section = {
     }));
     const unnamed = { field: section, configs: new WantedConfigs(undefined, groupTable, sources) };
     return async (options) => {
-      const others = options.prune ? await section.requested(configuredGroups(options)) : [];
+      const others = (options.prune ? await section.requested(configuredGroups(options)) : [])
+        .filter((name) => isPruned(options, name));
       const steps = await forEach(new Set([...wanted.keys(), ...others]), (name) => {
         const { field, configs } = wanted.get(name) ?? unnamed;
         return field.requested(planConfigs(configs, resourceOf(name), options));

@@ -1,11 +1,11 @@
 /** The section `quotas` of a cluster file: a list with the fields of the operation `setQuota`. */
 
-import { alterQuota } from "../../client/admin/access/quotas.ts";
 import { compareTexts } from "../../core/collections/lists.ts";
 import { limitProblem } from "../../security/quota/entities.ts";
-import { listQuotas, parseLimit, requiredParts, setQuota } from "../access/quotas.ts";
+import { listQuotas, parseLimit, quotaStep, requiredParts, setQuota } from "../access/quotas.ts";
 import type { Field } from "./field.ts";
-import { type Section, type Step, step } from "./section.ts";
+import { isPruned, type Section } from "./section.ts";
+import { mustBeAccepted, type Step } from "../plan.ts";
 
 const PARTS = ["user", "clientId", "ip"] as const;
 
@@ -58,21 +58,21 @@ export const quotasSection: Section = {
       if (wanted.has(key)) throw quota.field.invalid("duplicate quota; put all its limits in one entry");
       wanted.set(key, quota);
     }
-    return async ({ cluster, prune }) => {
+    return async (options) => {
+      const { cluster } = options;
       const existing = await section.requested(allQuotas(cluster));
       const steps: Step[] = [];
       for (const [key, { entity }] of new Map([...wanted, ...existing])) {
         const [now, quota] = [existing.get(key)?.limits, wanted.get(key)];
-        const limits = differences(now ?? {}, quota?.limits ?? {}, prune);
-        if (limits.size === 0) continue;
-        const parts = requiredParts(entity);
-        await (quota?.field ?? section).requested(alterQuota(cluster, parts, limits, { validateOnly: true }));
-        const details = [...limits].map(([name, value]) =>
-          `${name}: ${now?.[name] === undefined ? "" : `${now[name]} -> `}${value ?? "none"}`
+        const owner = entity.user ?? entity.clientId ?? "*";
+        const limits = differences(
+          now ?? {},
+          quota?.limits ?? {},
+          isPruned(options, owner === "*" ? null : owner),
         );
-        const action = now === undefined ? "create" : quota === undefined ? "delete" : "change";
-        const name = Object.entries(entity).map((part) => part.join("=")).join();
-        steps.push(step({ action, kind: "quota", name, details }, () => alterQuota(cluster, parts, limits)));
+        if (limits.size === 0) continue;
+        steps.push(quotaStep(cluster, entity, { now, limits }));
+        await (quota?.field ?? section).requested(mustBeAccepted(cluster, steps.slice(-1)));
       }
       return steps;
     };

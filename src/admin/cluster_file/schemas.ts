@@ -18,7 +18,9 @@ import { integer, oneOf } from "../schema.ts";
 import type { Field } from "./field.ts";
 import { type NewVersion, type SchemaStore, trialRegistry } from "./schema_store.ts";
 import { fileText, type Sources } from "./secrets.ts";
-import { type Change, forEach, type Section, type Step, step, type Target } from "./section.ts";
+import { forEach, isPruned, type Section, type Target } from "./section.ts";
+import { type Change } from "../change.ts";
+import { type Step, step } from "../plan.ts";
 
 /** The name that means the whole registry in a cluster file. */
 const ALL = "*";
@@ -172,7 +174,10 @@ class SchemaPlan {
         for (const one of state.referrers(subject, version)) await remove(one.subject);
       }
       await store.remove(subject);
-      this.#add({ action: "delete", name: subject, details: [] }, (store) => store.remove(subject));
+      this.#add(
+        { action: "delete", name: subject, details: [], risk: "data" },
+        (store) => store.remove(subject),
+      );
     };
     for (const subject of subjects) await remove(subject);
   }
@@ -207,7 +212,8 @@ export const schemasSection: Section = {
       const subject = subjectText(parseSubject(name));
       return [subject, readSubject(subject, field, sources)];
     }));
-    return async ({ schemas, prune }) => {
+    return async (options) => {
+      const { schemas, prune } = options;
       if (wanted.size === 0 && !prune) return [];
       const store = await section.requested(schemas());
       const named = [...wanted.keys()].filter((name) => name !== ALL);
@@ -215,7 +221,9 @@ export const schemasSection: Section = {
       const plan = new SchemaPlan(store, trialRegistry(store.parser, versions, configs), wanted);
       for (const [name, { level }] of wanted) if (level !== undefined) await plan.setLevel(name, level);
       for (const subject of named) await plan.register(subject);
-      const others = versions.map(({ subject }) => subject).filter((one) => prune && !wanted.has(one));
+      const others = versions.map(({ subject }) => subject).filter((one) =>
+        isPruned(options, one) && !wanted.has(one)
+      );
       await section.requested(plan.remove(new Set(others)));
       return plan.steps;
     };

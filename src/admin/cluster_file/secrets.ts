@@ -22,6 +22,9 @@ export function fileText(field: Field, sources: Sources): string {
   }
 }
 
+/** The placeholders of shells and template engines, but `${NAME}` alone, which is refused. */
+const LIKE_VARIABLE = /^(\$(env:)?[a-z_]\w*|\$\(.+\)|%\w+%|\{\{.+\}\}|env:\w+)$|\$\{.+\}|\$[a-z]+_\w+/i;
+
 export class Secret {
   readonly #field: Field;
   /**
@@ -59,19 +62,36 @@ export class Secret {
     throw this.#field.invalid(`the environment variable ${this.#variable} is not set`);
   }
 
-  /**
-   * Decides whether to overwrite a stored secret that cannot be compared with the secret in the file. With
-   * `resetSecrets`, returns true. Without `resetSecrets`, returns false and tells the user that the secret stays
-   * unchanged.
-   */
-  overwrites({ resetSecrets, note }: PlanOptions): boolean {
-    if (resetSecrets) return true;
-    const reason = this.value === null
-      ? `${this.#variable} is not set`
-      : 'it cannot be read for comparison; run "sluice apply --reset-secrets" to overwrite it';
-    note(`${this.#field.place}: the existing secret is not changed, because ${reason}`);
-    return false;
+  /** Tells the user if the secret is text that looks like a variable, because a cluster file expands none. */
+  warn({ note }: Pick<PlanOptions, "note">): void {
+    if (this.#field.isMap || !LIKE_VARIABLE.test(this.value!)) return;
+    note(
+      `warning: ${this.#field.place}: the text looks like a variable, but is itself the secret; ` +
+        "write { env: NAME } to use an environment variable",
+    );
   }
+
+  /** Like {@link overwritesSecret}, for this secret. */
+  overwrites(options: PlanOptions): boolean {
+    return overwritesSecret(
+      this.#field,
+      options,
+      this.value === null ? `${this.#variable} is not set` : undefined,
+    );
+  }
+}
+
+/**
+ * Decides whether to overwrite a stored secret that cannot be compared with the one in the file. With `resetSecrets`,
+ * returns true. Otherwise returns false, and tells the user that the secret stays unchanged.
+ */
+export function overwritesSecret(
+  field: Field,
+  { resetSecrets, note }: PlanOptions,
+  reason = 'it cannot be read for comparison; run "sluice apply --reset-secrets" to overwrite it',
+): boolean {
+  if (!resetSecrets) note(`${field.place}: the existing secret is not changed, because ${reason}`);
+  return resetSecrets;
 }
 
 /** Chooses names for the environment variables that replace secrets in an export. */

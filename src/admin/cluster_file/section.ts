@@ -7,20 +7,7 @@ import type { Cluster } from "../../client/cluster.ts";
 import type { Field } from "./field.ts";
 import type { SchemaStore } from "./schema_store.ts";
 import type { Sources, Variables } from "./secrets.ts";
-
-/** One difference between a file and a cluster. It never contains a secret. */
-export interface Change {
-  readonly action: "create" | "change" | "delete";
-  readonly kind: "config" | "topic" | "group" | "user" | "acl" | "quota" | "schema";
-  readonly name: string;
-  readonly details: readonly string[];
-}
-
-/** One step of a plan: a group of changes that are applied together. */
-export interface Step {
-  readonly changes: readonly Change[];
-  run(): Promise<unknown>;
-}
+import { type Step } from "../plan.ts";
 
 /** The cluster that a file is applied to, or exported from. */
 export interface Target {
@@ -34,6 +21,10 @@ export interface Target {
 export interface PlanOptions extends Target {
   /** Whether to delete resources that exist in the cluster but are missing from their section of the file. */
   readonly prune: boolean;
+  /** Whether `prune` may delete the resource with this name. Null means all, also those without a name. */
+  readonly scope: ((name: string) => boolean) | null;
+  /** Whether to allow changes that destroy the cluster's own state. */
+  readonly force: boolean;
   /** Whether to overwrite stored secrets that cannot be compared with those in the file. */
   readonly resetSecrets: boolean;
   /** Checks whether `password` is the current password of an existing user. Returns null if that cannot be checked. */
@@ -50,9 +41,9 @@ export interface Section {
   export(target: Target, variables: Variables): Promise<ReadonlyMap<string, unknown> | readonly unknown[]>;
 }
 
-/** Creates a plan step that applies a single change. */
-export function step(change: Change, run: Step["run"]): Step {
-  return { changes: [change], run };
+/** Whether a resource that the file does not list is deleted. `name` is null for one of the whole cluster. */
+export function isPruned({ prune, scope }: PlanOptions, name: string | null): boolean {
+  return prune && (scope === null || (name !== null && scope(name)));
 }
 
 /** The maximum number of requests in flight. */

@@ -1,16 +1,18 @@
 /** The section `topics` of a cluster file. */
 
 import { ResourceType } from "../../client/admin/configs.ts";
-import { growTopic, listTopics } from "../../client/admin/topics.ts";
+import { listTopics } from "../../client/admin/topics.ts";
 import type { TopicMetadata } from "../../client/cluster.ts";
-import { mustSucceed } from "../../client/errors.ts";
 import { topicTable } from "../../config/table.ts";
 import { topicName } from "../fields.ts";
-import { alterTopic, createTopic, deleteTopic } from "../topics/change.ts";
-import { configsByName, exportedConfigs, ownConfigs, validateConfigs, WantedConfigs } from "./configs.ts";
+import { createTopic, growStep, planCreation } from "../topics/change.ts";
+import { exportedConfigs, ownConfigs, planConfigs, WantedConfigs } from "./configs.ts";
 import type { Field } from "./field.ts";
 import type { Sources } from "./secrets.ts";
-import { forEach, type PlanOptions, type Section, type Step, step } from "./section.ts";
+import { forEach, isPruned, type PlanOptions, type Section } from "./section.ts";
+import { mustBeAccepted, type Step } from "../plan.ts";
+import { deleteTopic } from "../topics/delete.ts";
+import { holdsOwnState } from "../topics/own_state.ts";
 
 type WantedTopic = ReturnType<typeof readTopic>;
 
@@ -28,7 +30,7 @@ function readTopic(name: string, field: Field, sources: Sources) {
 
 /** Returns false for the internal topics that brokers and schema registries manage themselves. */
 function isUsersTopic({ name, isInternal }: TopicMetadata): boolean {
-  return !isInternal && !name.startsWith("__") && name !== "_schemas";
+  return !isInternal && !name.startsWith("__") && !holdsOwnState(name);
 }
 
 /**
@@ -39,21 +41,12 @@ function replicationFactorOf({ partitions }: TopicMetadata): number {
   return partitions.reduce((least, { replicas }) => Math.min(least, replicas.length), Infinity);
 }
 
-async function planCreation(wanted: WantedTopic, options: PlanOptions): Promise<Step[]> {
+async function planNew(wanted: WantedTopic, options: PlanOptions): Promise<Step[]> {
   const { name, partitions, replicationFactor } = wanted;
-  const changes = wanted.configs.changesOf([], options);
-  const configs = Object.fromEntries(changes.map(({ name, value }) => [name, value!]));
-  const input = { topic: name, partitions, replicationFactor, configs };
-  await createTopic.run(options.cluster, { ...input, validateOnly: true });
-  const details = [
-    ...Object.entries({ partitions, replicationFactor }).flatMap(([key, count]) =>
-      count ? `${key}: ${count}` : []
-    ),
-    ...changes.map(({ detail }) => detail),
-  ];
-  return [
-    step({ action: "create", kind: "topic", name, details }, () => createTopic.run(options.cluster, input)),
-  ];
+  const configs = wanted.configs.changesOf([], options);
+  const { steps } = await planCreation(options.cluster, [name], { partitions, replicationFactor, configs });
+  await mustBeAccepted(options.cluster, steps);
+  return steps.map((one) => ({ ...one, isIndependent: false }));
 }
 
 function refuseImpossible({ partitions, replicationFactor, fields }: WantedTopic, now: TopicMetadata): void {
@@ -71,20 +64,13 @@ function refuseImpossible({ partitions, replicationFactor, fields }: WantedTopic
 }
 
 async function planChange(wanted: WantedTopic, now: TopicMetadata, options: PlanOptions): Promise<Step[]> {
-  const { cluster } = options;
-  const { name } = wanted;
-  const resource = { type: ResourceType.TOPIC, name };
-  const changes = wanted.configs.changesOf(await ownConfigs(cluster, resource), options);
-  const details = changes.map(({ detail }) => detail);
-  if (changes.length > 0) await validateConfigs(cluster, resource, changes);
-  const partitions = wanted.partitions === now.partitions.length ? undefined : wanted.partitions;
-  if (partitions !== undefined) {
-    mustSucceed("cannot add partitions", await growTopic(cluster, name, partitions, { validateOnly: true }));
-    details.unshift(`partitions: ${now.partitions.length} -> ${partitions}`);
-  }
-  if (details.length === 0) return [];
-  const input = { topic: name, partitions, configs: configsByName(changes) };
-  return [step({ action: "change", kind: "topic", name, details }, () => alterTopic.run(cluster, input))];
+  const { cluster, force } = options;
+  const { name, partitions: count } = wanted;
+  const steps = await planConfigs(wanted.configs, { type: ResourceType.TOPIC, name }, options);
+  if (count === undefined || count === now.partitions.length) return steps;
+  const growth = await growStep(cluster, { topic: name, count, force });
+  await mustBeAccepted(cluster, [growth]);
+  return [...steps, growth];
 }
 
 /** Throws if two topic names differ only in `.` versus `_`, because the brokers reject such names. */
@@ -100,24 +86,18 @@ export const topicsSection: Section = {
     const topics = [...entries].map(([name, field]) => readTopic(name, field, sources));
     refuseCollisions(topics);
     return async (options) => {
-      const { cluster, prune } = options;
+      const { cluster } = options;
       const existing = new Map((await listTopics(cluster)).map((one) => [one.name, one]));
       const steps = await forEach(topics, async (wanted) => {
         const now = existing.get(wanted.name);
-        if (now === undefined) return await wanted.field.requested(planCreation(wanted, options));
+        if (now === undefined) return await wanted.field.requested(planNew(wanted, options));
         refuseImpossible(wanted, now);
         return await wanted.field.requested(planChange(wanted, now, options));
       });
-      const others = [...existing.values()].filter((one) =>
-        prune && isUsersTopic(one) && !entries.has(one.name)
-      );
-      const deletions = others.map(({ name }) =>
-        step(
-          { action: "delete", kind: "topic", name, details: ["with all its records"] },
-          () => deleteTopic.run(cluster, { topic: name }),
-        )
-      );
-      return [...steps.flat(), ...deletions];
+      const others = [...existing.values()]
+        .filter((one) => isPruned(options, one.name) && isUsersTopic(one) && !entries.has(one.name));
+      const deletions = await forEach(others, ({ name }) => deleteTopic.plan(cluster, { topic: name }));
+      return [...steps.flat(), ...deletions.flatMap((one) => one.steps)];
     };
   },
   async export({ cluster }, variables) {

@@ -1,16 +1,17 @@
 /** The section `users` of a cluster file: users who log in with a password (SCRAM). */
 
-import { listUsers, setPassword, type UserSummary } from "../../client/admin/access/users.ts";
+import { listUsers, type UserSummary } from "../../client/admin/access/users.ts";
 import { describeConfigs, ResourceType } from "../../client/admin/configs.ts";
 import { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { passwordLogin } from "../../security/sasl/login_choice.ts";
-import { DEFAULT_ITERATIONS } from "../../security/sasl/scram/scram_keys.ts";
-import { createUser, deleteUser } from "../access/users.ts";
+import { DEFAULT_ITERATIONS, SCRAM_MECHANISMS } from "../../security/sasl/scram/scram_keys.ts";
+import { createUser, passwordStep, userDeletionStep } from "../access/users.ts";
 import type { Field } from "./field.ts";
 import { Secret, type Sources } from "./secrets.ts";
-import { forEach, type PlanOptions, type Section, type Step, step } from "./section.ts";
+import { forEach, isPruned, type PlanOptions, type Section } from "./section.ts";
+import type { Step } from "../plan.ts";
 
 /**
  * Creates a function that checks a user's password by logging in with it. This requires a listener that supports SCRAM.
@@ -48,12 +49,16 @@ function readUser(name: string, field: Field, sources: Sources) {
 
 const iterationsOf = ({ mechanisms }: UserSummary) => Math.max(...mechanisms.map((one) => one.iterations));
 
+/** Whether a user's stored passwords differ from the file. Each mechanism has a password of its own. */
 async function needsPassword(password: Secret, now: UserSummary, options: PlanOptions): Promise<boolean> {
-  for (const { name } of password.value === null ? [] : now.mechanisms) {
-    const isSame = await options.hasPassword(now.name, password.need(), name);
-    if (isSame !== null) return !isSame;
+  if (password.value === null) return password.overwrites(options);
+  const isMixed = now.mechanisms.some(({ iterations }) => iterations !== iterationsOf(now));
+  if (isMixed || now.mechanisms.length < SCRAM_MECHANISMS.length) return true;
+  const results: (boolean | null)[] = [];
+  for (const { name } of now.mechanisms) {
+    results.push(await options.hasPassword(now.name, password.value, name));
   }
-  return password.overwrites(options);
+  return results.includes(false) || (results.includes(null) && password.overwrites(options));
 }
 
 async function planUser(
@@ -61,21 +66,15 @@ async function planUser(
   now: UserSummary | undefined,
   options: PlanOptions,
 ): Promise<Step[]> {
-  const { name } = wanted;
   const before = now === undefined ? DEFAULT_ITERATIONS : iterationsOf(now);
-  const { iterations = before } = wanted;
-  const details: string[] = [];
-  if (now !== undefined) {
-    if (iterations !== before) details.push(`iterations: ${before} -> ${iterations}`, "new password");
-    else if (wanted.password && await needsPassword(wanted.password, now, options)) {
-      details.push("new password");
-    } else return [];
+  const { name: user, iterations = before } = wanted;
+  wanted.password?.warn(options);
+  const details = iterations === before ? [] : [`iterations: ${before} -> ${iterations}`];
+  if (now !== undefined && details.length === 0) {
+    if (!wanted.password || !await needsPassword(wanted.password, now, options)) return [];
   }
   const password = (wanted.password ?? wanted.field.missing("password")).need();
-  return [step(
-    { action: now === undefined ? "create" : "change", kind: "user", name, details },
-    () => setPassword(options.cluster, name, { password, iterations }),
-  )];
+  return [passwordStep(options.cluster, { user, password, iterations }, now && [...details, "new password"])];
 }
 
 /**
@@ -103,11 +102,11 @@ export const usersSection: Section = {
     const entries = section.entries();
     const users = [...entries].map(([name, field]) => readUser(name, field, sources));
     return async (options) => {
-      const { cluster, prune } = options;
+      const { cluster } = options;
       const existing = new Map((await section.requested(listUsers(cluster))).map((one) => [one.name, one]));
       const steps: Step[] = [];
       for (const wanted of users) steps.push(...await planUser(wanted, existing.get(wanted.name), options));
-      const others = [...existing.keys()].filter((user) => prune && !entries.has(user));
+      const others = [...existing.keys()].filter((user) => isPruned(options, user) && !entries.has(user));
       const superUsers = others.length === 0 ? [] : await section.requested(superUsersOf(cluster));
       const details = superUsers.length > 0
         ? []
@@ -124,8 +123,7 @@ export const usersSection: Section = {
               'or use "sluice user delete"',
           );
         }
-        const change = { action: "delete", kind: "user", name: user, details } as const;
-        steps.push(step(change, () => deleteUser.run(cluster, { user })));
+        steps.push(userDeletionStep(cluster, existing.get(user)!, { details }));
       }
       return steps;
     };

@@ -2,16 +2,17 @@
 
 import type { Cluster } from "../../client/cluster.ts";
 import { startingPoints } from "../../client/consumer/positions.ts";
-import { BrokerError } from "../../client/errors.ts";
+import { BrokerError, mustSucceed } from "../../client/errors.ts";
 import { DEAD, GroupAdmin, type GroupDescription, type GroupMember } from "../../client/group/group_admin.ts";
-import type { CommittedOffset } from "../../client/group/group_offsets.ts";
+import type { CommittedOffset, OffsetToCommit } from "../../client/group/group_offsets.ts";
 import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
-import { comparePlaces, type TopicPartition } from "../../client/leaders.ts";
+import { comparePlaces, partitionsByTopic, type TopicPartition } from "../../client/leaders.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
-import { groupId, partitionIndex, partitionIndexes, position, topicName } from "../fields.ts";
-import { operation, OperationError } from "../operation.ts";
+import { groupId, partitionIndex, partitionIndexes, place, position, topicName } from "../fields.ts";
+import { changeOperation } from "../operation.ts";
+import { OperationError } from "../errors.ts";
 import {
   boolean,
   type Infer,
@@ -26,6 +27,9 @@ import {
   withDefault,
 } from "../schema.ts";
 import { partitionsOf } from "../topics/partitions.ts";
+import { type Change } from "../change.ts";
+import { batch, errorOf, planOf, type Step, step } from "../plan.ts";
+import { subtractLongs } from "../../core/bytes/long.ts";
 
 const chosenTopic = struct({ topic: topicName, partitions: partitionIndexes });
 
@@ -41,7 +45,7 @@ const move = named(
   }),
 );
 
-export const resetGroup = operation({
+export const resetGroup = changeOperation({
   name: "resetGroup",
   route: "POST /consumer-groups/{group}/reset",
   tag: "Consumer groups",
@@ -63,16 +67,26 @@ export const resetGroup = operation({
         description: "Instead of `to`: the number of offsets to move; a negative number moves backward.",
       }),
     ),
+    offsets: optional(list(struct({ ...place, offset: integer({ minimum: 0 }) }), {
+      description: "Instead of `to`, `shift` and `topics`: the new offset of each partition.",
+      minItems: 1,
+      maxItems: 100_000,
+    })),
     share: withDefault(boolean({ description: "If the group does not exist, create a share group." }), false),
     dryRun: withDefault(boolean({ description: "Only show what would change." }), false),
   },
   output: struct({ groupId: string(), dryRun: boolean(), moves: list(move) }),
   isDryRun: ({ dryRun }) => dryRun,
   waitsFor: "coordinator",
-  async run(cluster, { group, topics, to, shift, share, dryRun }, caller) {
-    if ((to === undefined) === (shift === undefined)) {
-      throw new OperationError("invalid", 'exactly one of "to" and "shift" is required');
+  async plan(cluster, { group, to, shift, offsets, share, dryRun, ...input }, caller) {
+    if (
+      offsets === undefined
+        ? (to === undefined) === (shift === undefined)
+        : (to ?? shift ?? input.topics) !== undefined
+    ) {
+      throw new OperationError("invalid", 'exactly one of "to" and "shift" is required, or "offsets" alone');
     }
+    const topics = offsets === undefined ? input.topics : partitionsByTopic(offsets);
     for (const { topic } of topics ?? []) caller.demand(TopicRight.READ, topic);
     const admin = new GroupAdmin(cluster, group);
     const description = await admin.describe();
@@ -88,36 +102,81 @@ export const resetGroup = operation({
       ? await committedPlaces(cluster, group, committed)
       : await chosenPlaces(cluster, topics);
     for (const { topic } of places) caller.demand(TopicRight.READ, topic);
-    const offsets = new Map(committed.map((one) => [keyOf(one), one.offset]));
+    const [now, wanted] = [committed, offsets ?? []].map((all) =>
+      new Map(all.map((one) => [keyOf(one), one.offset]))
+    );
     const points = await startingPoints(cluster, places, to ?? { at: "end" });
     const moves = points.map(({ topic, partition, startOffset, endOffset, offset }) => {
       const key = keyOf({ topic, partition });
-      const before = offsets.get(key) ?? null;
+      const before = now!.get(key) ?? null;
       if (shift !== undefined && before === null) {
         throw new OperationError("invalid", `cannot shift ${key}: the group has no committed offset there`);
       }
-      const target = shift === undefined ? offset : Number(before) + shift;
+      const target = shift === undefined ? Number(wanted!.get(key) ?? offset) : Number(before) + shift;
       const after = Math.max(startOffset, Math.min(endOffset, target));
       return { topic, partition, before, after, startOffset, endOffset };
     }).sort(comparePlaces);
-    if (!dryRun && moves.length > 0) {
-      const results = await admin.commit(
-        moves.map(({ after, ...place }) => ({ ...place, offset: after })),
-        type,
-      );
-      if (results.some(({ errorCode }) => errorCode === ErrorCode.NONE)) caller.noteChange();
-      const refused = results.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
-      // UNKNOWN_MEMBER_ID means that the group was empty when it was checked, but a member has joined since then.
-      if (refused?.errorCode === ErrorCode.UNKNOWN_MEMBER_ID) refuseActive(await admin.describe());
-      if (refused !== undefined) {
-        throw new BrokerError(`cannot reset ${keyOf(refused)} of group "${group}"`, refused.errorCode);
-      }
-    }
-    return { groupId: group, dryRun, moves };
+    const planned = moves.map(({ topic, partition, after }) => ({ topic, partition, offset: after }));
+    return {
+      steps: commitSteps(cluster, { group, type, offsets: planned, committed }),
+      pinnedInput: { offsets: planned, share },
+      output: () => ({ groupId: group, dryRun, moves }),
+    };
   },
 });
 
-export const deleteGroup = operation({
+/** The step that commits offsets for a group without members. `committed` has its current offsets. */
+export function commitSteps(
+  cluster: Cluster,
+  { group, type, offsets, committed }: {
+    readonly group: string;
+    readonly type: string | undefined;
+    readonly offsets: readonly OffsetToCommit[];
+    readonly committed: readonly CommittedOffset[];
+  },
+): Step[] {
+  const now = new Map(committed.map((one) => [keyOf(one), one.offset]));
+  const changes = offsets.map((one): Change => {
+    const before = now.get(keyOf(one));
+    const subject = { kind: "offset", name: `${group} ${keyOf(one)}` };
+    if (before === undefined) return { action: "create", ...subject, details: [`${one.offset}`] };
+    const by = subtractLongs(one.offset, before);
+    const meaning = by > 0 ? `${by} skipped` : by < 0 ? `${-by} read again` : "no change";
+    return {
+      action: "change",
+      ...subject,
+      details: [`${before} -> ${one.offset}`, meaning],
+      ...by > 0 && { risk: "data" },
+    };
+  });
+  const admin = new GroupAdmin(cluster, group);
+  const run = async () => {
+    const results = new Map((await admin.commit(offsets, type)).map((one) => [keyOf(one), one]));
+    return offsets.map((one) => {
+      const errorCode = results.get(keyOf(one))?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
+      const isActive = errorCode === ErrorCode.UNKNOWN_MEMBER_ID || errorCode === ErrorCode.NON_EMPTY_GROUP;
+      const errorMessage = isActive ? "the group has active members; stop its consumers first" : null;
+      return errorOf(`set ${keyOf(one)} of group "${group}"`, { errorCode, errorMessage });
+    });
+  };
+  const check = async () => {
+    refuseActive(await admin.describe());
+    await cluster.refresh([...new Set(offsets.map(({ topic }) => topic))]);
+    return offsets.map((one) =>
+      errorOf(`set ${keyOf(one)} of group "${group}"`, {
+        errorCode: cluster.known(one.topic)?.partitions[one.partition]
+          ? ErrorCode.NONE
+          : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+      })
+    );
+  };
+  return batch(changes, run, {
+    check,
+    ground: offsets.map(({ topic }) => cluster.known(topic)?.topicId ?? null),
+  });
+}
+
+export const deleteGroup = changeOperation({
   name: "deleteGroup",
   route: "DELETE /consumer-groups/{group}",
   tag: "Consumer groups",
@@ -126,19 +185,74 @@ export const deleteGroup = operation({
   needs: [GroupRight.DELETE],
   input: { group: groupId },
   waitsFor: "coordinator",
-  async run(cluster, { group }) {
+  plan(cluster, { group }) {
     const admin = new GroupAdmin(cluster, group);
-    const { errorCode, errorMessage } = await admin.delete();
-    if (errorCode === ErrorCode.NONE) return;
-    const reason = errorCode === ErrorCode.NON_EMPTY_GROUP
-      ? `it has ${membersInWords((await admin.describe()).members)}`
-      : errorMessage;
-    throw new BrokerError(`cannot delete group "${group}"`, errorCode, reason);
+    const action = `cannot delete group "${group}"`;
+    const refuseMembers = ({ members }: GroupDescription) =>
+      new BrokerError(action, ErrorCode.NON_EMPTY_GROUP, `it has ${membersInWords(members)}`);
+    const run = async () => {
+      const outcome = await admin.delete();
+      if (outcome.errorCode === ErrorCode.NON_EMPTY_GROUP) throw refuseMembers(await admin.describe());
+      mustSucceed(action, outcome);
+    };
+    const check = async () => {
+      const description = await admin.describe();
+      if (description.members.length > 0) throw refuseMembers(description);
+      if (description.state === DEAD) throw new BrokerError(action, ErrorCode.GROUP_ID_NOT_FOUND);
+    };
+    const details = ["with all its offsets"];
+    const change: Change = { action: "delete", kind: "group", name: group, details, risk: "data" };
+    return Promise.resolve(planOf({ ...step(change, run, check), isIndependent: true }));
+  },
+});
+
+export const deleteGroupOffsets = changeOperation({
+  name: "deleteGroupOffsets",
+  route: "DELETE /consumer-groups/{group}/topics/{topic}",
+  tag: "Consumer groups",
+  summary: "Deletes a group's committed offsets of one topic",
+  description: "No member may read the topic. The group keeps its offsets of other topics.",
+  needs: [GroupRight.DELETE, TopicRight.READ],
+  input: { group: groupId, topic: topicName, partitions: partitionIndexes },
+  waitsFor: "coordinator",
+  async plan(cluster, { group, topic, partitions = [] }) {
+    const admin = new GroupAdmin(cluster, group);
+    const { protocolType, members } = await admin.describe();
+    if (protocolType === SHARE_PROTOCOL && partitions.length > 0) {
+      throw new OperationError("invalid", "a share group can lose only the offsets of a whole topic");
+    }
+    const committed = (await admin.committed(protocolType)).filter((one) =>
+      one.topic === topic && (partitions.length === 0 || partitions.includes(one.partition))
+    ).sort(comparePlaces);
+    const action = `delete the offsets of topic "${topic}" in group "${group}"`;
+    if (committed.length === 0) {
+      throw new BrokerError(`cannot ${action}`, ErrorCode.GROUP_ID_NOT_FOUND, "there are none");
+    }
+    const readers = members.filter(({ assigned }) => protocolType === SHARE_PROTOCOL || assigned?.has(topic));
+    if (readers.length > 0) {
+      throw new BrokerError(
+        `cannot ${action}`,
+        ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC,
+        `it has ${membersInWords(readers)}`,
+      );
+    }
+    const changes = committed.map((one): Change => (
+      {
+        action: "delete",
+        kind: "offset",
+        name: `${group} ${keyOf(one)}`,
+        details: [`${one.offset}`],
+        risk: "data",
+      }
+    ));
+    const run = async () =>
+      (await admin.deleteOffsets(committed, protocolType)).map((one) => errorOf(action, one));
+    return planOf(...batch(changes, run));
   },
 });
 
 /** Formats the members of a group for an error message: "2 members: web (10.0.0.1), web (10.0.0.2)". */
-export function membersInWords(members: readonly GroupMember[]): string {
+export function membersInWords(members: readonly Pick<GroupMember, "clientId" | "host">[]): string {
   const shown = members.slice(0, 5).map(({ clientId, host }) => `${clientId || "a client"} (${host})`);
   const more = members.length > shown.length ? `, ${members.length - shown.length} more` : "";
   return `${members.length} member${members.length === 1 ? "" : "s"}: ${shown.join(", ")}${more}`;

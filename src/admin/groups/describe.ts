@@ -1,14 +1,35 @@
 /** The operations that describe consumer groups. */
 
 import { BrokerError } from "../../client/errors.ts";
-import { DEAD, GroupAdmin, listGroups as groupsOf } from "../../client/group/group_admin.ts";
-import { lagOf } from "../../client/group/lag.ts";
+import {
+  DEAD,
+  describeGroups,
+  GroupAdmin,
+  type GroupDescription,
+  type GroupMember,
+  listGroups as groupsOf,
+} from "../../client/group/group_admin.ts";
+import { lagOf, lagsOf } from "../../client/group/lag.ts";
 import { isLagComplete, totalLag } from "../../core/lag.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { ClusterRight, GroupRight, TopicRight } from "../../security/acl/rights.ts";
-import { groupId, partitionIndex } from "../fields.ts";
+import { groupId, partitionIndex, place } from "../fields.ts";
 import { operation } from "../operation.ts";
-import { boolean, integer, list, long, named, nullable, optional, string, struct } from "../schema.ts";
+import {
+  boolean,
+  type Infer,
+  integer,
+  list,
+  long,
+  named,
+  nullable,
+  optional,
+  string,
+  struct,
+  withDefault,
+} from "../schema.ts";
+import { messageOf } from "../../core/errors.ts";
+import { type Cluster } from "../../client/cluster.ts";
 
 /** The partitions of a topic that are assigned to a member. */
 export const assignedPartitions = named(
@@ -44,6 +65,14 @@ const groupPartition = named(
   }),
 );
 
+const groupSummary = {
+  groupId: string(),
+  state: string(),
+  type: string({ description: "`classic`, `consumer` (KIP-848) or `share` (KIP-932)." }),
+  protocolType: string(),
+  coordinator: integer({ description: "The broker that coordinates it." }),
+};
+
 export const listGroups = operation({
   name: "listGroups",
   route: "GET /consumer-groups",
@@ -60,13 +89,7 @@ export const listGroups = operation({
     groups: list(
       named(
         "GroupSummary",
-        struct({
-          groupId: string(),
-          state: string(),
-          type: string({ description: "`classic`, `consumer` (KIP-848) or `share` (KIP-932)." }),
-          protocolType: string(),
-          coordinator: integer({ description: "The broker that coordinates it." }),
-        }),
+        struct(groupSummary),
       ),
       { description: "Sorted by name." },
     ),
@@ -85,6 +108,64 @@ export const listGroups = operation({
     };
   },
 });
+
+export const listGroupLags = operation({
+  name: "listGroupLags",
+  tag: "Consumer groups",
+  summary: "Lists the groups with their offsets and lags, with a few requests for each broker",
+  needs: [ClusterRight.DESCRIBE],
+  input: {
+    states: optional(list(string({ maxLength: 100 }), { description: "Only groups in these states." })),
+    limit: optional(integer({ description: "Only the first groups.", minimum: 1 })),
+    members: withDefault(boolean({ description: "Also describe the groups." }), false),
+  },
+  output: struct({
+    groups: list(struct({
+      ...groupSummary,
+      partitions: nullable(list(
+        struct({ ...place, offset: long(), endOffset: nullable(integer()), lag: nullable(integer()) }),
+        { description: "Null when the coordinator does not respond." },
+      )),
+      description: optional(struct({ state: string(), protocol: string(), members: list(member) })),
+    })),
+    unreachable: list(struct({ broker: integer(), reason: string() }), {
+      description: "Brokers that did not respond; their groups are missing.",
+    }),
+  }),
+  async run(cluster, { states = [], limit, members }) {
+    const unreachable: { broker: number; reason: string }[] = [];
+    const onUnreachable = (broker: number, error: unknown) =>
+      unreachable.push({ broker, reason: messageOf(error) });
+    const listed = (await groupsOf(cluster, { states, onUnreachable })).slice(0, limit);
+    const [described, lags] = await Promise.all([
+      describeGroups(cluster, members ? listed : []),
+      lagsOf(cluster, listed),
+    ]);
+    const groups = listed.map((group, index) => {
+      const found = described.get(group.groupId);
+      const description = found && { ...found, members: found.members.map((one) => memberOf(one)) };
+      return { ...group, partitions: lags[index] ?? null, ...description && { description } };
+    });
+    return { groups, unreachable };
+  },
+});
+
+function memberOf(
+  { assigned, ...one }: GroupMember,
+  isVisible: (entry: { readonly topic: string }) => boolean = () => true,
+): Infer<typeof member> {
+  return {
+    ...one,
+    assigned: assigned &&
+      [...assigned].map(([topic, partitions]) => ({ topic, partitions })).filter(isVisible),
+  };
+}
+
+/** Describes a group without its offsets; null if it does not exist. */
+export async function findGroup(cluster: Cluster, group: string): Promise<GroupDescription | null> {
+  const description = await new GroupAdmin(cluster, group).describe();
+  return description.state === DEAD ? null : description;
+}
 
 export const describeGroup = operation({
   name: "describeGroup",
@@ -110,16 +191,15 @@ export const describeGroup = operation({
   }),
   waitsFor: "coordinator",
   async run(cluster, { group }, caller) {
-    const admin = new GroupAdmin(cluster, group);
-    const description = await admin.describe();
-    if (description.state === DEAD) {
+    const description = await findGroup(cluster, group);
+    if (description === null) {
       throw new BrokerError(
         `cannot describe group "${group}"`,
         ErrorCode.GROUP_ID_NOT_FOUND,
         "there is no such group",
       );
     }
-    const committed = await admin.committed(description.protocolType);
+    const committed = await new GroupAdmin(cluster, group).committed(description.protocolType);
     const isVisible = ({ topic }: { readonly topic: string }) => caller.has(TopicRight.DESCRIBE, topic);
     const partitions = (await lagOf(cluster, description, committed)).filter(isVisible);
     const lags = partitions.filter((one) => one.committedOffset !== null).map(({ lag }) => lag);
@@ -128,11 +208,7 @@ export const describeGroup = operation({
       ...facts,
       lag: totalLag(lags) ?? 0,
       isLagComplete: isLagComplete(lags),
-      members: members.map(({ assigned, ...one }) => ({
-        ...one,
-        assigned: assigned &&
-          [...assigned].map(([topic, partitions]) => ({ topic, partitions })).filter(isVisible),
-      })),
+      members: members.map((one) => memberOf(one, isVisible)),
       partitions,
     };
   },

@@ -20,7 +20,8 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { DeadLetterHeader } from "../../protocol/records/queue_headers.ts";
 import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
 import { groupId, position } from "../fields.ts";
-import { type Caller, operation, OperationError } from "../operation.ts";
+import { type Caller, operation } from "../operation.ts";
+import { OperationError } from "../errors.ts";
 import { boolean, integer, optional, string, struct, withDefault } from "../schema.ts";
 import { partitionsOf } from "../topics/partitions.ts";
 

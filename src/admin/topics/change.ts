@@ -1,31 +1,33 @@
-/** The operations that create, change, trim and delete topics. */
+/** The operations that create and change topics. */
 
-import type { Outcome } from "../../client/admin/call.ts";
-import { alterConfigs, describeConfigs, ResourceType } from "../../client/admin/configs.ts";
-import {
-  countsOf,
-  createTopics,
-  deleteTopics,
-  growTopic,
-  trimPartitions,
-} from "../../client/admin/topics.ts";
-import { startingPoints } from "../../client/consumer/positions.ts";
-import { BrokerError, mustSucceed } from "../../client/errors.ts";
+import { describeConfigs, ResourceType } from "../../client/admin/configs.ts";
+import * as client from "../../client/admin/topics.ts";
+import { mustSucceed } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
+import { changesOf, configChanges, configValue, MAX_CONFIGS, topicName, topicNames } from "../fields.ts";
+import { changeOperation } from "../operation.ts";
+import { OperationError } from "../errors.ts";
 import {
-  changesOf,
-  configChanges,
-  configValue,
-  MAX_CONFIGS,
-  partitionIndex,
-  partitionIndexes,
-  position,
-  topicName,
-} from "../fields.ts";
-import { operation, OperationError } from "../operation.ts";
-import { boolean, integer, list, mapOf, optional, string, struct, withDefault } from "../schema.ts";
-import { freshTopic, partitionsOf } from "./partitions.ts";
+  boolean,
+  type Infer,
+  integer,
+  list,
+  mapOf,
+  optional,
+  type ShapeOf,
+  string,
+  struct,
+  withDefault,
+} from "../schema.ts";
+import { freshTopic } from "./partitions.ts";
+import { type Change } from "../change.ts";
+import { batch, errorsByName, type Plan, planOf, type Result, type Step, step } from "../plan.ts";
+import { configStep, type WantedConfig } from "../configs/step.ts";
+import { sentValue } from "../configs/values.ts";
+import { force, guardOwnState } from "./own_state.ts";
+import { topicTable } from "../../config/table.ts";
+import { type Cluster } from "../../client/cluster.ts";
 
 /** The maximum partition count that an operation accepts, so that a typing error cannot harm the cluster. */
 const MAX_PARTITIONS = 10_000;
@@ -35,11 +37,66 @@ const partitionCount = optional(
 );
 const aliases = { num_partitions: "partitions", numPartitions: "partitions" } as const;
 
-function check(action: string, outcome: Outcome | undefined): void {
-  mustSucceed(`cannot ${action}`, outcome ?? { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR });
+const topicSettings = {
+  partitions: partitionCount,
+  replicationFactor: optional(
+    integer({ description: "The number of replicas.", minimum: 1, maximum: 32_767 }),
+  ),
+  configs: optional(mapOf(configValue, {
+    description: "Configs of the topic under Kafka's names, such as `retention.ms`.",
+    maxProperties: MAX_CONFIGS,
+  })),
+};
+type Settings = ShapeOf<typeof topicSettings>;
+
+const createdTopic = struct({ name: string(), partitions: integer(), replicationFactor: integer() });
+
+/** Plans the creation of topics with the same settings. The output has the topics that were accepted. */
+export async function planCreation(
+  cluster: Cluster,
+  names: readonly string[],
+  { partitions, replicationFactor, ...settings }: Omit<Settings, "configs"> & {
+    readonly configs: readonly WantedConfig[];
+  },
+): Promise<Plan<Infer<typeof createdTopic>[]>> {
+  if (cluster.controllerId < 0) await cluster.refresh([]);
+  const configs = settings.configs.map(({ name, value }) =>
+    [name, sentValue(topicTable, name, value!)] as const
+  );
+  const shown = configs.map((
+    [name, value],
+    at,
+  ) => [name, settings.configs[at]!.isSecret ? "new secret" : value]);
+  const details = [...Object.entries({ partitions, replicationFactor }), ...shown]
+    .flatMap(([name, value]) => value === undefined ? [] : `${name}: ${value}`);
+  const counts = { partitions: partitions ?? -1, replicationFactor: replicationFactor ?? -1 };
+  let accepted: Infer<typeof createdTopic>[] = [];
+  const send = async (validateOnly: boolean) => {
+    const topics = names.map((name) => ({ name, ...counts, configs }));
+    const outcomes = await client.createTopics(cluster, topics, { validateOnly });
+    accepted = outcomes.filter(({ errorCode }) => errorCode === ErrorCode.NONE)
+      .map(({ name, partitions, replicationFactor }) => ({ name, partitions, replicationFactor }));
+    return errorsByName(names, outcomes, (name) => `create topic "${name}"`);
+  };
+  const changes = names.map((name): Change => ({ action: "create", kind: "topic", name, details }));
+  return {
+    steps: batch(changes, () => send(false), { check: () => send(true), isIndependent: true }),
+    output: () => accepted,
+  };
 }
 
-export const createTopic = operation({
+async function planOne(cluster: Cluster, name: string, settings: Settings) {
+  const { steps, output } = await planCreation(cluster, [name], {
+    ...settings,
+    configs: changesOf(settings.configs ?? {}),
+  });
+  return {
+    steps: steps.map((one) => ({ ...one, isIndependent: false })),
+    output: async (results: readonly Result[]) => (await output(results))[0]!,
+  };
+}
+
+export const createTopic = changeOperation({
   name: "createTopic",
   route: "POST /topics/{topic}",
   tag: "Topics",
@@ -48,43 +105,39 @@ export const createTopic = operation({
   needs: [TopicRight.CREATE],
   input: {
     topic: topicName,
-    partitions: partitionCount,
-    replicationFactor: optional(
-      integer({ description: "The number of replicas.", minimum: 1, maximum: 32_767 }),
-    ),
-    configs: optional(mapOf(configValue, {
-      description: "Configs of the topic under Kafka's names, such as `retention.ms`.",
-      maxProperties: MAX_CONFIGS,
-    })),
+    ...topicSettings,
     rackAwareness: optional(
       boolean({ description: "Only true is supported: replicas are always spread over racks." }),
     ),
     validateOnly: withDefault(boolean({ description: "Only check whether it could be created." }), false),
   },
   aliases,
-  output: struct({ name: string(), partitions: integer(), replicationFactor: integer() }),
+  output: createdTopic,
   creates: true,
   isDryRun: ({ validateOnly }) => validateOnly,
-  async run(cluster, input) {
+  async plan(cluster, input) {
     if (input.rackAwareness === false) {
       throw new OperationError(
         "invalid",
         "rackAwareness=false is not supported; replicas are always spread over racks",
       );
     }
-    const [outcome] = await createTopics(cluster, [{
-      name: input.topic,
-      partitions: input.partitions ?? -1,
-      replicationFactor: input.replicationFactor ?? -1,
-      configs: Object.entries(input.configs ?? {}).map(([name, value]) => [name, String(value)]),
-    }], input);
-    check(`create topic "${input.topic}"`, outcome);
-    const { name, partitions, replicationFactor } = outcome!;
-    return { name, partitions, replicationFactor };
+    return await planOne(cluster, input.topic, input);
   },
 });
 
-export const cloneTopic = operation({
+export const createTopics = changeOperation({
+  name: "createTopics",
+  tag: "Topics",
+  summary: "Creates several topics with the same settings",
+  needs: [TopicRight.CREATE],
+  input: { topics: topicNames, ...topicSettings },
+  output: list(createdTopic),
+  plan: (cluster, input) =>
+    planCreation(cluster, input.topics, { ...input, configs: changesOf(input.configs ?? {}) }),
+});
+
+export const cloneTopic = changeOperation({
   name: "cloneTopic",
   route: "POST /topics/{topic}/clone",
   tag: "Topics",
@@ -95,93 +148,54 @@ export const cloneTopic = operation({
     topic: topicName,
     to: { ...topicName, json: { ...topicName.json, description: "The name of the new topic." } },
   },
-  output: createTopic.output!,
+  output: createdTopic,
   creates: true,
-  async run(cluster, { topic, to }, caller) {
+  async plan(cluster, { topic, to }, caller) {
     caller.demand(TopicRight.CREATE, to);
-    const { partitions, replicationFactor } = countsOf(await freshTopic(cluster, topic));
+    const { partitions, replicationFactor } = client.countsOf(await freshTopic(cluster, topic));
     const own = (await describeConfigs(cluster, { type: ResourceType.TOPIC, name: topic }))
       // The clone does not get the lists of throttled replicas, because they belong to reassignments of the original
       // topic.
       .filter(({ source, name }) => source === "topic" && !name.endsWith(".throttled.replicas"));
     const configs = Object.fromEntries(own.map(({ name, value }) => [name, value ?? ""]));
-    return await createTopic.run(cluster, { topic: to, partitions, replicationFactor, configs });
+    return await planOne(cluster, to, { partitions, replicationFactor, configs });
   },
 });
 
-export const alterTopic = operation({
+/** Plans the step that raises the number of a topic's partitions to `count`. */
+export async function growStep(
+  cluster: Cluster,
+  { topic, count, ...options }: { readonly topic: string; readonly count: number; readonly force?: boolean },
+): Promise<Step> {
+  // The cluster finds the state of a group or a transaction by the hash of its name.
+  guardOwnState("add partitions to", topic, options);
+  await cluster.refresh([topic]);
+  const details = [`partitions: ${cluster.known(topic)?.partitions.length ?? "unknown"} -> ${count}`];
+  const send = async (validateOnly: boolean) =>
+    mustSucceed(
+      `cannot change topic "${topic}"`,
+      await client.growTopic(cluster, topic, count, { validateOnly }),
+    );
+  return step({ action: "change", kind: "topic", name: topic, details }, () => send(false), () => send(true));
+}
+
+export const alterTopic = changeOperation({
   name: "alterTopic",
   route: "PATCH /topics/{topic}",
   tag: "Topics",
   summary: "Changes the configs of a topic, or adds partitions",
   needs: [TopicRight.ALTER, TopicRight.ALTER_CONFIGS],
-  input: { topic: topicName, partitions: partitionCount, configs: optional(configChanges) },
+  input: { topic: topicName, partitions: partitionCount, configs: optional(configChanges), force },
   aliases,
-  async run(cluster, { topic, partitions, configs = {} }, caller) {
-    const changes = changesOf(configs);
-    if (changes.length === 0 && partitions === undefined) {
+  async plan(cluster, { topic, partitions: count, configs: given = {}, force }) {
+    const configs = changesOf(given);
+    if (configs.length === 0 && count === undefined) {
       throw new OperationError("invalid", 'nothing to change; specify "partitions" or "configs"');
     }
-    const action = `change topic "${topic}"`;
-    if (changes.length > 0) {
-      check(action, await alterConfigs(cluster, { type: ResourceType.TOPIC, name: topic }, changes));
-      // Writes the audit log entry before adding partitions. If adding partitions fails, the configs have still
-      // changed.
-      caller.noteChange();
-    }
-    if (partitions !== undefined) check(action, await growTopic(cluster, topic, partitions));
-  },
-});
-
-export const trimTopic = operation({
-  name: "trimTopic",
-  route: "POST /topics/{topic}/trim",
-  tag: "Topics",
-  summary: "Deletes the records before a position",
-  description: "The topic and its offsets stay. This cannot be undone.",
-  needs: [TopicRight.DELETE],
-  input: { topic: topicName, before: position("The first record to keep:"), partitions: partitionIndexes },
-  output: struct({
-    partitions: list(struct({
-      partition: partitionIndex,
-      removed: integer({ description: "The number of offsets that were deleted." }),
-      startOffset: integer(),
-      endOffset: integer(),
-    })),
-  }),
-  async run(cluster, { topic, before, partitions }, caller) {
-    // Checks the DELETE right on the topic itself. The DELETE right on the cluster allows deleting a topic, but not
-    // deleting its records.
-    if (!caller.has(TopicRight.DELETE, topic)) {
-      throw new BrokerError(`cannot trim topic "${topic}"`, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-    }
-    const points = await startingPoints(cluster, await partitionsOf(cluster, topic, partitions), before);
-    // If the requested offset is below the log start offset, the log start offset is used, and nothing is deleted.
-    const limits = points.map((one) => ({ ...one, offset: Math.max(one.offset, one.startOffset) }));
-    const starts = await trimPartitions(cluster, limits);
-    return {
-      partitions: points.map(({ partition, startOffset, endOffset }, index) => ({
-        partition,
-        removed: Math.max(0, starts[index]! - startOffset),
-        startOffset: starts[index]!,
-        endOffset,
-      })),
-    };
-  },
-});
-
-export const deleteTopic = operation({
-  name: "deleteTopic",
-  route: "DELETE /topics/{topic}",
-  tag: "Topics",
-  summary: "Deletes a topic with all its records",
-  description: "Internal topics cannot be deleted here.",
-  needs: [TopicRight.DELETE],
-  input: { topic: topicName },
-  async run(cluster, { topic }) {
-    const { isInternal } = await freshTopic(cluster, topic);
-    if (isInternal) throw new OperationError("forbidden", `cannot delete topic "${topic}": it is internal`);
-    const [outcome] = await deleteTopics(cluster, [topic]);
-    check(`delete topic "${topic}"`, outcome);
+    const resource = { type: ResourceType.TOPIC, name: topic };
+    return planOf(
+      ...configs.length === 0 ? [] : [await configStep(cluster, { resource, configs }, { force })],
+      ...count === undefined ? [] : [await growStep(cluster, { topic, count, force })],
+    );
   },
 });

@@ -11,6 +11,17 @@ import { boolean, type Infer, integer, list, named, nullable, string, struct } f
 
 const brokerIds = (description: string) => list(integer(), { description });
 
+export const remoteStorage = named(
+  "RemoteStorage",
+  struct({
+    sizeBytes: integer({ description: "The size in remote storage." }),
+    copyLagBytes: integer({
+      description: "The size of the closed segments that are not yet in remote storage.",
+    }),
+    failure: nullable(string({ description: "The error of the last request to the store, or null." })),
+  }),
+);
+
 /** The state of a partition. */
 export const partitionState = named(
   "Partition",
@@ -38,16 +49,7 @@ export const partitionState = named(
       }),
     ),
     remote: nullable(
-      named(
-        "RemoteStorage",
-        struct({
-          sizeBytes: integer({ description: "The size in remote storage." }),
-          copyLagBytes: integer({
-            description: "The size of the closed segments that are not yet in remote storage.",
-          }),
-          failure: nullable(string({ description: "The error of the last request to the store, or null." })),
-        }),
-      ),
+      remoteStorage,
     ),
     replicaStates: list(
       named(

@@ -2,9 +2,10 @@
 
 import { addAcls } from "../../admin/access/acls.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
+import { connectionFlags } from "../shared/connection/connect.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { hostOption, operationsArgument, resourceArguments, userArgument } from "./values.ts";
+import { dryRunFlag, runChange } from "../shared/change.ts";
 
 export const addCommand = defineCommand({
   options: {
@@ -13,6 +14,7 @@ export const addCommand = defineCommand({
     resources: resourceArguments,
     deny: toggle("--deny", message`Deny instead of allow. A deny ACL overrides all allow ACLs.`),
     host: hostOption,
+    dryRun: dryRunFlag,
   },
   sharedOptions: connectionFlags,
   description:
@@ -26,6 +28,5 @@ export const addCommand = defineCommand({
       "Deny reads to all users from an address range",
     ],
   ],
-  run: (options, context) =>
-    withCluster(options, context, (cluster) => addAcls.run(cluster, { ...options, user: options.subject })),
+  run: (options, context) => runChange(addAcls, { ...options, user: options.subject }, { options, context }),
 });

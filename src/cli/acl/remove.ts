@@ -2,9 +2,10 @@
 
 import { removeAcls } from "../../admin/access/acls.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../shared/connection/connect.ts";
+import { resultFlags } from "../shared/connection/connect.ts";
 import { message } from "../shared/values/options.ts";
 import { hostOption, operationsArgument, printRules, resourceArguments, userArgument } from "./values.ts";
+import { dryRunFlag, runChange } from "../shared/change.ts";
 
 export const removeCommand = defineCommand({
   options: {
@@ -12,6 +13,7 @@ export const removeCommand = defineCommand({
     operations: operationsArgument,
     resources: resourceArguments,
     host: hostOption,
+    dryRun: dryRunFlag,
   },
   sharedOptions: resultFlags,
   description:
@@ -20,11 +22,9 @@ export const removeCommand = defineCommand({
     ["sluice acl remove alice read topic:orders", "One rule"],
     ["sluice acl remove alice any any", "All ACLs of alice"],
   ],
-  async run(options, context) {
-    const input = { ...options, user: options.subject };
-    await printRules(
-      context,
-      await withCluster(options, context, (cluster) => removeAcls.run(cluster, input)),
-    );
-  },
+  run: (options, context) =>
+    runChange(removeAcls, { ...options, user: options.subject }, {
+      ...{ options, context },
+      show: (removed) => printRules(context, removed),
+    }),
 });

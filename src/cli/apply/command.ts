@@ -5,6 +5,7 @@ import { yesFlag } from "../confirm.ts";
 import { argument, choice, message, multiple, option, string, toggle } from "../shared/values/options.ts";
 import { outputFlags } from "../shared/terminal/output.ts";
 import { registryFlags, type RegistryOptions } from "../shared/schemas/registry.ts";
+import { forceFlag } from "../shared/change.ts";
 
 const applyFlags = {
   file: argument(string({ metavar: "FILE" })),
@@ -13,7 +14,12 @@ const applyFlags = {
     "--prune",
     message`Also delete resources that the file does not list, after a confirmation. Sections that the file omits are not pruned.`,
   ),
+  scopes: multiple(option("--scope", string({ metavar: "PATTERN" }), {
+    description:
+      message`With --prune, delete only resources whose name matches, such as 'billing-*'. May be repeated.`,
+  })),
   yes: yesFlag,
+  force: forceFlag,
   resetSecrets: toggle(
     "--reset-secrets",
     message`Also set existing passwords and secret configs that cannot be compared with the file.`,
@@ -31,6 +37,7 @@ export const applyCommand = defineCommand({
     ["sluice apply cluster.yaml --plan", "Show the difference between the file and the cluster"],
     ["sluice apply cluster.yaml", "Create and change; nothing is deleted"],
     ["sluice apply cluster.yaml --prune", "Also delete what the file does not name"],
+    ["sluice apply billing.yaml --prune --scope 'billing-*'", "Prune only what belongs to one team"],
   ],
   run: async (options, context) => await (await import("./run.ts")).runApply(options, context),
 });

@@ -1,23 +1,26 @@
 /** Applies a cluster file, and exports one. */
 
 import { exportCluster, readClusterFile, SECTION_NAMES } from "../../admin/cluster_file/cluster_file.ts";
-import type { Change, Step, Target } from "../../admin/cluster_file/section.ts";
+import type { Target } from "../../admin/cluster_file/section.ts";
 import { passwordCheckByLogin } from "../../admin/cluster_file/users.ts";
 import { isHidden } from "../../admin/topics/partitions.ts";
 import { UsageError } from "../../core/errors.ts";
 import { lazily } from "../../core/work/lazily.ts";
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { ParsedSchemas } from "../../registry/parsed.ts";
-import { confirm } from "../confirm.ts";
 import { withCluster } from "../shared/connection/connect.ts";
-import { type CliContext, print, sayLine, tell } from "../context.ts";
+import { type CliContext, print, sayLine } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { readAll } from "../shared/terminal/input.ts";
-import { counted, printResult } from "../shared/terminal/output.ts";
 import { openFence } from "../shared/schemas/fence.ts";
 import { hasNamedRegistry, openRegistry, type RegistryOptions } from "../shared/schemas/registry.ts";
 import type { ApplyOptions, ExportOptions } from "./command.ts";
 import { httpStore } from "./http_store.ts";
+import { counted } from "../../core/text/amounts.ts";
+import { confirmedPlan, failWith, printChanges, sayWarnings } from "../shared/change.ts";
+import { type Change, changeText } from "../../admin/change.ts";
+import { carryOut, changesIn, planOf, type Result } from "../../admin/plan.ts";
+import { matcherOf } from "../shared/values/partitions.ts";
 
 const MAX_FILE_BYTES = 256 * 1024 * 1024;
 
@@ -31,12 +34,12 @@ async function withTarget<T>(
   use: (target: Target) => Promise<T>,
 ): Promise<T> {
   const fence = openFence(context);
-  const notes: string[] = [];
+  const notes = new Set<string>();
   const schemas = lazily(async () =>
     httpStore(await openRegistry(options, context), new ParsedSchemas(fence, context.platform.clock))
   );
   try {
-    const note = (text: string) => void notes.push(text);
+    const note = (text: string) => void notes.add(text);
     return await withCluster(options, context, (cluster) => use({ cluster, schemas, note }));
   } finally {
     fence.close();
@@ -44,62 +47,69 @@ async function withTarget<T>(
   }
 }
 
-function printChanges(changes: readonly Change[], context: CliContext): Promise<void> {
-  if (changes.length === 0 && !context.isJson) return tell(context, "no changes");
-  return printResult(context, changes, {
-    ACTION: (one) => one.action,
-    KIND: (one) => one.kind,
-    NAME: (one) => one.name,
-    DETAILS: (one) => one.details.join(", "),
-  });
-}
-
 export async function runApply(options: ApplyOptions, context: CliContext): Promise<void> {
-  const { file, prune, resetSecrets } = options;
+  const { file, prune, resetSecrets, force } = options;
   if (options.yes && !prune) throw new UsageError("--yes requires --prune");
-  const plan = readClusterFile(file === "-" ? "standard input" : file, {
+  if (options.scopes.length > 0 && !prune) throw new UsageError("--scope requires --prune");
+  const matchers = options.scopes.map(matcherOf);
+  const scope = matchers.length === 0 ? null : (name: string) => matchers.some((matches) => matches(name));
+  const planner = readClusterFile(file === "-" ? "standard input" : file, {
     disk: context.platform.disk,
     env: (name) => context.process.env(name),
     content: await readAll(file, context, MAX_FILE_BYTES),
   });
   await withTarget(options, context, async (target) => {
-    const hasPassword = passwordCheckByLogin(target.cluster);
-    const steps = await plan({ ...target, prune, resetSecrets, hasPassword });
-    const changes = steps.flatMap((one) => one.changes);
-    if (options.plan) return await printChanges(changes, context);
-    if (prune && !options.yes) await confirmPruning(changes, context);
-    await runSteps(steps, context);
+    const { cluster } = target;
+    const planOptions = {
+      ...target,
+      prune,
+      scope,
+      force,
+      resetSecrets,
+      hasPassword: passwordCheckByLogin(cluster),
+    };
+    const asks = prune && !options.yes && !options.plan;
+    const plan = await confirmedPlan(
+      async () => planOf(...await planner(planOptions)),
+      async (changes) => {
+        await sayWarnings(changes, context);
+        return asks ? await pruningOf(changes, context) : null;
+      },
+      context,
+    );
+    // The planner has asked the brokers about each change.
+    const results = options.plan
+      ? changesIn(plan).map((change): Result => ({ change, error: null, outcome: "planned" }))
+      : await carryOut(cluster, plan);
+    const shown = results.filter(({ outcome }) => outcome === "done" || outcome === "planned");
+    if (shown.length > 0 || results.length === 0) await printChanges(joined(shown), context);
+    if (shown.length < results.length) await failWith(results, context);
   });
+}
+
+/** Shows the new configs and the new partitions of a topic, which are two requests, on one line. */
+function joined(results: readonly Result[]): Result[] {
+  const lines = Map.groupBy(results, ({ change }, index) => change.kind === "topic" ? change.name : index);
+  return [...lines.values()].map((same) => ({
+    ...same[0]!,
+    change: { ...same[0]!.change, details: same.toReversed().flatMap(({ change }) => change.details) },
+  }));
 }
 
 /**
- * Asks the user to confirm deletions and updates. Updates need confirmation too, because resetting a config may shorten
- * the retention.
+ * Prints the deletions and updates, and returns the action to confirm. Updates need confirmation too, because resetting
+ * a config may shorten the retention.
  */
-async function confirmPruning(changes: readonly Change[], context: CliContext): Promise<void> {
+async function pruningOf(changes: readonly Change[], context: CliContext): Promise<string | null> {
   const risky = changes.filter(({ action }) => action !== "create");
-  if (risky.length === 0) return;
-  for (const { action, kind, name, details } of risky) {
-    await sayLine(context, `${action} ${kind} ${name} ${details.join(", ")}`.trimEnd());
-  }
+  for (const change of risky) await sayLine(context, changeText(change));
   const counts = [...Map.groupBy(risky, ({ action }) => action)].map(([action, same]) => {
-    const kinds = [...Map.groupBy(same, ({ kind }) => kind)].map(([kind, all]) => counted(all.length, kind));
+    const kinds = [...Map.groupBy(same, ({ kind }) => kind)].map(([kind, all]) =>
+      counted(kind === "topic" ? new Set(all.map(({ name }) => name)).size : all.length, kind)
+    );
     return `${action} ${kinds.join(", ")}`;
   });
-  await confirm(counts.join(" and "), context);
-}
-
-/** Runs the steps, and prints the changes that were made, even if a later step fails. */
-async function runSteps(steps: readonly Step[], context: CliContext): Promise<void> {
-  const made: Change[] = [];
-  try {
-    for (const { changes, run } of steps) {
-      await run();
-      made.push(...changes);
-    }
-  } finally {
-    if (made.length > 0 || steps.length === 0) await printChanges(made, context);
-  }
+  return counts.join(" and ") || null;
 }
 
 export async function runExport(options: ExportOptions, context: CliContext): Promise<void> {

@@ -1,18 +1,17 @@
 /** `sluice cluster balance`. */
 
-import { balanceFacts } from "../../client/admin/moves/balance_input.ts";
-import { planBalance } from "../../placement/balance_plan.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { ExitCode, tell } from "../context.ts";
 import { integer, message, option, optional, toggle } from "../shared/values/options.ts";
 import { moveFlags } from "../shared/moves/flags.ts";
 import { movePartitions } from "../shared/moves/move_partitions.ts";
-import { movesOfPlan, printMoves, tellPlan } from "../shared/moves/moves.ts";
+import { printMoves, tellPlan } from "../shared/moves/moves.ts";
+import { rebalance } from "../../admin/cluster/rebalance.ts";
 
 export const balanceCommand = defineCommand({
   options: {
-    plan: toggle("--plan", message`Only show what would be moved.`),
+    plan: toggle(["--plan", "--dry-run"], message`Only show what would be moved.`),
     maxMoves: optional(option("--max-moves", integer({ metavar: "N", min: 1 }), {
       description: message`Change at most this many partitions; run it again for the rest.`,
     })),
@@ -28,13 +27,11 @@ export const balanceCommand = defineCommand({
   ],
   async run(options, context) {
     return await withCluster(options, context, async (cluster) => {
-      const { maxMoves } = options;
-      const facts = await balanceFacts(cluster);
-      const moves = movesOfPlan(planBalance(facts, maxMoves === undefined ? {} : { maxMoves }));
-      await printMoves(moves, context);
-      if (moves.length === 0) await tell(context, "the cluster is balanced");
-      else if (options.plan) await tellPlan(moves, context);
-      return options.plan ? ExitCode.DONE : await movePartitions(cluster, moves, options, context);
+      const plan = await rebalance.plan(cluster, { maxMoves: options.maxMoves, throttle: options.throttle });
+      await printMoves(plan.facts, context);
+      if (plan.facts.length === 0) await tell(context, "the cluster is balanced");
+      else if (options.plan) await tellPlan(plan.facts, context);
+      return options.plan ? ExitCode.DONE : await movePartitions(plan, { ...options, cluster, context });
     });
   },
 });

@@ -1,7 +1,6 @@
 /** `sluice cluster disks`. */
 
-import { describeLogDirs, type LogDirDescription } from "../../client/admin/cluster.ts";
-import type { DirectoryWanted } from "../../client/admin/moves/disk_moves.ts";
+import { describeLogDirs, type DirectoryMove, type LogDir } from "../../admin/cluster/disks.ts";
 import { UsageError } from "../../core/errors.ts";
 import { sum } from "../../core/collections/lists.ts";
 import { defineCommand } from "../command.ts";
@@ -9,12 +8,12 @@ import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { ExitCode } from "../context.ts";
 import { message, multiple, option, valueOf } from "../shared/values/options.ts";
 import { printResult, sizeCell } from "../shared/terminal/output.ts";
-import { moveBetweenDisks } from "./disk_moves.ts";
+import { moveReplicas } from "./disk_moves.ts";
 import { moveFlags } from "../shared/moves/flags.ts";
-import { checkBrokers } from "../shared/moves/move_partitions.ts";
+import { dryRunFlag } from "../shared/change.ts";
 
 /** Parses a move in the format `TOPIC:PARTITION=BROKER:DIRECTORY`. */
-export function parseDirectoryWanted(text: string): DirectoryWanted {
+export function parseDirectoryWanted(text: string): DirectoryMove {
   const match = /^([^:=\s]+):(\d{1,9})=(\d{1,9}):(.+)$/.exec(text);
   if (match === null) {
     throw new UsageError(
@@ -39,6 +38,7 @@ export const disksCommand = defineCommand({
       ),
     ),
     ...moveFlags,
+    dryRun: dryRunFlag,
   },
   sharedOptions: resultFlags,
   description:
@@ -53,10 +53,8 @@ export const disksCommand = defineCommand({
       throw new UsageError("--wait and --throttle require --move");
     }
     return await withCluster(options, context, async (cluster) => {
-      await cluster.refresh([]);
-      checkBrokers(moves.map(({ brokerId }) => brokerId), new Set(cluster.brokers.keys()));
-      if (moves.length > 0) return await moveBetweenDisks(cluster, moves, options, context);
-      const disks = (await describeLogDirs(cluster)).map(shownDisk);
+      if (moves.length > 0) return await moveReplicas(moves, { ...options, cluster, context });
+      const disks = (await describeLogDirs.run(cluster, {})).directories.map(shownDisk);
       await printResult(context, disks, {
         BROKER: (one) => one.broker,
         DIRECTORY: (one) => one.directory,
@@ -72,7 +70,7 @@ export const disksCommand = defineCommand({
   },
 });
 
-function shownDisk(disk: LogDirDescription) {
+function shownDisk(disk: LogDir) {
   const { isOffline, isCordoned, replicas, futures, usableBytes, totalBytes } = disk;
   return {
     broker: disk.brokerId,
@@ -80,7 +78,7 @@ function shownDisk(disk: LogDirDescription) {
     state: isOffline ? "offline" : isCordoned ? "cordoned" : "online",
     replicas: replicas.length,
     arriving: futures.length,
-    sizeBytes: sum([...replicas, ...futures].map((one) => one.sizeBytes)),
+    sizeBytes: isOffline ? null : sum([...replicas, ...futures].map((one) => one.sizeBytes)),
     freeBytes: usableBytes < 0 ? null : usableBytes,
     totalBytes: totalBytes < 0 ? null : totalBytes,
   };

@@ -1,19 +1,19 @@
 /** `sluice cluster drain`. */
 
-import { balanceFacts } from "../../client/admin/moves/balance_input.ts";
-import { describeCluster } from "../../client/admin/cluster.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { ExitCode, tell } from "../context.ts";
 import { message, toggle } from "../shared/values/options.ts";
-import { checkBrokers } from "../shared/moves/move_partitions.ts";
 import { printMoves, tellPlan } from "../shared/moves/moves.ts";
-import { drain, drainFlags, drainMoves, setCordon } from "../shared/moves/drain.ts";
+import { drain, drainFlags } from "../shared/moves/drain.ts";
+import { runChange } from "../shared/change.ts";
+import { cancelDrain, drainBroker } from "../../admin/cluster/drain.ts";
+import { listReassignments } from "../../admin/cluster/reassign.ts";
 
 export const drainCommand = defineCommand({
   options: {
     ...drainFlags,
-    plan: toggle("--plan", message`Only show what would be moved.`),
+    plan: toggle(["--plan", "--dry-run"], message`Only show what would be moved.`),
     cancel: toggle("--cancel", message`Allow new replicas on the broker again, without moving any.`),
   },
   sharedOptions: resultFlags,
@@ -25,22 +25,28 @@ export const drainCommand = defineCommand({
     ["sluice cluster drain 3 --cancel && sluice cluster balance", "Undo the drain and move replicas back"],
   ],
   async run(options, context) {
-    const { node } = options;
+    const { node: broker, fewerReplicas, throttle } = options;
+    if (options.cancel) {
+      return await runChange(cancelDrain, { broker }, {
+        options: { ...options, dryRun: options.plan },
+        context,
+      });
+    }
     return await withCluster(options, context, async (cluster) => {
-      if (options.cancel) {
-        await cluster.refresh([]);
-        checkBrokers([node], new Set((await describeCluster(cluster)).brokers.map((one) => one.id)));
-        await setCordon(cluster, node, false);
-        return ExitCode.DONE;
-      }
-      const moves = drainMoves(await balanceFacts(cluster), options);
-      await printMoves(moves, context);
-      if (options.plan) {
-        await tellPlan(moves, context);
-        return ExitCode.DONE;
-      }
-      const code = await drain(cluster, options, context);
-      if (code === ExitCode.DONE) await tell(context, `broker ${node} has no replica left`);
+      const makePlan = () => drainBroker.plan(cluster, { broker, fewerReplicas, throttle });
+      const shown = [await makePlan()];
+      await printMoves(shown[0]!.facts, context);
+      if (options.plan) return await tellPlan(shown[0]!.facts, context);
+      const code = await drain(broker, async () => {
+        const plan = shown.pop() ?? await makePlan();
+        // Until a move that takes a replica off the broker has ended, the broker is not empty.
+        const { reassignments } = await listReassignments.run(cluster, {});
+        return {
+          ...plan,
+          facts: [...plan.facts, ...reassignments.filter(({ removing }) => removing.includes(broker))],
+        };
+      }, { cluster, context });
+      if (code === ExitCode.DONE) await tell(context, `broker ${broker} has no replica left`);
       return code;
     });
   },

@@ -1,19 +1,16 @@
 /** `sluice cluster elect`. */
 
-import { electLeaders } from "../../client/admin/moves/elections.ts";
-import { listTopics } from "../../client/admin/topics.ts";
-import type { Cluster } from "../../client/cluster.ts";
+import { electLeaders } from "../../admin/cluster/elect.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { UsageError } from "../../core/errors.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
-import { type CliContext, tell } from "../context.ts";
+import { tell } from "../context.ts";
 import { message, multiple, option, toggle, valueOf } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
 import { chosenPartitions } from "../shared/values/partitions.ts";
-import { exitCodeForOutcomes } from "../refused.ts";
 import { anyTopicNames } from "../shared/topic_names.ts";
+import { dryRunFlag, runPlan } from "../shared/change.ts";
 
 /** Parses a partition in the format `TOPIC:PARTITION`. */
 export function parsePartition(text: string): TopicPartition {
@@ -38,6 +35,7 @@ export const electCommand = defineCommand({
       message`Elect any live replica for partitions without a leader. Records that it does not have are lost.`,
     ),
     all: toggle("--all", message`All partitions that need an election.`),
+    dryRun: dryRunFlag,
   },
   sharedOptions: resultFlags,
   description:
@@ -62,37 +60,22 @@ export const electCommand = defineCommand({
       );
     }
     return await withCluster(options, context, async (cluster) => {
-      const places = all ? null : [...partitions, ...await chosenPartitions(cluster, topics, [])];
-      const outcomes = await electLeaders(cluster, preferred ? "preferred" : "unclean", places);
-      const elected = outcomes.filter((one) => one.errorCode === ErrorCode.NONE);
-      await showLeaders(cluster, elected, context);
-      // ELECTION_NOT_NEEDED is not a failure: the partition already has the right leader.
-      const others = outcomes.filter(({ errorCode }) => errorCode !== ErrorCode.ELECTION_NOT_NEEDED);
-      return await exitCodeForOutcomes((name) => `elect a leader of ${name}`, others, context);
+      const places = all ? undefined : [...partitions, ...await chosenPartitions(cluster, topics, [])];
+      const plan = await electLeaders.plan(cluster, {
+        type: preferred ? "preferred" : "unclean",
+        partitions: places,
+      });
+      return await runPlan(plan, {
+        ...{ cluster, context, dryRun: options.dryRun },
+        show: (leaders) =>
+          leaders.length === 0 && !context.isJson
+            ? tell(context, "no partition needed a new leader")
+            : printResult(context, leaders, {
+              TOPIC: (one) => one.topic,
+              PARTITION: (one) => one.partition,
+              LEADER: (one) => one.leaderId < 0 ? "none" : one.leaderId,
+            }),
+      });
     });
   },
 });
-
-/** Shows the current leader of each partition in `elected`. */
-async function showLeaders(
-  cluster: Cluster,
-  elected: readonly TopicPartition[],
-  context: CliContext,
-): Promise<void> {
-  const topics = elected.length === 0
-    ? []
-    : await listTopics(cluster, [...new Set(elected.map((one) => one.topic))]);
-  const leaders = elected.map(({ topic, partition }) => ({
-    topic,
-    partition,
-    leaderId: topics.find((one) => one.name === topic)?.partitions[partition]?.leaderId ?? -1,
-  }));
-  if (leaders.length === 0 && !context.isJson) {
-    return await tell(context, "no partition needed a new leader");
-  }
-  await printResult(context, leaders, {
-    TOPIC: (one) => one.topic,
-    PARTITION: (one) => one.partition,
-    LEADER: (one) => one.leaderId < 0 ? "none" : one.leaderId,
-  });
-}

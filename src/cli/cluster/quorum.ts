@@ -1,24 +1,16 @@
 /** `sluice cluster quorum`. */
 
-import {
-  addVoter,
-  type ControllerEndpoint,
-  describeQuorum,
-  type QuorumDescription,
-} from "../../client/admin/quorum.ts";
-import type { Cluster } from "../../client/cluster.ts";
+import { addVoter, describeQuorum, type Quorum, removeVoter } from "../../admin/cluster/quorum.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
-import { type CliContext, print, tell } from "../context.ts";
-import { CommandError } from "../exit.ts";
+import { type CliContext, print } from "../context.ts";
 import { address, argument, choice, integer, message, option, optional } from "../shared/values/options.ts";
 import { printJson, printTable, tableOf } from "../shared/terminal/output.ts";
 import { styleFor } from "../shared/terminal/style.ts";
 import { formatAddress } from "../../platform/network/address.ts";
-import type { Address } from "../../platform/network/network.ts";
 import { roleOf } from "../shared/moves/overview_output.ts";
-import { idsOf, removeFromQuorum } from "../shared/moves/take_out.ts";
+import { dryRunFlag, runChange } from "../shared/change.ts";
 
 export const quorumCommand = defineCommand({
   options: {
@@ -31,6 +23,7 @@ export const quorumCommand = defineCommand({
     address: optional(option("--address", address, {
       description: message`The address of the controller to add, if the cluster does not know it.`,
     })),
+    dryRun: dryRunFlag,
   },
   sharedOptions: resultFlags,
   description:
@@ -47,40 +40,19 @@ export const quorumCommand = defineCommand({
         `missing controller id; run "sluice cluster quorum ${action} NODE"`,
       );
     }
-    await withCluster(options, context, async (cluster) => {
-      if (action === undefined) return await show(await describeQuorum(cluster), context);
-      await cluster.refresh([]);
-      if (action === "add") await add(cluster, node!, options.address);
-      else await removeFromQuorum(cluster, node!);
-      await tell(
+    if (action === undefined) {
+      return await printQuorum(
+        await withCluster(options, context, (cluster) => describeQuorum.run(cluster, {})),
         context,
-        `controller ${node} ${action === "add" ? "is now a voter" : "is no longer a voter"}`,
       );
-    });
+    }
+    const said = () => `controller ${node} ${action === "add" ? "is now a voter" : "is no longer a voter"}`;
+    if (action === "remove") return await runChange(removeVoter, { node: node! }, { options, context, said });
+    return await runChange(addVoter, { node: node!, address: options.address }, { options, context, said });
   },
 });
 
-async function add(cluster: Cluster, node: number, at: Address | undefined): Promise<void> {
-  const quorum = await describeQuorum(cluster);
-  const replica = quorum.replicas.find((one) => one.id === node);
-  if (replica === undefined) {
-    throw new CommandError([
-      `node ${node} is not an observer of the quorum; its observers are: ${
-        idsOf(quorum, (one) => !one.isVoter)
-      }`,
-      'Start one with "sluice controller --join HOST:PORT".',
-    ]);
-  }
-  if (replica.isVoter) throw new CommandError(`node ${node} is already a voter`);
-  const name = quorum.replicas.find((one) => one.endpoint !== null)?.endpoint?.name ?? "CONTROLLER";
-  const endpoint: ControllerEndpoint | null = at === undefined ? replica.endpoint : { name, ...at };
-  if (endpoint === null) {
-    throw new CommandError(`the address of controller ${node} is unknown; pass --address HOST:PORT`);
-  }
-  await addVoter(cluster, replica, [endpoint]);
-}
-
-async function show(quorum: QuorumDescription, context: CliContext): Promise<void> {
+async function printQuorum(quorum: Quorum, context: CliContext): Promise<void> {
   if (context.isJson) return await printJson(context, quorum);
   const { isTerminal } = context.process.stdout;
   const { leaderId, leaderEpoch, highWatermark, replicas } = quorum;

@@ -1,34 +1,27 @@
 /** `sluice cluster reassign`. */
 
-import { describeCluster, describeLogDirs } from "../../client/admin/cluster.ts";
-import {
-  alterReassignments,
-  listReassignments,
-  type ReplicasWanted,
-} from "../../client/admin/moves/reassignments.ts";
-import { listTopics } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { savedText } from "../../core/text/text_file.ts";
 import { UsageError } from "../../core/errors.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { type ConnectionOptions, resultFlags, withCluster } from "../shared/connection/connect.ts";
-import { type CliContext, ExitCode, tell } from "../context.ts";
+import { type CliContext, tell } from "../context.ts";
 import { message, multiple, option, optional, string, toggle } from "../shared/values/options.ts";
-import { counted } from "../shared/terminal/output.ts";
-import { exitCodeForOutcomes } from "../refused.ts";
-import { moveBetweenDisks } from "./disk_moves.ts";
+import { moveReplicas } from "./disk_moves.ts";
 import { moveFlags } from "../shared/moves/flags.ts";
-import { checkBrokers, endThrottle, movePartitions, waitForMoves } from "../shared/moves/move_partitions.ts";
+import { movePartitions, waitForMoves } from "../shared/moves/move_partitions.ts";
 import {
-  type Move,
-  movesTo,
   parsePlan,
   type PlannedReplicas,
   printMoves,
   replicasWanted,
   summaryOfMoves,
 } from "../shared/moves/moves.ts";
+import { runPlan } from "../shared/change.ts";
+import { cancelReassignments, reassignPartitions, removeThrottles } from "../../admin/cluster/reassign.ts";
+import { type PlannedMove } from "../../admin/cluster/moves.ts";
+import { type TopicPartition } from "../../client/leaders.ts";
+import { counted } from "../../core/text/amounts.ts";
 
 const flags = {
   partitions: multiple(option("-p", "--partition", replicasWanted, {
@@ -72,7 +65,7 @@ export const reassignCommand = defineCommand({
       if (!options.wait) {
         throw new UsageError("missing option; pass --partition, --file, --cancel or --wait");
       }
-      return await withCluster(options, context, (cluster) => waitForMoves(cluster, null, context));
+      return await withCluster(options, context, (cluster) => waitForMoves(null, { cluster, context }));
     }
     const complete = wanted.map(({ topic, partition, replicas }) => {
       if (replicas !== null) return { topic, partition, replicas };
@@ -82,20 +75,21 @@ export const reassignCommand = defineCommand({
       );
     });
     return await withCluster(options, context, async (cluster) => {
-      const moves = await plan(cluster, complete);
-      await printMoves(moves, context);
-      if (options.execute) {
-        // Requests the directory moves first, so that new replicas are created in the requested directory.
-        const code = await moveBetweenDisks(cluster, directories, options, context);
-        return Math.max(code, await movePartitions(cluster, moves, options, context));
-      }
-      await tell(context, "", hint(moves, directories.length));
-      return ExitCode.DONE;
+      const plan = await reassignPartitions.plan(cluster, {
+        partitions: complete,
+        throttle: options.throttle,
+      });
+      await printMoves(plan.facts, context);
+      if (!options.execute) return await tell(context, "", hint(plan.facts, directories.length));
+      // Requests the directory moves first, so that new replicas are created in the requested directory.
+      const moving = { ...options, cluster, context };
+      const code = await moveReplicas(directories, moving);
+      return Math.max(code, await movePartitions(plan, moving));
     });
   },
 });
 
-function hint(moves: readonly Move[], directories: number): string {
+function hint(moves: readonly PlannedMove[], directories: number): string {
   if (moves.length === 0 && directories === 0) return "All replicas are already in place.";
   const chosen = directories === 0 ? "" : `, and directories for ${counted(directories, "replica")}`;
   return `${summaryOfMoves(moves)}${chosen}. Nothing was changed; run with --execute to apply.`;
@@ -106,43 +100,18 @@ function readPlan({ file }: ReassignOptions, { platform }: CliContext): PlannedR
   return parsePlan(savedText(file, platform.disk.readFile(file)), file);
 }
 
-async function plan(
-  cluster: Cluster,
-  wanted: readonly (ReplicasWanted & { readonly replicas: readonly number[] })[],
-): Promise<Move[]> {
-  const topics = await listTopics(cluster, [...new Set(wanted.map(({ topic }) => topic))]);
-  const [{ brokers }, dirs] = await Promise.all([
-    describeCluster(cluster, { fenced: true }),
-    describeLogDirs(cluster, wanted),
-  ]);
-  checkBrokers(wanted.flatMap((one) => one.replicas), new Set(brokers.map((one) => one.id)));
-  return movesTo(wanted, topics, dirs.flatMap((one) => one.replicas));
-}
-
 /** Cancels the reassignments of the `named` partitions, or all reassignments if none is named. */
 async function cancel(
   cluster: Cluster,
-  named: readonly ReplicasWanted[],
+  named: readonly TopicPartition[],
   context: CliContext,
 ): Promise<number> {
-  const places = named.length > 0 ? named : await listReassignments(cluster);
-  if (places.length === 0) {
-    await endThrottle(cluster);
-    return ExitCode.DONE;
-  }
-  const outcomes = await alterReassignments(
+  const plan = await cancelReassignments.plan(cluster, { partitions: named.length > 0 ? named : undefined });
+  const code = await runPlan(plan, {
     cluster,
-    places.map(({ topic, partition }) => ({ topic, partition, replicas: null })),
-  );
-  const told = outcomes.map((one) =>
-    one.errorCode === ErrorCode.NO_REASSIGNMENT_IN_PROGRESS
-      ? { ...one, errorMessage: "no reassignment is in progress" }
-      : one
-  );
-  for (const { name, errorCode } of told) {
-    if (errorCode === ErrorCode.NONE) await tell(context, `${name}: reassignment cancelled`);
-  }
-  const code = await exitCodeForOutcomes((name) => `cancel the move of ${name}`, told, context);
-  await endThrottle(cluster);
+    context,
+    said: ({ name }) => `${name}: reassignment cancelled`,
+  });
+  await removeThrottles.run(cluster, {});
   return code;
 }

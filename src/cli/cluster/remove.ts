@@ -1,14 +1,12 @@
 /** `sluice cluster remove`. */
 
-import { readmitNode } from "../../client/admin/brokers.ts";
-import { mustSucceed } from "../../client/errors.ts";
+import { readmitNode } from "../../admin/cluster/remove.ts";
 import { defineCommand } from "../command.ts";
 import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
-import { ExitCode } from "../context.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { outputFlags } from "../shared/terminal/output.ts";
-import { drainFlags } from "../shared/moves/drain.ts";
-import { takeOut } from "../shared/moves/take_out.ts";
+import { drainFlags, takeOut } from "../shared/moves/drain.ts";
+import { dryRunFlag, runChange } from "../shared/change.ts";
 
 const flags = {
   ...drainFlags,
@@ -20,7 +18,7 @@ const flags = {
 };
 
 export const removeCommand = defineCommand({
-  options: flags,
+  options: { ...flags, dryRun: dryRunFlag },
   sharedOptions: { ...connectionFlags, output: outputFlags.output },
   description:
     message`Removes a node from the cluster permanently: moves its replicas to other brokers, and removes it from the voters and brokers. It can rejoin only with --join or after --cancel. If the node is down, its replicas are copied from other brokers. No records are lost without --yes.`,
@@ -34,12 +32,9 @@ export const removeCommand = defineCommand({
     ["sluice cluster remove 3 --cancel", "Admit the node again; it starts without replicas"],
   ],
   async run(options, context) {
-    const { node } = options;
-    return await withCluster(options, context, async (cluster) => {
-      await cluster.refresh([]);
-      if (!options.cancel) return await takeOut(cluster, options, context);
-      mustSucceed(`cannot admit node ${node} again`, await readmitNode(cluster, node));
-      return ExitCode.DONE;
-    });
+    const { node, fewerReplicas, throttle, yes: acceptLoss, dryRun } = options;
+    if (options.cancel) return await runChange(readmitNode, { node }, { options, context });
+    const input = { node, fewerReplicas, throttle, acceptLoss };
+    return await withCluster(options, context, (cluster) => takeOut(input, { cluster, context, dryRun }));
   },
 });

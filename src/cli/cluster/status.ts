@@ -1,6 +1,6 @@
 /** `sluice cluster status`. */
 
-import { type ClusterOverview, describeOverview } from "../../client/admin/overview.ts";
+import { type ClusterStatus, clusterStatus } from "../../admin/cluster/status.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { type ConnectionOptions, resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { type CliContext, ExitCode, steer } from "../context.ts";
@@ -32,7 +32,7 @@ export const statusCommand = defineCommand({
   ],
   async run(options, context) {
     return await withCluster(options, context, async (cluster) => {
-      const show = async () => await showOnce(await describeOverview(cluster), options, context);
+      const show = async () => await showOnce(await clusterStatus.run(cluster, {}), options, context);
       if (options.watch === undefined) return await show();
       const interrupts = listenForInterrupts(context);
       try {
@@ -52,14 +52,22 @@ export const statusCommand = defineCommand({
 const CLEAR = "\x1b[H\x1b[2J";
 
 async function showOnce(
-  overview: ClusterOverview,
+  overview: ClusterStatus,
   options: StatusOptions,
   context: CliContext,
 ): Promise<number> {
-  if (context.isJson) await printJson(context, overview);
+  if (context.isJson) await printJson(context, jsonOf(overview));
   else {
     if (options.watch !== undefined) await steer(context.process.stdout, CLEAR);
     await printOverview(overview, context);
   }
   return overview.quorum === null ? ExitCode.FAILED : ExitCode.DONE;
+}
+
+/** The command prints -1 for a time that has never been, as `sluice cluster quorum` does. */
+function jsonOf(status: ClusterStatus) {
+  const replicas = status.quorum?.replicas.map((one) => (
+    { ...one, lastFetchMs: one.lastFetchMs ?? -1, lastCaughtUpMs: one.lastCaughtUpMs ?? -1 }
+  ));
+  return { ...status, quorum: status.quorum && { ...status.quorum, replicas } };
 }

@@ -1,6 +1,5 @@
 /** `sluice config list` and `sluice config get`. */
 
-import { configsOf } from "../../admin/configs.ts";
 import { defineCommand } from "../command.ts";
 import { connectionFlags, resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { print } from "../context.ts";
@@ -21,8 +20,12 @@ export const listCommand = defineCommand({
     ["sluice config list --broker 1 --all", "All effective configs of a broker"],
   ],
   async run(options, context) {
-    const resource = chosenResource(options);
-    const found = await withCluster(options, context, (cluster) => configsOf(cluster, resource));
+    const { describe } = chosenResource(options);
+    const { configs: found } = await withCluster(
+      options,
+      context,
+      (cluster) => describe.run(cluster, options),
+    );
     const shown = found.filter((one) => options.all || one.source !== "default");
     await printResult(context, shown, {
       CONFIG: (one) => one.name,
@@ -38,8 +41,12 @@ export const getCommand = defineCommand({
   description: message`Prints the value of one config and nothing else.`,
   examples: [["sluice config get retention.ms --topic orders", "The retention time of a topic"]],
   async run(options, context) {
-    const resource = chosenResource(options);
-    const found = await withCluster(options, context, (cluster) => configsOf(cluster, resource));
+    const { describe } = chosenResource(options);
+    const { configs: found } = await withCluster(
+      options,
+      context,
+      (cluster) => describe.run(cluster, options),
+    );
     const entry = found.find(({ name }) => name === options.name);
     if (entry === undefined) throw new CommandError(`unknown config "${options.name}"`);
     if (entry.isSensitive) {

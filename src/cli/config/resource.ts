@@ -1,7 +1,7 @@
 /** Selects the resource, such as a topic or a broker, whose configs a command shows or changes. */
 
-import { type ConfigResource, ResourceType } from "../../client/admin/configs.ts";
-import { brokerTable, groupTable, type Table, topicTable } from "../../config/table.ts";
+import * as configs from "../../admin/configs/operations.ts";
+import { brokerTable, groupTable, topicTable } from "../../config/table.ts";
 import { UsageError } from "../../core/errors.ts";
 import type { ValuesOf } from "../command.ts";
 import { integer, message, option, optional, string, toggle } from "../shared/values/options.ts";
@@ -19,21 +19,20 @@ export const resourceFlags = {
   })),
 };
 
-/** Returns the resource that the flags name. Throws {@link UsageError} unless they name exactly one. */
-export function chosenResource(
-  { topic, broker, allBrokers, group }: ValuesOf<typeof resourceFlags>,
-): ConfigResource {
-  const found: ConfigResource[] = [];
-  if (topic !== undefined) found.push({ type: ResourceType.TOPIC, name: topic });
-  if (broker !== undefined) found.push({ type: ResourceType.BROKER, name: String(broker) });
-  if (allBrokers) found.push({ type: ResourceType.BROKER, name: "" });
-  if (group !== undefined) found.push({ type: ResourceType.GROUP, name: group });
-  if (found.length === 1) return found[0]!;
-  throw new UsageError("exactly one of --topic, --broker, --all-brokers and --group is required");
-}
-
-/** Returns the table of known configs for the type of a resource. */
-export function tableOf({ type }: ConfigResource): Table {
-  if (type === ResourceType.TOPIC) return topicTable;
-  return type === ResourceType.GROUP ? groupTable : brokerTable;
+/**
+ * Returns the operations on the configs of the resource that the flags name, and its table of known configs. The flags
+ * have the names of the operations' input fields. Throws {@link UsageError} unless they name exactly one resource.
+ */
+export function chosenResource({ topic, broker, allBrokers, group }: ValuesOf<typeof resourceFlags>) {
+  if ([topic, broker, group, allBrokers || undefined].filter((one) => one !== undefined).length !== 1) {
+    throw new UsageError("exactly one of --topic, --broker, --all-brokers and --group is required");
+  }
+  const [describe, alter, table] = topic !== undefined
+    ? [configs.describeTopicConfigs, configs.alterTopicConfigs, topicTable]
+    : group !== undefined
+    ? [configs.describeGroupConfigs, configs.alterGroupConfigs, groupTable]
+    : allBrokers
+    ? [configs.describeClusterConfigs, configs.alterClusterConfigs, brokerTable]
+    : [configs.describeBrokerConfigs, configs.alterBrokerConfigs, brokerTable];
+  return { describe, alter, table };
 }

@@ -1,13 +1,12 @@
 /** `sluice config set`. */
 
-import { setConfigs } from "../../admin/configs.ts";
-import type { ConfigChange } from "../../client/admin/configs.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
+import { connectionFlags } from "../shared/connection/connect.ts";
 import { configName, parseConfig } from "../shared/values/config_values.ts";
 import { message, someArguments, string } from "../shared/values/options.ts";
-import { chosenResource, resourceFlags, tableOf } from "./resource.ts";
+import { chosenResource, resourceFlags } from "./resource.ts";
+import { dryRunFlag, forceFlag, runChange } from "../shared/change.ts";
 
 export const setCommand = defineCommand({
   options: {
@@ -16,6 +15,8 @@ export const setCommand = defineCommand({
       message`Expected CONFIG=VALUE, or CONFIG alone to reset it to its default.`,
     ),
     ...resourceFlags,
+    dryRun: dryRunFlag,
+    force: forceFlag,
   },
   sharedOptions: connectionFlags,
   description:
@@ -26,16 +27,13 @@ export const setCommand = defineCommand({
     ["sluice config set retention.ms --topic orders", "Reset to the default"],
   ],
   async run(options, context) {
-    const resource = chosenResource(options);
-    const changes = options.changes.map((text): ConfigChange => {
-      if (!text.includes("=")) return { name: configName(text, tableOf(resource)), value: null };
-      const [name, value] = parseConfig(text, tableOf(resource));
-      return { name, value };
-    });
-    if (new Set(changes.map(({ name }) => name)).size < changes.length) {
+    const { alter, table } = chosenResource(options);
+    const changes = options.changes.map((text) =>
+      text.includes("=") ? parseConfig(text, table) : [configName(text, table), null] as const
+    );
+    if (new Set(changes.map(([name]) => name)).size < changes.length) {
       throw new UsageError("the same config is specified more than once; specify each config only once");
     }
-    const configs = Object.fromEntries(changes.map(({ name, value }) => [name, value]));
-    await withCluster(options, context, (cluster) => setConfigs(cluster, resource, configs));
+    return await runChange(alter, { ...options, configs: Object.fromEntries(changes) }, { options, context });
   },
 });

@@ -1,6 +1,5 @@
 /** Reads topics and prints their records. */
 
-import { listTopics } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { Fetcher } from "../../client/consumer/fetcher.ts";
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
@@ -213,7 +212,9 @@ class Reader {
   async #beginLaterOnes(): Promise<void> {
     const { topics, partitions: only } = this.#options;
     const names = await matchingTopics(this.#cluster, topics, { mayCome: true });
-    const places = (await listTopics(this.#cluster, [...new Set(names)])).flatMap(({ name, partitions }) =>
+    await this.#cluster.refresh([...new Set(names)]);
+    const found = await Promise.all([...new Set(names)].map((name) => this.#cluster.topic(name)));
+    const places = found.flatMap(({ name, partitions }) =>
       partitions.filter(({ index }) => only.length === 0 || only.includes(index))
         .map(({ index }) => ({ topic: name, partition: index }))
     );

@@ -12,6 +12,7 @@ import { type CliContext, print, sayLine } from "../context.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
 import { clustersOf } from "./clusters.ts";
 import type { DashboardOptions } from "./command.ts";
+import { loggedText } from "../../admin/change.ts";
 
 const DEFAULT_ADDRESS = { host: "127.0.0.1", port: 8080 };
 /** How long unfinished HTTP responses may continue after Ctrl-C, in milliseconds. */
@@ -36,11 +37,12 @@ export async function runDashboard(options: DashboardOptions, context: CliContex
     logger,
     isReadOnly: options.readOnly,
     hostNames: [address.host, process.hostName(), ...options.hosts],
-    onChange({ cluster, user, method, path }) {
+    onChange({ cluster, user, method, path, changes = [] }) {
       if (user === null) return;
       const time = new Date(platform.clock.wallMs()).toISOString();
+      const what = changes.length === 0 ? "" : ` what=${JSON.stringify(changes.map(loggedText))}`;
       logger.warn(
-        `${time} change cluster=${cluster} user=${JSON.stringify(user)} request="${method} ${path}"`,
+        `${time} change cluster=${cluster} user=${JSON.stringify(user)} request="${method} ${path}"${what}`,
       );
     },
   });

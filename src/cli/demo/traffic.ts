@@ -1,6 +1,5 @@
 /** Sample traffic: a shop and its sensors, read by two groups, one of which cannot always keep up. */
 
-import { createTopics } from "../../client/admin/topics.ts";
 import { Cluster } from "../../client/cluster.ts";
 import { GroupConsumer } from "../../client/group/member/group_consumer.ts";
 import { Producer } from "../../client/producer/producer.ts";
@@ -13,6 +12,8 @@ import type { Address } from "../../platform/network/network.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { deploySampleProgram, REVENUE } from "./sample_program.ts";
 import { sampleRecord, type SampleTopic, sampleTopics } from "./sample_records.ts";
+import { createTopic } from "../../admin/topics/change.ts";
+import { BrokerError } from "../../client/errors.ts";
 
 const TICK_MS = 250;
 /** The period of the wave in which the traffic rises and falls, in milliseconds. */
@@ -51,17 +52,11 @@ export class Traffic {
    */
   async start(registry: Address): Promise<void> {
     const admin = this.#connect("demo-admin");
-    const wanted = Object.entries({ ...sampleTopics, [REVENUE]: { partitions: 3 } }).map((
-      [name, { partitions }],
-    ) => ({
-      name,
-      partitions,
-      replicationFactor: this.#replicas,
-      configs: [["retention.bytes", String(8 * 1024 * 1024)] as const],
-    }));
-    for (const { name, errorCode, errorMessage } of await createTopics(admin, wanted)) {
-      const isThere = errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS;
-      if (!isThere) throw new Error(`cannot create topic "${name}": ${errorMessage ?? errorCode}`);
+    const settings = { replicationFactor: this.#replicas, configs: { "retention.bytes": "8MiB" } };
+    for (const [topic, { partitions }] of Object.entries({ ...sampleTopics, [REVENUE]: { partitions: 3 } })) {
+      await createTopic.run(admin, { topic, partitions, ...settings }).catch((error) => {
+        if (!(error instanceof BrokerError) || error.code !== ErrorCode.TOPIC_ALREADY_EXISTS) throw error;
+      });
     }
     await deploySampleProgram(admin, { http: this.#platform.http!, registry, replicas: this.#replicas });
     void this.#keepOn(() => this.#produce());

@@ -1,30 +1,22 @@
 /** Checks the cluster and this machine, and prints a line for each check. */
 
-import { type ConfigEntry, describeConfigs, ResourceType } from "../../client/admin/configs.ts";
-import { type ClusterOverview, describeOverview } from "../../client/admin/overview.ts";
-import { listTopics } from "../../client/admin/topics.ts";
-import type { Cluster } from "../../client/cluster.ts";
-import { listGroups } from "../../client/group/group_admin.ts";
-import { messageOf } from "../../core/errors.ts";
 import { VERSION } from "../../core/version.ts";
 import { withCluster } from "../shared/connection/connect.ts";
 import { type CliContext, ExitCode, print, sayLine } from "../context.ts";
 import { printJson } from "../shared/terminal/output.ts";
 import { styleFor } from "../shared/terminal/style.ts";
-import { findingsOf } from "./checks.ts";
 import type { DoctorOptions } from "./command.ts";
-import type { Finding } from "./finding.ts";
+import type { Finding } from "../../admin/health/finding.ts";
+import { checkCluster } from "../../admin/health/operations.ts";
 
 export async function runDoctor(options: DoctorOptions, context: CliContext): Promise<number> {
-  const findings = await withCluster(options, context, async (cluster) => {
-    const overview = await describeOverview(cluster);
-    const found = await findingsOf(cluster, overview, context);
-    if (options.bundle !== undefined) {
-      const bundle = await bundleOf(cluster, overview, found);
-      context.process.writeOwnFile(options.bundle, JSON.stringify(bundle, null, 2) + "\n");
-    }
-    return found;
-  });
+  const input = { report: options.bundle !== undefined };
+  const checked = await withCluster(options, context, (cluster) => checkCluster.run(cluster, input));
+  const findings = [...checked.findings, openFiles(context)];
+  if (options.bundle !== undefined) {
+    const bundle = { version: VERSION, findings, ...checked.report };
+    context.process.writeOwnFile(options.bundle, JSON.stringify(bundle, null, 2) + "\n");
+  }
   if (context.isJson) await printJson(context, findings);
   else await printFindings(findings, context);
   if (findings.every(({ status }) => status !== "wrong")) return ExitCode.DONE;
@@ -41,31 +33,20 @@ async function printFindings(findings: readonly Finding[], context: CliContext):
 }
 
 /**
- * Collects the content of the support report. It omits the values of configs that brokers mark as sensitive, so it
- * contains no secrets.
+ * The lowest open-file limit that is accepted without a finding. This is only a minimum: a node with a few hundred
+ * partitions and a few hundred clients already needs more files.
  */
-async function bundleOf(cluster: Cluster, overview: ClusterOverview, findings: readonly Finding[]) {
-  const known = (configs: readonly ConfigEntry[]) =>
-    configs.filter(({ source }) => source !== "default").map(({ name, value, source, isSensitive }) => ({
-      name,
-      value: isSensitive ? null : value,
-      source,
-    }));
-  const alive = overview.brokers.filter(({ state }) => state !== "fenced").map(({ id }) => String(id));
-  const configs = await Promise.all(["", ...alive].map(async (name) => {
-    try {
-      const found = await describeConfigs(cluster, { type: ResourceType.BROKER, name });
-      return { broker: name === "" ? "all" : name, configs: known(found) };
-    } catch (error) {
-      return { broker: name, error: messageOf(error) };
+const MIN_OPEN_FILES = 4_096;
+
+function openFiles({ platform }: CliContext): Finding {
+  const check = "open files";
+  const limit = platform.disk.openFilesLimit;
+  if (limit === undefined) return { status: "note", check, detail: "the limit is unknown on this system" };
+  return limit < MIN_OPEN_FILES
+    ? {
+      status: "note",
+      check,
+      detail: `the limit is ${limit}; a broker needs ${MIN_OPEN_FILES} or more (ulimit -n)`,
     }
-  }));
-  return {
-    version: VERSION,
-    findings,
-    overview,
-    configs,
-    topics: await listTopics(cluster),
-    groups: await listGroups(cluster, { onUnreachable: () => {} }),
-  };
+    : { status: "ok", check, detail: `the limit is ${limit}` };
 }

@@ -1,44 +1,56 @@
 /** `sluice group delete`. */
 
-import { deleteGroup } from "../../admin/groups/change.ts";
+import { deleteGroup, deleteGroupOffsets } from "../../admin/groups/change.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
 import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
-import { complain, tell } from "../context.ts";
-import { message, toggle } from "../shared/values/options.ts";
-import { groupNames } from "../shared/group_names.ts";
+import { message, multiple, option, toggle } from "../shared/values/options.ts";
+import { chosenTopic, groupNames } from "../shared/group_names.ts";
+import { dryRunFlag, runPlan } from "../shared/change.ts";
+import { planOf, type Step } from "../../admin/plan.ts";
 
 export const deleteCommand = defineCommand({
   options: {
     names: groupNames,
     ifExists: toggle("--if-exists", message`Skip groups that do not exist.`),
+    topics: multiple(option("--topic", chosenTopic, {
+      description: message`Delete only the offsets of this topic, which no member may read. May be repeated.`,
+    })),
+    dryRun: dryRunFlag,
   },
   sharedOptions: connectionFlags,
   description:
     message`Deletes groups with their committed offsets. Refuses groups that have members. This cannot be undone.`,
   examples: [
     ["sluice group delete orders-app", "Delete a group"],
+    ["sluice group delete orders-app --topic payments", "Delete its offsets of one topic"],
     [
       "sluice group list --state empty | cut -f1 | tr '\\n' '\\0' |\n    xargs -0 sluice group delete --",
       "Delete all empty groups",
     ],
   ],
   async run(options, context) {
-    const { names, ifExists } = options;
-    const refusals = await withCluster(options, context, async (cluster) => {
-      const found: string[] = [];
-      for (const name of new Set(names)) {
-        try {
-          await deleteGroup.run(cluster, { group: name });
-          await tell(context, `deleted group ${name}`);
-        } catch (error) {
-          if (!(error instanceof BrokerError)) throw error;
-          if (!ifExists || error.code !== ErrorCode.GROUP_ID_NOT_FOUND) found.push(error.message);
+    const { names, topics, ifExists, dryRun } = options;
+    return await withCluster(options, context, async (cluster) => {
+      const steps: Step[] = [];
+      for (const group of new Set(names)) {
+        if (topics.length === 0) steps.push(...(await deleteGroup.plan(cluster, { group })).steps);
+        for (const topic of topics) {
+          const plan = await deleteGroupOffsets.plan(cluster, { group, ...topic }).catch((error) => {
+            if (ifExists && error instanceof BrokerError && error.code === ErrorCode.GROUP_ID_NOT_FOUND) {
+              return planOf();
+            }
+            throw error;
+          });
+          steps.push(...plan.steps);
         }
       }
-      return found;
+      return await runPlan(planOf(...steps), {
+        ...{ cluster, context, dryRun },
+        ignoredCode: ifExists && ErrorCode.GROUP_ID_NOT_FOUND,
+        said: ({ kind, name }) => `deleted ${kind} ${name}`,
+      });
     });
-    return await complain(context, ...refusals);
   },
 });

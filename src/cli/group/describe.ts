@@ -8,9 +8,10 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { type CliContext, complain, print } from "../context.ts";
-import { counted, printJson, printTable, tableOf } from "../shared/terminal/output.ts";
+import { printJson, printTable, tableOf } from "../shared/terminal/output.ts";
 import { styleFor } from "../shared/terminal/style.ts";
 import { groupNames, shortMemberId, shortPartitions } from "../shared/group_names.ts";
+import { counted } from "../../core/text/amounts.ts";
 
 export const describeCommand = defineCommand({
   options: { names: groupNames },

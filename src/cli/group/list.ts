@@ -1,7 +1,5 @@
 /** `sluice group list`. */
 
-import { listGroups } from "../../client/group/group_admin.ts";
-import { lagsOf } from "../../client/group/lag.ts";
 import { isLagComplete, totalLag } from "../../core/lag.ts";
 import { defineCommand } from "../command.ts";
 import { complain } from "../context.ts";
@@ -9,6 +7,8 @@ import { warnOfIncompleteLag } from "./describe.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { choice, message, multiple, option } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
+import { listGroupLags } from "../../admin/groups/describe.ts";
+import { UnreachableError } from "../../client/errors.ts";
 
 const states = [
   ...["stable", "empty", "preparingrebalance", "completingrebalance", "dead"] as const,
@@ -34,20 +34,15 @@ export const listCommand = defineCommand({
   ],
   async run(options, context) {
     await withCluster(options, context, async (cluster) => {
-      const failures: unknown[] = [];
-      const found = await listGroups(cluster, {
-        ...options,
-        onUnreachable: (_, error) => failures.push(error),
-      });
+      const { groups: found, unreachable } = await listGroupLags.run(cluster, { states: options.states });
+      const [failure] = unreachable.map(({ broker, reason }) => new UnreachableError(reason, broker));
       // If a broker was unreachable and no group was found, the command fails. An empty list would wrongly suggest that
       // there are no groups.
-      if (found.length === 0 && failures.length > 0) throw failures[0];
-      const lags = (await lagsOf(cluster, found)).map((one) => one?.map(({ lag }) => lag));
-      const groups = found.map((group, index) => ({
-        ...group,
-        lag: totalLag(lags[index] ?? []),
-        isLagComplete: isLagComplete(lags[index]),
-      }));
+      if (found.length === 0 && failure !== undefined) throw failure;
+      const groups = found.map(({ partitions, ...group }) => {
+        const lags = partitions?.map(({ lag }) => lag);
+        return { ...group, lag: totalLag(lags ?? []), isLagComplete: isLagComplete(lags) };
+      });
       await printResult(context, groups, {
         GROUP: (one) => one.groupId,
         STATE: (one) => one.state,
@@ -57,9 +52,9 @@ export const listCommand = defineCommand({
         LAG: (one) => one.lag ?? "-",
       });
       await warnOfIncompleteLag(context, groups);
-      if (failures.length === 0) return;
+      if (failure === undefined) return;
       await complain(context, "the list is incomplete: the groups of unreachable brokers are missing");
-      throw failures[0];
+      throw failure;
     });
   },
 });

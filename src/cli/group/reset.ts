@@ -5,13 +5,14 @@ import type { OutputOf } from "../../admin/operation.ts";
 import { UsageError } from "../../core/errors.ts";
 import { subtractLongs } from "../../core/bytes/long.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../shared/connection/connect.ts";
+import { resultFlags } from "../shared/connection/connect.ts";
 import { say } from "../context.ts";
 import { argument, message, multiple, option, string, toggle } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
 import { absolutePosition } from "../shared/values/position.ts";
 import { chosenTopic } from "../shared/group_names.ts";
 import { resetPosition } from "./reset_position.ts";
+import { dryRunFlag, runChange } from "../shared/change.ts";
 
 const flags = {
   name: argument(string({ metavar: "GROUP" })),
@@ -24,7 +25,7 @@ const flags = {
       message`The new position: start, end, an offset, -N for N records before the end, a time (in UTC unless it has a time zone), -15m for a time before now, or shift:N and shift:-N from the committed offset.`,
   }),
   share: toggle("--share", message`If the group does not exist, create a share group.`),
-  dryRun: toggle("--dry-run", message`Only show what would change.`),
+  dryRun: dryRunFlag,
 };
 
 export const resetCommand = defineCommand({
@@ -45,23 +46,22 @@ export const resetCommand = defineCommand({
     if (options.allTopics === (options.topics.length > 0)) {
       throw new UsageError("exactly one of --topic and --all-topics is required");
     }
-    const { name: group, to, share, dryRun } = options;
+    const { name: group, to, share } = options;
     const target = to.at === "shift"
       ? { shift: to.by }
       : { to: absolutePosition(to, context.platform.clock.wallMs()) };
     const topics = options.allTopics ? undefined : options.topics;
-    const { moves } = await withCluster(
-      options,
-      context,
-      (cluster) => resetGroup.run(cluster, { group, topics, share, dryRun, ...target }),
-    );
-    await printResult(context, moves, {
-      TOPIC: (one) => one.topic,
-      PARTITION: (one) => one.partition,
-      BEFORE: (one) => one.before ?? "-",
-      AFTER: (one) => one.after,
-      LAG: (one) => one.endOffset - one.after,
-      CHANGE: changeOf,
+    await runChange(resetGroup, { group, topics, share, ...target }, {
+      ...{ options, context, showsDryRun: true },
+      show: ({ moves }) =>
+        printResult(context, moves, {
+          TOPIC: (one) => one.topic,
+          PARTITION: (one) => one.partition,
+          BEFORE: (one) => one.before ?? "-",
+          AFTER: (one) => one.after,
+          LAG: (one) => one.endOffset - one.after,
+          CHANGE: changeOf,
+        }),
     });
     if (options.dryRun) await say(context, "dry run: nothing was changed\n");
   },

@@ -1,6 +1,6 @@
 /** Reads lines and sends them as records. */
 
-import { topicConfigValues } from "../../client/admin/configs.ts";
+import { readableTopicConfigs } from "../../admin/configs/operations.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import type { DeliveryReport, ProducerRecord } from "../../client/producer/options.ts";
 import { Producer } from "../../client/producer/producer.ts";
@@ -229,9 +229,7 @@ async function sendLines(sending: Sending, maxRecordBytes: number, input: Input)
 
 /** Returns the topic's `max.message.bytes`, or a default if the cluster does not report it. */
 async function maxBytesOf(topic: string, cluster: Cluster): Promise<number> {
-  const config = "max.message.bytes";
-  const values = await topicConfigValues(cluster, [topic], config).catch(() => new Map<string, string>());
-  return Number(values.get(topic) ?? MAX_RECORD_BYTES);
+  return Number((await readableTopicConfigs(cluster, topic)).get("max.message.bytes") ?? MAX_RECORD_BYTES);
 }
 
 /**
@@ -240,9 +238,9 @@ async function maxBytesOf(topic: string, cluster: Cluster): Promise<number> {
  */
 async function warnOfRetention({ topic, delayMs }: ProduceOptions, cluster: Cluster): Promise<void> {
   if (delayMs === undefined) return;
-  const valueOf = async (config: string) => (await topicConfigValues(cluster, [topic], config)).get(topic);
-  const retentionMs = Number(await valueOf("retention.ms") ?? -1);
-  if (retentionMs < 0 || delayMs < retentionMs || await valueOf("cleanup.policy") === "compact") return;
+  const configs = await readableTopicConfigs(cluster, topic);
+  const retentionMs = Number(configs.get("retention.ms") ?? -1);
+  if (retentionMs < 0 || delayMs < retentionMs || configs.get("cleanup.policy") === "compact") return;
   cluster.options.logger.warn("retention may delete the delayed records before their delivery time", {
     reason: `--delay is ${delayMs} ms, and topic "${topic}" has retention.ms=${retentionMs}`,
   });

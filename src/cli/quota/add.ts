@@ -2,14 +2,16 @@
 
 import { parseLimit, setQuota } from "../../admin/access/quotas.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
+import { connectionFlags } from "../shared/connection/connect.ts";
 import { message, pair, someArguments } from "../shared/values/options.ts";
 import { entityFlags, neededEntity } from "./values.ts";
+import { dryRunFlag, runChange } from "../shared/change.ts";
 
 export const addCommand = defineCommand({
   options: {
     limits: someArguments(pair, message`Expected at least one limit, such as producer_byte_rate=10MiB.`),
     ...entityFlags,
+    dryRun: dryRunFlag,
   },
   sharedOptions: connectionFlags,
   description:
@@ -22,6 +24,6 @@ export const addCommand = defineCommand({
   async run(options, context) {
     const entity = neededEntity(options);
     const limits = Object.fromEntries(options.limits.map(([name, text]) => [name, parseLimit(name, text)]));
-    await withCluster(options, context, (cluster) => setQuota.run(cluster, { ...entity, limits }));
+    return await runChange(setQuota, { ...entity, limits }, { options, context });
   },
 });

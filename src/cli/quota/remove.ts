@@ -2,12 +2,13 @@
 
 import { removeQuota } from "../../admin/access/quotas.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
+import { connectionFlags } from "../shared/connection/connect.ts";
 import { argument, message, multiple, string } from "../shared/values/options.ts";
 import { entityFlags, neededEntity } from "./values.ts";
+import { dryRunFlag, runChange } from "../shared/change.ts";
 
 export const removeCommand = defineCommand({
-  options: { names: multiple(argument(string({ metavar: "QUOTA" }))), ...entityFlags },
+  options: { names: multiple(argument(string({ metavar: "QUOTA" }))), ...entityFlags, dryRun: dryRunFlag },
   sharedOptions: connectionFlags,
   description:
     message`Removes the named quotas of a user, client id or address, or all of them if none is named.`,
@@ -17,6 +18,6 @@ export const removeCommand = defineCommand({
   ],
   async run(options, context) {
     const input = { ...neededEntity(options), names: options.names };
-    await withCluster(options, context, (cluster) => removeQuota.run(cluster, input));
+    return await runChange(removeQuota, input, { options, context });
   },
 });

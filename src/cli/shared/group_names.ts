@@ -1,6 +1,5 @@
 /** Shared by the group commands: names of groups and members, and partitions in readable form. */
 
-import type { GroupMember } from "../../client/group/group_admin.ts";
 import type { TopicPartitions } from "../../client/group/consumer_protocol.ts";
 import { UsageError } from "../../core/errors.ts";
 import { message, someArguments, string, valueOf } from "./values/options.ts";
@@ -54,6 +53,6 @@ function ranges(numbers: readonly number[]): string {
 }
 
 /** Shortens a member id for display: keeps only the first 8 digits of the UUID at its end. */
-export function shortMemberId({ memberId }: Pick<GroupMember, "memberId">): string {
+export function shortMemberId({ memberId }: { readonly memberId: string }): string {
   return memberId.replace(/(-[0-9a-f]{8})-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/, "$1");
 }

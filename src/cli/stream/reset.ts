@@ -1,21 +1,23 @@
 /** `sluice stream reset`. */
 
-import { membersInWords } from "../../admin/groups/change.ts";
-import { deleteTopics, listTopics } from "../../client/admin/topics.ts";
+import { deleteGroup, membersInWords } from "../../admin/groups/change.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { mustSucceed } from "../../client/errors.ts";
-import { DEAD, GroupAdmin, listGroups } from "../../client/group/group_admin.ts";
+import { UnreachableError } from "../../client/errors.ts";
 import { queriesTopic } from "../../client/stream_queries.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
 import { applicationTopic, readApplication } from "../../stream/runtime/state/application.ts";
 import { StateDirectory } from "../../stream/runtime/state/state_directory.ts";
 import { defineCommand } from "../command.ts";
 import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
-import { print, tell } from "../context.ts";
+import { print } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { argument, message, string, toggle } from "../shared/values/options.ts";
 import { checkedApplicationId, defaultStateDir } from "./instance.ts";
 import { stateDirFlag } from "./run_command.ts";
+import { runPlan } from "../shared/change.ts";
+import { findGroup, listGroups } from "../../admin/groups/describe.ts";
+import { deleteTopic } from "../../admin/topics/delete.ts";
+import { listTopics } from "../../admin/topics/describe.ts";
+import { changesIn, planOf } from "../../admin/plan.ts";
 
 export const resetCommand = defineCommand({
   options: {
@@ -33,31 +35,26 @@ export const resetCommand = defineCommand({
   async run(options, context) {
     const id = checkedApplicationId(options.application, "APPLICATION");
     await withCluster(options, context, async (cluster) => {
-      const admin = new GroupAdmin(cluster, id);
-      const { members, state } = await admin.describe();
+      const group = await findGroup(cluster, id);
       const topics = await topicsOf(cluster, id);
-      if (state === DEAD && topics.length === 0) throw new CommandError(`there is no application "${id}"`);
+      if (group === null && topics.length === 0) throw new CommandError(`there is no application "${id}"`);
+      // Deletes the group before the topics. If an instance has just started, the coordinator refuses to delete the
+      // group. The reset then stops before any topic is deleted.
+      const plans = group === null ? [] : [await deleteGroup.plan(cluster, { group: id })];
+      for (const topic of topics) plans.push(await deleteTopic.plan(cluster, { topic }));
+      const plan = planOf(
+        ...plans.flatMap(({ steps }) => steps).map((one) => ({ ...one, isIndependent: false })),
+      );
       if (options.dryRun) {
-        const lines = [...state === DEAD ? [] : [`group ${id}`], ...topics.map((topic) => `topic ${topic}`)];
-        return await print(context, lines.map((line) => `${line}\n`).join(""));
+        return await print(context, changesIn(plan).map(({ kind, name }) => `${kind} ${name}\n`).join(""));
       }
-      if (members.length > 0) {
+      if (group !== null && group.members.length > 0) {
         throw new CommandError([
-          `cannot reset "${id}": it has ${membersInWords(members)}`,
+          `cannot reset "${id}": it has ${membersInWords(group.members)}`,
           `Stop its instances first; "sluice stream pause ${id}" stops a deployed program.`,
         ]);
       }
-      // Deletes the group before the topics. If an instance has just started, the coordinator refuses to delete the
-      // group. The reset then stops before any topic is deleted.
-      const deleted = await admin.delete();
-      if (deleted.errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) {
-        mustSucceed(`cannot delete group "${id}"`, deleted);
-        await tell(context, `deleted group ${id}`);
-      }
-      for (const topic of topics) {
-        mustSucceed(`cannot delete topic "${topic}"`, (await deleteTopics(cluster, [topic]))[0]!);
-        await tell(context, `deleted topic ${topic}`);
-      }
+      await runPlan(plan, { cluster, context, said: ({ kind, name }) => `deleted ${kind} ${name}` });
       const root = options.stateDir ?? defaultStateDir(context);
       if (root !== null) StateDirectory.clear(context.process.absolutePath(root), id, context.platform.disk);
     });
@@ -69,7 +66,7 @@ export const resetCommand = defineCommand({
  * so that an interrupted reset can be repeated.
  */
 async function topicsOf(cluster: Cluster, id: string): Promise<string[]> {
-  const existing = (await listTopics(cluster)).map(({ name }) => name);
+  const existing = (await listTopics.run(cluster, {})).topics.map(({ name }) => name);
   const own = (await readApplication(cluster, id))?.topics ?? await guessedTopics(cluster, id, existing);
   return [...own, queriesTopic(id), applicationTopic(id)]
     .filter((topic) => topic.startsWith(`${id}-`) && existing.includes(topic));
@@ -83,7 +80,10 @@ async function topicsOf(cluster: Cluster, id: string): Promise<string[]> {
  * application "orders-eu".
  */
 async function guessedTopics(cluster: Cluster, id: string, existing: readonly string[]): Promise<string[]> {
-  const groups = (await listGroups(cluster)).map(({ groupId }) => groupId);
+  const listed = await listGroups.run(cluster, {});
+  const [silent] = listed.unreachable;
+  if (silent !== undefined) throw new UnreachableError("the groups of a broker cannot be listed", silent);
+  const groups = listed.groups.map(({ groupId }) => groupId);
   if (!groups.includes(id)) return [];
   const suffix = applicationTopic("");
   const remembered = existing.filter((topic) => topic.endsWith(suffix)).map((topic) =>

@@ -4,10 +4,11 @@ import { alterTopic } from "../../admin/topics/change.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
 import { distinctConfigs } from "../shared/values/config_values.ts";
-import { connectionFlagsOfTopics, withCluster } from "../shared/connection/connect.ts";
+import { connectionFlagsOfTopics } from "../shared/connection/connect.ts";
 import { tell } from "../context.ts";
 import { argument, integer, message, multiple, option, optional, string } from "../shared/values/options.ts";
 import { configFlag, deletedConfig, splitConfigs } from "./config_flags.ts";
+import { dryRunFlag, forceFlag, runChange } from "../shared/change.ts";
 
 export const alterCommand = defineCommand({
   options: {
@@ -20,6 +21,8 @@ export const alterCommand = defineCommand({
     deleteConfigs: multiple(option("-d", "--delete-config", deletedConfig, {
       description: message`Reset a config to its default. May be repeated.`,
     })),
+    dryRun: dryRunFlag,
+    force: forceFlag,
   },
   sharedOptions: connectionFlagsOfTopics,
   description: message`Changes the configs of a topic or adds partitions.`,
@@ -31,14 +34,14 @@ export const alterCommand = defineCommand({
     ],
   ],
   async run(options, context) {
-    const { name, partitions } = options;
+    const { name, partitions, dryRun, force } = options;
     const { configs, connection } = splitConfigs(options);
     const changes = [...configs, ...options.deleteConfigs.map((config) => [config, null] as const)];
     if (partitions === undefined && changes.length === 0) {
       throw new UsageError("missing option; pass --partitions, --config or --delete-config");
     }
-    const input = { topic: name, partitions, configs: distinctConfigs(changes) };
-    await withCluster(connection, context, (cluster) => alterTopic.run(cluster, input));
-    await tell(context, `changed topic ${name}`);
+    const input = { topic: name, partitions, configs: distinctConfigs(changes), force };
+    const show = () => tell(context, `changed topic ${name}`);
+    return await runChange(alterTopic, input, { options: { ...connection, dryRun }, context, show });
   },
 });

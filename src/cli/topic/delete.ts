@@ -1,22 +1,25 @@
 /** `sluice topic delete`. */
 
-import { deleteTopics } from "../../client/admin/topics.ts";
+import { deleteTopics } from "../../admin/topics/delete.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
-import { confirm, yesFlag } from "../confirm.ts";
+import { yesFlag } from "../confirm.ts";
 import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
-import { sayLine, tell } from "../context.ts";
+import { sayLine } from "../context.ts";
 import { message, toggle } from "../shared/values/options.ts";
-import { counted } from "../shared/terminal/output.ts";
 import { isPattern, matchingTopics } from "../shared/values/partitions.ts";
-import { exitCodeForOutcomes } from "../refused.ts";
 import { topicNames } from "../shared/topic_names.ts";
+import { confirmedPlan, dryRunFlag, forceFlag, runPlan } from "../shared/change.ts";
+import { holdsOwnState } from "../../admin/topics/own_state.ts";
+import { counted } from "../../core/text/amounts.ts";
 
 export const deleteCommand = defineCommand({
   options: {
     names: topicNames,
     ifExists: toggle("--if-exists", message`Skip topics that do not exist.`),
     yes: yesFlag,
+    dryRun: dryRunFlag,
+    force: forceFlag,
   },
   sharedOptions: connectionFlags,
   description:
@@ -26,27 +29,27 @@ export const deleteCommand = defineCommand({
     ["sluice topic delete 'test-*'", "All topics that match, after a confirmation"],
     ["sluice topic delete orders payments --if-exists", "In a script that cleans up"],
   ],
-  async run(options, context) {
-    const outcomes = await withCluster(options, context, async (cluster) => {
-      if (!options.names.some(isPattern)) return await deleteTopics(cluster, options.names);
-      const names = [...new Set(await matchingTopics(cluster, options.names, { mayCome: options.ifExists }))];
-      if (names.length === 0) return [];
-      if (!options.yes) {
-        for (const name of names) await sayLine(context, name);
-        await confirm(`delete ${counted(names.length, "topic")}`, context);
-      }
-      return await deleteTopics(cluster, names);
-    });
-    for (const { name, errorCode } of outcomes) {
-      if (errorCode === ErrorCode.NONE) await tell(context, `deleted topic ${name}`);
-    }
-    const isFine = (code: number) => options.ifExists && code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    const told = outcomes.filter((one) => !isFine(one.errorCode)).map((one) => ({
-      ...one,
-      errorMessage: one.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-        ? "there is no such topic"
-        : one.errorMessage,
-    }));
-    return await exitCodeForOutcomes((name) => `delete topic "${name}"`, told, context);
-  },
+  run: (options, context) =>
+    withCluster(options, context, async (cluster) => {
+      const { names, ifExists, dryRun, force } = options;
+      const makePlan = async () => {
+        const matching = new Set(await matchingTopics(cluster, names, { mayCome: ifExists }));
+        const spared = [...matching].filter((name) => holdsOwnState(name) && !force && !names.includes(name));
+        for (const name of spared) {
+          await sayLine(context, `${name} is left out: it holds the cluster's own state`);
+        }
+        const topics = [...matching].filter((name) => !spared.includes(name));
+        return await deleteTopics.plan(cluster, { topics, force });
+      };
+      const plan = await confirmedPlan(makePlan, async (changes) => {
+        if (options.yes || dryRun || changes.length === 0 || !names.some(isPattern)) return null;
+        for (const { name } of changes) await sayLine(context, name);
+        return `delete ${counted(changes.length, "topic")}`;
+      }, context);
+      return await runPlan(plan, {
+        ...{ cluster, context, dryRun },
+        ignoredCode: ifExists && ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+        said: ({ name }) => `deleted topic ${name}`,
+      });
+    }),
 });

@@ -2,16 +2,16 @@
 
 import type { OutputOf } from "../../admin/operation.ts";
 import { describeTopic } from "../../admin/topics/describe.ts";
-import { listTopics } from "../../client/admin/topics.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { type ConnectionOptions, resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { type CliContext, print } from "../context.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { printJson, printTable, sizeCell, tableOf } from "../shared/terminal/output.ts";
-import { matchingTopics } from "../shared/values/partitions.ts";
+import { chosenPartitions, matchingTopics } from "../shared/values/partitions.ts";
 import { styleFor } from "../shared/terminal/style.ts";
 import { topicNames } from "../shared/topic_names.ts";
-import { printStorage, storageJson, storageOfTopics } from "./storage.ts";
+import { printStorage, storageJson } from "./storage.ts";
+import { describeLogDirs } from "../../admin/cluster/disks.ts";
 
 const flags = {
   names: topicNames,
@@ -54,8 +54,10 @@ type TopicDescription = OutputOf<typeof describeTopic>;
 
 async function runStorage(options: Options, context: CliContext): Promise<void> {
   const { topics, dirs } = await withCluster(options, context, async (cluster) => {
-    const topics = await listTopics(cluster, [...new Set(await matchingTopics(cluster, options.names))]);
-    return { topics, dirs: await storageOfTopics(cluster, topics) };
+    const names = [...new Set(await matchingTopics(cluster, options.names))].sort();
+    const partitions = await chosenPartitions(cluster, names, []);
+    const { directories } = await describeLogDirs.run(cluster, { partitions, storage: true });
+    return { topics: await Promise.all(names.map((name) => cluster.topic(name))), dirs: directories };
   });
   if (context.isJson) {
     const shown = topics.map(({ name, topicId }) => ({ name, topicId, replicas: storageJson(dirs, name) }));

@@ -1,23 +1,11 @@
 /** The output of `sluice topic describe --storage`: each replica on the disk of its broker. */
 
-import { describeLogDirs, type LogDirDescription, type ReplicaSize } from "../../client/admin/cluster.ts";
-import type { Cluster, TopicMetadata } from "../../client/cluster.ts";
+import type { LogDir, StoredReplica } from "../../admin/cluster/disks.ts";
 import type { CliContext } from "../context.ts";
 import { printTable, sizeCell, tableOf } from "../shared/terminal/output.ts";
 
-/** Requests the storage details of all replicas of the topics from the brokers. */
-export async function storageOfTopics(
-  cluster: Cluster,
-  topics: readonly TopicMetadata[],
-): Promise<readonly LogDirDescription[]> {
-  const places = topics.flatMap(({ name, partitions }) =>
-    partitions.map(({ index }) => ({ topic: name, partition: index }))
-  );
-  return await describeLogDirs(cluster, places, { storage: true });
-}
-
 /** Returns the replicas of a topic, sorted by partition and broker. */
-function replicasOf(dirs: readonly LogDirDescription[], topic: string): ReplicaSize[] {
+function replicasOf(dirs: readonly LogDir[], topic: string): StoredReplica[] {
   return dirs.flatMap((one) => one.replicas).filter((one) => one.topic === topic)
     .sort((a, b) => a.partition - b.partition || a.brokerId - b.brokerId);
 }
@@ -26,14 +14,14 @@ function replicasOf(dirs: readonly LogDirDescription[], topic: string): ReplicaS
  * Returns the fraction of a replica's bytes that is not compacted yet; null if the topic is not compacted or the broker
  * does not report it.
  */
-function dirtyRatio({ storage }: ReplicaSize): number | null {
+function dirtyRatio({ storage }: StoredReplica): number | null {
   if (storage === null || storage.dirtyBytes === null) return null;
   const total = storage.dirtyBytes + (storage.cleanBytes ?? 0);
   return total === 0 ? 0 : storage.dirtyBytes / total;
 }
 
 /** Returns the storage details of a topic's replicas for JSON output. */
-export function storageJson(dirs: readonly LogDirDescription[], topic: string) {
+export function storageJson(dirs: readonly LogDir[], topic: string) {
   return replicasOf(dirs, topic).map((one) => ({
     partition: one.partition,
     broker: one.brokerId,
@@ -51,7 +39,7 @@ export function storageJson(dirs: readonly LogDirDescription[], topic: string) {
 
 /** Prints a line for each replica. Values that Apache Kafka brokers do not report are shown as "?" or "-". */
 export async function printStorage(
-  dirs: readonly LogDirDescription[],
+  dirs: readonly LogDir[],
   topic: string,
   context: CliContext,
 ): Promise<void> {

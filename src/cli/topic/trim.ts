@@ -1,11 +1,12 @@
 /** `sluice topic trim`. */
 
-import { trimTopic } from "../../admin/topics/change.ts";
+import { trimTopic } from "../../admin/topics/delete.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../shared/connection/connect.ts";
+import { resultFlags } from "../shared/connection/connect.ts";
 import { argument, integer, message, multiple, option, string } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
 import { absolutePosition, position } from "../shared/values/position.ts";
+import { dryRunFlag, forceFlag, runChange } from "../shared/change.ts";
 
 export const trimCommand = defineCommand({
   options: {
@@ -17,6 +18,8 @@ export const trimCommand = defineCommand({
     partitions: multiple(option("--partition", integer({ metavar: "N", min: 0 }), {
       description: message`Only this partition. May be repeated.`,
     })),
+    dryRun: dryRunFlag,
+    force: forceFlag,
   },
   sharedOptions: resultFlags,
   description:
@@ -28,13 +31,17 @@ export const trimCommand = defineCommand({
   ],
   async run(options, context) {
     const before = absolutePosition(options.before, context.platform.clock.wallMs());
-    const input = { topic: options.name, before, partitions: options.partitions };
-    const trimmed = await withCluster(options, context, (cluster) => trimTopic.run(cluster, input));
-    await printResult(context, trimmed.partitions, {
-      PARTITION: (one) => one.partition,
-      REMOVED: (one) => one.removed,
-      START: (one) => one.startOffset,
-      END: (one) => one.endOffset,
+    const input = { topic: options.name, before, partitions: options.partitions, force: options.force };
+    return await runChange(trimTopic, input, {
+      options,
+      context,
+      show: ({ partitions }) =>
+        printResult(context, partitions, {
+          PARTITION: (one) => one.partition,
+          REMOVED: (one) => one.removed,
+          START: (one) => one.startOffset,
+          END: (one) => one.endOffset,
+        }),
     });
   },
 });

@@ -1,15 +1,17 @@
 /** `sluice transaction abort`. */
 
-import { OperationError } from "../../admin/operation.ts";
+import { OperationError } from "../../admin/errors.ts";
 import { abortHangingTransactions, abortTransaction } from "../../admin/transactions.ts";
-import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
 import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
-import { type CliContext, complain, tell } from "../context.ts";
+import { complain, tell } from "../context.ts";
 import { argument, message, multiple, string, toggle } from "../shared/values/options.ts";
+import { dryRunFlag, runChange, runPlan } from "../shared/change.ts";
+import { type Change } from "../../admin/change.ts";
+import { planOf, type Step } from "../../admin/plan.ts";
 
 export const abortCommand = defineCommand({
   options: {
@@ -18,6 +20,7 @@ export const abortCommand = defineCommand({
       "--hanging",
       message`Abort all transactions that "sluice transaction list --hanging" shows.`,
     ),
+    dryRun: dryRunFlag,
   },
   sharedOptions: connectionFlags,
   description:
@@ -31,38 +34,32 @@ export const abortCommand = defineCommand({
     if (hanging === (names.length > 0)) {
       throw new UsageError("pass either transactional ids or --hanging");
     }
-    const refusals = await withCluster(
-      options,
-      context,
-      (cluster) => hanging ? abortAllHanging(cluster, context) : abortAll(cluster, new Set(names), context),
-    );
-    return await complain(context, ...refusals);
+    if (hanging) {
+      return await runChange(abortHangingTransactions, {}, {
+        ...{ options, context },
+        show: ({ transactions }) =>
+          tell(
+            context,
+            ...transactions.filter(({ error }) => error === null).map((one) =>
+              `aborted the hanging transaction in ${keyOf(one)} at offset ${one.startOffset}`
+            ),
+          ),
+      });
+    }
+    return await withCluster(options, context, async (cluster) => {
+      const steps: Step[] = [];
+      const refusals: string[] = [];
+      for (const transactionalId of new Set(names)) {
+        try {
+          steps.push(...(await abortTransaction.plan(cluster, { transactionalId })).steps);
+        } catch (error) {
+          if (!(error instanceof BrokerError || error instanceof OperationError)) throw error;
+          refusals.push(error.message);
+        }
+      }
+      const said = ({ name }: Change) => `aborted transaction ${name}`;
+      const code = await runPlan(planOf(...steps), { cluster, context, dryRun: options.dryRun, said });
+      return Math.max(code, await complain(context, ...refusals));
+    });
   },
 });
-
-/** Aborts the transactions of the given transactional ids. Returns the error messages of those that failed. */
-async function abortAll(
-  cluster: Cluster,
-  names: ReadonlySet<string>,
-  context: CliContext,
-): Promise<string[]> {
-  const refusals: string[] = [];
-  for (const name of names) {
-    try {
-      await abortTransaction.run(cluster, { transactionalId: name });
-      await tell(context, `aborted transaction ${name}`);
-    } catch (error) {
-      if (!(error instanceof BrokerError || error instanceof OperationError)) throw error;
-      refusals.push(error.message);
-    }
-  }
-  return refusals;
-}
-
-async function abortAllHanging(cluster: Cluster, context: CliContext): Promise<string[]> {
-  const { transactions } = await abortHangingTransactions.run(cluster, {});
-  for (const one of transactions.filter(({ error }) => error === null)) {
-    await tell(context, `aborted the hanging transaction in ${keyOf(one)} at offset ${one.startOffset}`);
-  }
-  return transactions.flatMap(({ error }) => error ?? []);
-}

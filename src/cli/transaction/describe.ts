@@ -1,8 +1,8 @@
 /** `sluice transaction describe`. */
 
-import { OperationError, type OutputOf } from "../../admin/operation.ts";
-import { describeTransaction } from "../../admin/transactions.ts";
-import { isOpen } from "../../client/admin/transactions.ts";
+import { type OutputOf } from "../../admin/operation.ts";
+import { OperationError } from "../../admin/errors.ts";
+import { describeTransaction, isOpen } from "../../admin/transactions.ts";
 import { addTo } from "../../core/collections/lists.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
@@ -10,7 +10,7 @@ import { complain } from "../context.ts";
 import { shortPartitions } from "../shared/group_names.ts";
 import { message, someArguments, string } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
-import { inWords } from "./durations.ts";
+import { inWords } from "../../core/text/durations.ts";
 
 type Described = OutputOf<typeof describeTransaction>;
 

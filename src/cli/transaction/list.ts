@@ -9,7 +9,7 @@ import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import type { CliContext } from "../context.ts";
 import { choice, duration, message, multiple, option, optional, toggle } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
-import { inWords } from "./durations.ts";
+import { inWords } from "../../core/text/durations.ts";
 
 export const listCommand = defineCommand({
   options: {

@@ -15,6 +15,7 @@ import {
   withDefault,
 } from "../shared/values/options.ts";
 import { readPassword } from "../shared/connection/password.ts";
+import { dryRunFlag, runPlan } from "../shared/change.ts";
 
 export const userName = argument(string({ metavar: "USER" }));
 
@@ -32,6 +33,7 @@ export const passwordFlags = {
     }),
     DEFAULT_ITERATIONS,
   ),
+  dryRun: dryRunFlag,
 };
 
 /**
@@ -39,18 +41,25 @@ export const passwordFlags = {
  * password.
  */
 export async function givePassword(
-  { name, iterations, newPasswordFile, ...connection }: ValuesOf<typeof passwordFlags> & ConnectionOptions,
+  { name, iterations, newPasswordFile, dryRun, ...connection }:
+    & ValuesOf<typeof passwordFlags>
+    & ConnectionOptions,
   context: CliContext,
   expected: "new" | "existing",
-): Promise<void> {
-  await withCluster(connection, context, async (cluster) => {
+): Promise<number> {
+  return await withCluster(connection, context, async (cluster) => {
     await expectUser(cluster, name, expected);
-    const password = await readPassword({
+    const password = dryRun ? "" : await readPassword({
       file: newPasswordFile,
       flag: "--new-password-file",
       variable: "SLUICE_NEW_PASSWORD",
       question: `New password of ${name}: `,
     }, context);
-    await (expected === "new" ? createUser : setPassword).run(cluster, { user: name, password, iterations });
+    const operation = expected === "new" ? createUser : setPassword;
+    return await runPlan(await operation.plan(cluster, { user: name, password, iterations }), {
+      cluster,
+      context,
+      dryRun,
+    });
   });
 }

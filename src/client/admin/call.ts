@@ -38,6 +38,8 @@ export async function callController<A extends Api>(
   while (true) {
     const response = await cluster.sendToController(api, request);
     if (!hasMoved(response) || !await retries.next()) return response;
+    // The old controller may have committed the change before it resigned.
+    cluster.lostResponses++;
     await cluster.refresh([]);
   }
 }

@@ -53,16 +53,19 @@ export interface ConfigEntry {
   readonly isSensitive: boolean;
   /** The description of the config. Set only if the option `documentation` was given. */
   readonly documentation?: string | null;
+  /** The settings that give the config a value, the effective one first. Set only if the option `synonyms` was given. */
+  readonly synonyms?: readonly Pick<ConfigEntry, "name" | "value" | "source">[];
 }
 
 /** Returns the configs of a resource, sorted by name. Throws `BrokerError` if the resource does not exist. */
 export async function describeConfigs(
   cluster: Cluster,
   { type, name }: ConfigResource,
-  { documentation = false }: { readonly documentation?: boolean } = {},
+  { documentation = false, synonyms = false } = {},
 ): Promise<ConfigEntry[]> {
   const request = {
     includeDocumentation: documentation,
+    includeSynonyms: synonyms,
     resources: [{ resourceType: type, resourceName: name, configurationKeys: null }],
   };
   const response = isOfOneBroker({ type, name })
@@ -77,6 +80,13 @@ export async function describeConfigs(
     isReadOnly: one.readOnly,
     isSensitive: one.isSensitive,
     ...documentation && { documentation: one.documentation ?? null },
+    ...synonyms && {
+      synonyms: one.synonyms.map(({ name, value, source }) => ({
+        name,
+        value,
+        source: sources[source] ?? "unknown",
+      })),
+    },
   })).sort((a, b) => a.name < b.name ? -1 : 1);
 }
 

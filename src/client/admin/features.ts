@@ -39,15 +39,6 @@ export async function describeFeatures(cluster: Cluster): Promise<Feature[]> {
   });
 }
 
-/** The finalized level of one feature, read from any broker; 0 if the feature is disabled or unknown. */
-export async function featureLevel(cluster: Cluster, name: string): Promise<number> {
-  const answer = await cluster.sendToAny(apiVersions, {
-    clientSoftwareName: "sluice",
-    clientSoftwareVersion: cluster.options.softwareVersion,
-  });
-  return answer.finalizedFeatures?.find((one) => one.name === name)?.maxVersionLevel ?? 0;
-}
-
 /**
  * Raises the feature levels atomically: all of them or none. The controller checks that every registered node supports
  * them.

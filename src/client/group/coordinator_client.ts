@@ -123,6 +123,7 @@ export class CoordinatorClient {
         const mayPass = isConnectionError(error) || (error instanceof BrokerError && error.retriable);
         if (!mayPass || this.#closed || abandoned !== this.#abandoned[lane]) throw error;
         const brokerId = this.nodeId < 0 ? null : this.nodeId;
+        if (brokerId !== null) this.#cluster.lostResponses++;
         problem = error instanceof BrokerError ? error : new UnreachableError(messageOf(error), brokerId);
         this.forget();
       }

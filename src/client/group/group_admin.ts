@@ -27,6 +27,9 @@ import {
 } from "./group_offsets.ts";
 import { alterStartOffsets, fetchStartOffsets, SHARE_PROTOCOL } from "./start_offsets.ts";
 import { topologyIn } from "./told_topology.ts";
+import { offsetDelete } from "../../protocol/messages/47_offset_delete.ts";
+import { deleteShareGroupOffsets } from "../../protocol/messages/92_delete_share_group_offsets.ts";
+import { partitionFinder, requestTopics, type TopicPartition } from "../leaders.ts";
 
 /** Some group types let the broker assign the partitions. This maps each such type to its describe API. */
 const describeApis = { consumer: consumerGroupDescribe, share: shareGroupDescribe } as const;
@@ -193,6 +196,29 @@ export class GroupAdmin {
       groupInstanceId: null,
     };
     return commitOffsets(this.#coordinator, nobody, offsets);
+  }
+
+  /** Deletes the offsets of partitions that no member reads (KIP-496). A share group loses those of whole topics. */
+  async deleteOffsets(places: readonly TopicPartition[], protocolType: string): Promise<CommitResult[]> {
+    const groupId = this.#groupId;
+    const topics = requestTopics(places, ({ partition }) => ({ partitionIndex: partition }));
+    const resultsOf = (
+      errorCode: number,
+      find: (place: TopicPartition) => { errorCode: number } | undefined,
+    ) =>
+      places.map(({ topic, partition }) => ({
+        ...{ topic, partition },
+        errorCode: errorCode || (find({ topic, partition })?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR),
+      }));
+    if (protocolType !== SHARE_PROTOCOL) {
+      const response = await this.#coordinator.ask(offsetDelete, { groupId, topics });
+      return resultsOf(response.errorCode, partitionFinder(response.topics));
+    }
+    const { errorCode, responses } = await this.#coordinator.ask(deleteShareGroupOffsets, {
+      groupId,
+      topics: topics.map(({ name }) => ({ topicName: name })),
+    });
+    return resultsOf(errorCode, ({ topic }) => responses.find(({ topicName }) => topicName === topic));
   }
 
   /** Deletes the group and its offsets; it must not have members. */

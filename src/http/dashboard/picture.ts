@@ -9,8 +9,8 @@
  */
 
 import type { OpenTransaction } from "../../admin/open_transactions.ts";
-import type { RemoteStorageState } from "../../client/admin/cluster.ts";
-import type { QuorumDescription } from "../../client/admin/quorum.ts";
+import type { StoredReplica } from "../../admin/cluster/disks.ts";
+import type { Quorum } from "../../admin/cluster/quorum.ts";
 import type { LiveSnapshot } from "../live/live.ts";
 
 /** A broker according to the newest metadata. */
@@ -91,7 +91,7 @@ export interface GroupPicture {
   readonly lags: readonly (number | null)[];
 }
 
-export type QuorumPicture = QuorumDescription;
+export type QuorumPicture = Quorum;
 
 /** A replica on a broker's disk. */
 export interface ReplicaPicture {
@@ -106,7 +106,7 @@ export interface ReplicaPicture {
 }
 
 /** The state of a partition in remote storage. `failure` is the error message, or empty if there is no error. */
-export type RemotePicture = RemoteStorageState & { readonly failure: string };
+export type RemotePicture = NonNullable<StoredReplica["remote"]> & { readonly failure: string };
 
 export interface DiskPicture {
   readonly broker: number;

@@ -15,6 +15,7 @@ import type { DigestOf } from "./sessions.ts";
 import { Problem } from "../../admin/problem.ts";
 import type { Sender, SentHandler } from "../sender.ts";
 import { pathOf } from "../origin/url.ts";
+import { loggedText } from "../../admin/change.ts";
 
 const LOGIN_HINT = "Authentication is disabled on this node; enable it with http.login=true.";
 
@@ -41,7 +42,11 @@ export interface AuthorizationParts {
   /** Returns whether a request that needs this permission would create a topic. */
   makesTopic(need: Need): boolean;
   /** Adds a change to the audit log. */
-  noteChange(client: Client, method: string, path: string): void;
+  noteChange(
+    client: Client,
+    request: { readonly method: string; readonly path: string },
+    changes: readonly string[],
+  ): void;
 }
 
 export class Authorization {
@@ -104,8 +109,9 @@ export class Authorization {
         const need = { right, name: name ?? null };
         if (!allows(client, need)) throw new Problem(403, missingRightsText(client.principal, [need]));
       },
-      noteChange() {
-        if (!isNoted) noteChange(client, method, path);
+      user: client.principal.name,
+      noteChange(changes = []) {
+        if (!isNoted) noteChange(client, { method, path }, changes.map(loggedText));
         isNoted = true;
       },
     };

@@ -15,6 +15,7 @@ import { matchRoute } from "../rest/routes.ts";
 import { anybody, type Sender } from "../sender.ts";
 import { type AccessFor, Logins } from "./logins.ts";
 import { type RemoteAccess, Site, type SiteOptions } from "./site.ts";
+import { type ChangeResult } from "../../admin/change.ts";
 
 /**
  * A cluster that `sluice dashboard` serves. Either all users share one set of credentials, or each user logs in with
@@ -32,6 +33,8 @@ export interface Change {
   readonly user: string | null;
   readonly method: string;
   readonly path: string;
+  /** The changes of the plan that were made, or may have been. */
+  readonly changes?: readonly ChangeResult[] | undefined;
 }
 
 export interface RemoteOptions {
@@ -98,7 +101,7 @@ export class RemoteServer {
     if (entered instanceof Response) return entered;
     const { isReadOnly } = this.#options;
     const sender = this.#senderOf({ cluster: name, user: entered.user, method: request.method, path });
-    if (alwaysChanges(request.method, path)) sender.demandChange();
+    if (alwaysChanges(request.method, path, url.searchParams)) sender.demandChange();
     const clusters = names.map((name) => ({ name, href: `${prefix === "" ? "clusters" : ".."}/${name}/` }));
     const session = { isReadOnly, cluster: name, clusters, user: entered.user };
     return await entered.site.answer(request, { remote: info.remote, sender }, session);
@@ -109,7 +112,7 @@ export class RemoteServer {
    * changes through `onChange`. Permissions need no check in this process, because the remote cluster enforces its own
    * ACLs.
    */
-  #senderOf(change: Change): Required<Sender> {
+  #senderOf(change: Change): Sender & Required<Pick<Sender, "demandChange">> {
     const { isReadOnly, onChange } = this.#options;
     let isNoted = false;
     return {
@@ -119,8 +122,8 @@ export class RemoteServer {
           throw new Problem(403, "changes are not allowed, because this dashboard runs with --read-only");
         }
       },
-      noteChange() {
-        if (!isNoted) onChange(change);
+      noteChange(changes) {
+        if (!isNoted) onChange({ ...change, changes });
         isNoted = true;
       },
     };
@@ -166,10 +169,11 @@ function sharedEntrance(access: RemoteAccess, siteOptions: SiteOptions): Entranc
 /**
  * Returns true if a request with this method and path always changes the cluster. There are two special cases:
  * - The result is true for a query of a state store. The query is a GET request, but it writes a record.
- * - The result is false for a route that supports a dry run. Such a request is checked later, when its body has been
+ * - The result is false for a plan, and for a route that supports a dry run. Such a request is checked later, when its body has been
  *   read.
  */
-function alwaysChanges(method: string, path: string): boolean {
+function alwaysChanges(method: string, path: string, query: URLSearchParams): boolean {
   const route = matchRoute(method, path)?.entry;
+  if (route?.hasPlan && query.get("plan") === "true") return false;
   return method === "GET" ? route?.operationId === "queryStore" : route?.isDryRun === undefined;
 }

@@ -1,18 +1,29 @@
 /** Creates the REST route for an admin operation. */
 
 import { type AnyOperation, pathFields } from "../../admin/operation.ts";
-import { type Shape, struct } from "../../admin/schema.ts";
+import { boolean, optional, type Shape, string, struct } from "../../admin/schema.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import type { RestContext } from "./context.ts";
 import type { Method, Route } from "./route.ts";
 
+const planParameters = {
+  plan: optional(boolean({
+    description: "Change nothing, and respond with status 200 and the plan: the schema `Plan`.",
+  })),
+  ifPlan: optional(string({
+    description: "The id of a plan. If the plan is now another, nothing changes, and the status is 409.",
+    maxLength: 100,
+  })),
+};
+
 export function mount(operation: AnyOperation): Route {
   const { name, tag, summary, description, needs, output, aliases = {} } = operation;
-  const [method, path] = operation.route.split(" ") as [Method, string];
+  const [method, path] = operation.route!.split(" ") as [Method, string];
   const input: Shape = operation.input;
   const inPath = pathFields(operation);
   const others = Object.fromEntries(Object.entries(input).filter(([field]) => !inPath.includes(field)));
   const hasBody = method === "POST" || method === "PATCH";
+  const hasPlan = "plan" in operation;
   const waitsFor = operation.waitsFor ?? (method === "GET" ? "broker" : "controller");
   return {
     method,
@@ -23,22 +34,29 @@ export function mount(operation: AnyOperation): Route {
     summary,
     ...description !== undefined && { description },
     params: Object.fromEntries(inPath.map((field) => [field, input[field]])),
-    ...hasBody
-      ? {
-        body: struct(others, { aliases }),
-        isBodyOptional: operation.isBodyOptional ?? Object.keys(others).length === 0,
-      }
-      : { query: others },
+    ...hasBody && {
+      body: struct(others, { aliases }),
+      isBodyOptional: operation.isBodyOptional ?? Object.keys(others).length === 0,
+    },
+    query: { ...!hasBody && others, ...hasPlan && planParameters },
+    hasPlan,
     ...hasBody && operation.isDryRun && { isDryRun: operation.isDryRun },
     ...operation.changesAccess && { changesAccess: true },
     success: successOf(operation),
     problems: method === "GET" ? [404, 422] : [404, 409, 422],
-    async handle({ params, query, body, sender }, rest) {
+    async handle({ params, query: { plan, ifPlan, ...query }, body, sender }, rest) {
       const given = { ...params, ...query, ...body };
-      const result = await withClient(rest, waitsFor, (cluster) => operation.run(cluster, given, sender));
+      if (hasPlan && plan) {
+        return {
+          status: 200,
+          body: await withClient(rest, waitsFor, (cluster) => operation.preview(cluster, given, sender)),
+        };
+      }
+      const caller = { ...sender, ifPlan: ifPlan as string | undefined };
+      const result = await withClient(rest, waitsFor, (cluster) => operation.run(cluster, given, caller));
       const isUnchanged = method === "GET" || operation.isDryRun?.(given) ||
         operation.hasStarted?.(result) === false;
-      if (!isUnchanged) sender.noteChange();
+      if (!isUnchanged && !hasPlan) sender.noteChange();
       return { body: result, ...isUnchanged && output !== undefined && { status: 200 } };
     },
   };

@@ -51,6 +51,8 @@ export interface RouteDefinition<P extends Shape, Q extends Shape, B, R> {
    * Whether the route changes users, quotas or broker configs. Such a change can grant or revoke access to the cluster.
    */
   readonly changesAccess?: boolean;
+  /** Whether the query parameter `plan` asks for a preview. */
+  readonly hasPlan?: boolean;
   /** Whether this body only asks for a preview; omitted when the route has no dry run. */
   isDryRun?(body: NoInfer<B>): boolean;
   readonly success: {

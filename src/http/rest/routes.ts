@@ -16,7 +16,7 @@ import type { Route } from "./route.ts";
 import { queryStoreRoute } from "./streams/query.ts";
 
 export const routes: readonly Route[] = [
-  ...operations.map(mount),
+  ...operations.filter(({ route }) => route !== undefined).map(mount),
   produceRoute,
   transactionRoute,
   consumeRoute,

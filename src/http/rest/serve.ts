@@ -11,8 +11,7 @@ import { jsonPieceSteps } from "../json.ts";
 import type { HttpLoad } from "../load.ts";
 import { contentTypeOf, parseJson } from "./body/body.ts";
 import type { Sender } from "../sender.ts";
-import { MAX_BODY_BYTES } from "./context.ts";
-import type { RestContext } from "./context.ts";
+import { MAX_BODY_BYTES, type RestContext } from "./context.ts";
 import { type FieldFault, Problem, problemOf } from "../../admin/problem.ts";
 import { problemResponse } from "../problem_response.ts";
 import type { Reply, Route } from "./route.ts";
@@ -61,7 +60,8 @@ export class RouteServer {
       query: readTexts(route.query ?? {}, queryOf(request.url), "query"),
       body: await this.#readBody(request),
     };
-    if (route.isDryRun?.(input.body) !== true && route.method !== "GET") sender.demandChange?.();
+    const isPreview = route.isDryRun?.(input.body) || (route.hasPlan && input.query["plan"]);
+    if (!isPreview && route.method !== "GET") sender.demandChange?.();
     const { http } = this.#rest;
     const what = `${route.method} ${route.path}`;
     const reply = await inOneTurn(http, what, () => route.handle(input, this.#rest));

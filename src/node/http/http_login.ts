@@ -46,7 +46,8 @@ export async function withLogin(handler: SentHandler, context: NodeContext): Pro
     allows: (client, need) => rights.allows(client, need),
     has: (client, right, name) => rights.has(client, right, name),
     makesTopic: (need) => rights.makesTopic(need),
-    noteChange: (connection, method, path) => audit.note({ connection }, method, [path]),
+    noteChange: (connection, { method, path }, changes) =>
+      audit.note({ connection }, method, [path], changes),
   });
   if (!hasLogin) return authorization.before(handler, () => ANONYMOUS);
   const authenticator = await authenticatorOf(context);

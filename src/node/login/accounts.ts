@@ -5,8 +5,7 @@
 
 import { createHmac } from "node:crypto";
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
-import type { MetadataImage } from "../../metadata/image.ts";
-import { scramKey } from "../../metadata/image.ts";
+import { type MetadataImage, scramKey } from "../../metadata/image.ts";
 import type { Random } from "../../platform/platform.ts";
 import { parsePrincipal, tokenHmac } from "../../security/delegation_tokens.ts";
 import {
@@ -123,8 +122,10 @@ export class Accounts {
   }
 
   /** Whether the user has this password. The check takes the same time for an unknown user. */
-  async check(name: string, password: string): Promise<boolean> {
-    const accounts = SCRAM_MECHANISMS.map((mechanism) => ({ mechanism, ...this.find(mechanism, name) }));
+  async check(name: string, password: string, only?: string): Promise<boolean> {
+    const accounts = SCRAM_MECHANISMS.filter((one) => only === undefined || one.name === only).map((
+      mechanism,
+    ) => ({ mechanism, ...this.find(mechanism, name) }));
     const { mechanism, credential, isMadeUp } = accounts.find((one) => !one.isMadeUp) ?? accounts[0]!;
     const known = this.#digest(`${name.length} ${name}${password}`, credential.storedKey).toString("base64");
     if (this.#right.has(known)) return true;

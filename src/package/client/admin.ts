@@ -9,7 +9,7 @@ import { BrokerError } from "../../client/errors.ts";
 import { nearest } from "../../config/suggest.ts";
 import { UsageError } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import { checkOptions, orAborted, SIGNAL } from "./calls.ts";
+import { checkOptions, orAborted, planFactsOf, SIGNAL, TEXT } from "./calls.ts";
 
 /**
  * The Kafka error codes for failures that an admin operation detects itself. In these cases no broker has returned an
@@ -22,24 +22,47 @@ const CODES = {
   conflict: ErrorCode.INVALID_REQUEST,
 } as const;
 
+type Options = CallOptions & { readonly ifPlan?: string };
+
 /** Creates the `admin` object. `call` wraps each operation: it converts errors, and rejects if the client is closed. */
 export function adminOf(cluster: Cluster, call: (run: () => Promise<unknown>) => Promise<unknown>): Admin {
-  const method = (name: string) => (input: unknown = {}, options: CallOptions = {}) =>
+  const run = (name: string, input: unknown, { isPreview, ...options }: Options & { isPreview?: true }) =>
+    orAborted(
+      options.signal,
+      () => runOperation(cluster, { name, input, isPreview, ifPlan: options.ifPlan }),
+    );
+  const method = (name: string) => (input: unknown = {}, options: Options = {}) =>
     call(() => {
-      checkOptions(name, options, { signal: SIGNAL });
-      return orAborted(options.signal, () => runOperation(cluster, name, input));
+      checkOptions(name, options, { signal: SIGNAL, ifPlan: TEXT });
+      return run(name, input, options);
+    });
+  const plan = (name: string, input: unknown = {}, options: CallOptions = {}) =>
+    call(() => {
+      checkOptions("plan", options, { signal: SIGNAL });
+      return run(name, input, { ...options, isPreview: true });
     });
   // `then` and `toJSON` are not operations: `await` and JSON serialization look up these names.
   const isOperation = (name: string) => !(name in Object.prototype) && name !== "then" && name !== "toJSON";
   return new Proxy({} as Admin, {
     get: (target, name) =>
-      typeof name === "string" && isOperation(name) ? method(name) : Reflect.get(target, name),
+      typeof name === "string" && isOperation(name)
+        ? (name === "plan" ? plan : method(name))
+        : Reflect.get(target, name),
   });
 }
 
-async function runOperation(cluster: Cluster, name: string, input: unknown): Promise<unknown> {
+async function runOperation(
+  cluster: Cluster,
+  { name, input, isPreview, ifPlan }: {
+    readonly name: string;
+    readonly input: unknown;
+    readonly isPreview: true | undefined;
+    readonly ifPlan: string | undefined;
+  },
+): Promise<unknown> {
   const { operations } = await import("../../admin/operations.ts");
-  const { OperationError } = await import("../../admin/operation.ts");
+  const { anybody } = await import("../../admin/operation.ts");
+  const { OperationError } = await import("../../admin/errors.ts");
   const { InvalidValue, struct } = await import("../../admin/schema.ts");
   const operation = operations.find((one) => one.name === name);
   if (operation === undefined) {
@@ -49,14 +72,19 @@ async function runOperation(cluster: Cluster, name: string, input: unknown): Pro
     );
   }
   try {
-    return await operation.run(
-      cluster,
-      struct(operation.input, { aliases: operation.aliases ?? {} }).read(input),
-    );
+    const given = struct(operation.input, { aliases: operation.aliases ?? {} }).read(input);
+    if ("plan" in operation) {
+      return await (isPreview
+        ? operation.preview(cluster, given)
+        : operation.run(cluster, given, { ...anybody, ifPlan }));
+    }
+    if (isPreview || ifPlan !== undefined) throw new UsageError(`${name}: this operation has no plan`);
+    return await operation.run(cluster, given);
   } catch (error) {
     if (error instanceof InvalidValue) {
       throw new UsageError(`${name}: ${error.pointer.slice(1) || "the input"} ${error.message}`);
     }
-    throw error instanceof OperationError ? new BrokerError(name, CODES[error.kind], error.message) : error;
+    if (!(error instanceof OperationError)) throw error;
+    throw Object.assign(new BrokerError(name, CODES[error.kind], error.message), planFactsOf(error));
   }
 }

@@ -83,7 +83,15 @@ class KafkaError extends Error {
     this.code = name;
     this.errorCode = errorCode;
     this.retriable = retriable;
+    Object.assign(this, planFactsOf(cause));
   }
+}
+
+/** The fields `changes` and `plan` of the error of an admin operation. */
+export function planFactsOf(error: unknown): object {
+  return Object.fromEntries(
+    Object.entries(error ?? {}).filter(([name]) => name === "changes" || name === "plan"),
+  );
 }
 
 /** Throws a client error in its public form. Other errors, such as the program's own, are rethrown unchanged. */

@@ -4,7 +4,7 @@
  */
 
 import type { ConsumeOptions, Consumer, ReceivedRecord } from "./index.d.cts";
-import { featureLevel } from "../../client/admin/features.ts";
+import { featureLevel } from "../../client/features.ts";
 import { Cluster, type ClusterOptions } from "../../client/cluster.ts";
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import type { FetcherOptions } from "../../client/consumer/options.ts";

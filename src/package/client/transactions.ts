@@ -3,7 +3,7 @@
  */
 
 import type { CallOptions, Transaction } from "./index.d.cts";
-import { featureLevel } from "../../client/admin/features.ts";
+import { featureLevel } from "../../client/features.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { faultOf } from "../../client/transactions/faults.ts";
 import {

@@ -1,6 +1,6 @@
 /**
- * The audit log: one line for each request that changed something. A line contains the names of the changed items, but
- * not their values, because values may be secrets. Requests of anonymous clients are logged only if an authorizer is
+ * The audit log: one line for each request that changed something. A line contains the names of the changed items.
+ * Values may be secrets, so a line has only those that the plan of an operation shows. Requests of anonymous clients are logged only if an authorizer is
  * configured.
  */
 
@@ -106,6 +106,12 @@ const MAX_LINES_PER_SECOND = 20;
 /** The maximum number of names in a line; further names are only counted. */
 const MAX_NAMES = 10;
 const MAX_NAME_LENGTH = 200;
+const MAX_CHANGE_LENGTH = 2_000;
+
+function listed(texts: readonly string[], maxLength: number, separator: string): string {
+  const shown = texts.slice(0, MAX_NAMES).map((text) => text.slice(0, maxLength)).join(separator);
+  return texts.length > MAX_NAMES ? `${shown} and ${texts.length - MAX_NAMES} more` : shown;
+}
 
 export class AuditLog {
   readonly #access: Access;
@@ -134,23 +140,28 @@ export class AuditLog {
     };
   }
 
-  /** Logs a change that was not made through the Kafka protocol. */
-  note(asker: Asker, request: string, names: readonly string[]): void {
-    if (this.#isOfInterest(asker)) this.#write(request, asker, names);
+  /** Logs a change that was not made through the Kafka protocol. `changes` say what was done. */
+  note(asker: Asker, request: string, names: readonly string[], changes: readonly string[] = []): void {
+    if (this.#isOfInterest(asker)) this.#write(request, asker, names, changes);
   }
 
   #isOfInterest({ connection: { principal } }: Asker): boolean {
     return principal !== NODE && (this.#access.isRestricted || principal.name !== ANONYMOUS.name);
   }
 
-  #write(request: string, { connection }: Asker, names: readonly string[]): void {
+  #write(
+    request: string,
+    { connection }: Asker,
+    names: readonly string[],
+    changes: readonly string[] = [],
+  ): void {
     if (names.length === 0) return;
-    const shown = names.slice(0, MAX_NAMES).map((name) => name.slice(0, MAX_NAME_LENGTH)).join(", ");
     this.#lines.write("info", "a client changed the cluster", {
       client: principalText(connection.principal),
       host: connection.remote.host,
       request,
-      what: names.length > MAX_NAMES ? `${shown} and ${names.length - MAX_NAMES} more` : shown,
+      what: listed(names, MAX_NAME_LENGTH, ", "),
+      ...changes.length > 0 && { changes: listed(changes, MAX_CHANGE_LENGTH, "; ") },
     });
   }
 }

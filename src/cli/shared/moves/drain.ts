@@ -1,58 +1,15 @@
-/** Moves all replicas away from a broker. */
+/** Moves all replicas away from a broker, and removes a node. */
 
-import { drainPlan } from "../../../admin/cluster/drain.ts";
-import { type BalanceFacts, balanceFacts } from "../../../client/admin/moves/balance_input.ts";
-import { cordonBroker } from "../../../client/admin/brokers.ts";
-import { listReassignments } from "../../../client/admin/moves/reassignments.ts";
-import type { Cluster } from "../../../client/cluster.ts";
-import { mustSucceed } from "../../../client/errors.ts";
-import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
-import type { ValuesOf } from "../../command.ts";
-import { type CliContext, ExitCode } from "../../context.ts";
+import { ExitCode, tell } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
 import { argument, integer, message, toggle } from "../values/options.ts";
 import { moveFlags } from "./flags.ts";
-import { checkBrokers, movePartitions, waitForMoves } from "./move_partitions.ts";
-import { type Move, movesOfPlan } from "./moves.ts";
-
-/** The options for moving all replicas off a broker. */
-export interface DrainOptions extends ValuesOf<typeof drainFlags> {
-  /** Whether the broker is down. Such a broker is not cordoned, because cordoning needs a running broker. */
-  readonly isDown?: boolean;
-  /**
-   * The partitions that the drain skips, because none of their replicas is available. Each is written as
-   * `topic-partition`.
-   */
-  readonly givenUp?: ReadonlySet<string>;
-}
-
-/** Plans the moves that take all replicas off a broker. Throws an error with advice if that is impossible. */
-export function drainMoves(facts: BalanceFacts, options: Omit<DrainOptions, "throttle">): Move[] {
-  checkBrokers([options.node], new Set(facts.brokers.map((one) => one.id)));
-  const { moves, obstacle } = drainPlan(facts, options.node, options);
-  if (obstacle === null) return movesOfPlan(moves);
-  throw new CommandError([
-    obstacle.text,
-    obstacle.isLastReplica
-      ? "Add a broker first."
-      : "Add a broker first, or reduce the replication factor with --fewer-replicas.",
-  ]);
-}
-
-export async function setCordon(cluster: Cluster, node: number, isCordoned: boolean): Promise<void> {
-  const action = isCordoned ? "block new replicas on" : "allow new replicas on";
-  mustSucceed(`cannot ${action} broker ${node}`, await cordonBroker(cluster, node, isCordoned));
-}
-
-/**
- * Returns the running reassignments that move a replica off the broker. Until such a reassignment finishes, the broker
- * may have the only copy of that partition.
- */
-async function runningMoves(cluster: Cluster, { node, givenUp }: DrainOptions): Promise<TopicPartition[]> {
-  return (await listReassignments(cluster))
-    .filter((move) => move.removing.includes(node) && !givenUp?.has(keyOf(move)));
-}
+import { movePartitions, type Moving } from "./move_partitions.ts";
+import { runPlan } from "../change.ts";
+import { removeNode } from "../../../admin/cluster/remove.ts";
+import { type GivenInput } from "../../../admin/operation.ts";
+import { type Plan } from "../../../admin/plan.ts";
 
 /**
  * The maximum number of rounds in a drain. New replicas may be assigned to the broker during a round, and the next
@@ -60,26 +17,43 @@ async function runningMoves(cluster: Cluster, { node, givenUp }: DrainOptions): 
  */
 const MAX_ROUNDS = 10;
 
+type DrainPlan = Plan<unknown> & { readonly facts: readonly TopicPartition[] };
+
 /**
- * Cordons a broker, moves all its replicas to other brokers, and waits until it is empty. Resolves with the exit code.
+ * Carries out plans that empty a broker, and waits for their moves, until a plan has no partition to wait for. Resolves
+ * with the exit code.
  */
-export async function drain(cluster: Cluster, options: DrainOptions, context: CliContext): Promise<number> {
-  if (options.isDown !== true) await setCordon(cluster, options.node, true);
+export async function drain(
+  node: number,
+  makePlan: () => Promise<DrainPlan>,
+  moving: Moving,
+): Promise<number> {
   for (let round = 0; round < MAX_ROUNDS; round++) {
-    const moves = drainMoves(await balanceFacts(cluster), options);
-    let code: number;
-    if (moves.length > 0) {
-      code = await movePartitions(cluster, moves, { ...options, wait: true }, context);
-    } else {
-      const running = await runningMoves(cluster, options);
-      if (running.length === 0) return ExitCode.DONE;
-      code = await waitForMoves(cluster, running, context);
-    }
-    if (code !== ExitCode.DONE) return code;
+    const plan = await makePlan();
+    const code = await movePartitions(plan, { ...moving, wait: true });
+    if (code !== ExitCode.DONE || plan.facts.length === 0) return code;
   }
   throw new CommandError(
-    `cannot drain broker ${options.node}: the broker keeps getting new replicas during the drain`,
+    `cannot drain broker ${node}: the broker keeps getting new replicas during the drain`,
   );
+}
+
+/** Moves all replicas off a node and removes it from the cluster. Resolves with the exit code. */
+export async function takeOut(
+  input: GivenInput<typeof removeNode.input>,
+  moving: Moving,
+): Promise<number> {
+  const { node } = input;
+  const { cluster, context } = moving;
+  if (moving.dryRun) return await runPlan(await removeNode.plan(cluster, input), moving);
+  const code = await drain(node, () => removeNode.plan(cluster, input), moving);
+  if (code !== ExitCode.DONE) return code;
+  await tell(
+    context,
+    `node ${node} is no longer in the cluster`,
+    `If it runs, it can be stopped. It can rejoin only after "sluice cluster remove ${node} --cancel" or with --join.`,
+  );
+  return code;
 }
 
 /** The arguments that `sluice cluster drain` and `sluice cluster remove` have in common. */

@@ -1,26 +1,18 @@
 /** Parses replica moves from user input, and displays them before they are executed. */
 
-import { addedReplicas, type PartitionMove } from "../../../placement/balance_plan.ts";
-import type { ReplicasWanted } from "../../../client/admin/moves/reassignments.ts";
-import type { DirectoryWanted } from "../../../client/admin/moves/disk_moves.ts";
-import type { ReplicaSize } from "../../../client/admin/cluster.ts";
-import type { TopicMetadata } from "../../../client/cluster.ts";
-import { humanBytes } from "../../../core/text/amounts.ts";
+import { counted, humanBytes } from "../../../core/text/amounts.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { type CliContext, tell } from "../../context.ts";
-import { CommandError } from "../../exit.ts";
 import { valueOf } from "../values/options.ts";
-import { counted, printResult, sizeCell } from "../terminal/output.ts";
+import { printResult, sizeCell } from "../terminal/output.ts";
+import { type WantedMove } from "../../../admin/cluster/moves.ts";
+import { type DirectoryMove } from "../../../admin/cluster/disks.ts";
+import { type TopicPartition } from "../../../client/leaders.ts";
+import { sum } from "../../../core/collections/lists.ts";
 
-/** A partition with its current and its target replicas. */
-export interface Move extends ReplicasWanted {
-  readonly replicas: readonly number[];
-  readonly current: readonly number[];
-  /** `adding` lists the brokers that get a new replica. `removing` lists the brokers that lose their replica. */
-  readonly adding: readonly number[];
-  readonly removing: readonly number[];
-  /** The bytes to copy; null when the size of the partition is unknown. */
-  readonly bytes: number | null;
+/** A partition as a user names it, with its new brokers if the user gives them. */
+interface ReplicasWanted extends TopicPartition {
+  readonly replicas: readonly number[] | null;
 }
 
 /** Parses `TOPIC:PARTITION`, or `TOPIC:PARTITION=ID,ID,...` with the target replicas. */
@@ -42,7 +34,7 @@ export const replicasWanted = valueOf("TOPIC:PARTITION=ID,...", parseReplicasWan
 
 /** One partition in a reassignment plan. It may also specify a target log directory for each replica. */
 export interface PlannedReplicas extends ReplicasWanted {
-  readonly directories: readonly DirectoryWanted[];
+  readonly directories: readonly DirectoryMove[];
 }
 
 /** The `log_dirs` value in a plan that lets the broker choose the directory. */
@@ -84,64 +76,23 @@ export function parsePlan(text: string, name: string): PlannedReplicas[] {
   });
 }
 
-/**
- * Computes the moves that lead to the wanted assignment. Partitions that already have their wanted replicas are
- * omitted.
- */
-export function movesTo(
-  wanted: readonly (ReplicasWanted & { readonly replicas: readonly number[] })[],
-  topics: readonly TopicMetadata[],
-  sizes: readonly ReplicaSize[],
-): Move[] {
-  const moves = wanted.map(({ topic, partition, replicas }) => {
-    const metadata = topics.find((one) => one.name === topic);
-    const found = metadata?.partitions[partition];
-    if (found === undefined) {
-      const last = (metadata?.partitions.length ?? 0) - 1;
-      throw new CommandError(`topic "${topic}" has no partition ${partition}; its last one is ${last}`);
-    }
-    const size = sizes.find((one) =>
-      one.topic === topic && one.partition === partition && one.brokerId === found.leaderId
-    );
-    return {
-      topic,
-      index: partition,
-      from: found.replicas,
-      to: replicas,
-      ...(size === undefined ? {} : { sizeBytes: size.sizeBytes }),
-    };
-  }).filter(({ from, to }) => from.join() !== to.join());
-  return movesOfPlan(moves);
-}
-
-/**
- * Converts the planner's `PartitionMove`s to `Move`s, which also list the added and removed replicas and the bytes to
- * copy.
- */
-export function movesOfPlan(plan: readonly PartitionMove[]): Move[] {
-  return plan.map((one) => {
-    const adding = addedReplicas(one);
-    return {
-      topic: one.topic,
-      partition: one.index,
-      replicas: one.to,
-      current: one.from,
-      adding,
-      removing: one.from.filter((id) => !one.to.includes(id)),
-      bytes: one.sizeBytes === undefined ? null : one.sizeBytes * adding.length,
-    };
-  });
+/** The bytes that a move copies; null when the size of the partition is unknown. */
+function bytesOf({ from, to, sizeBytes }: WantedMove): number | null {
+  const added = to?.filter((id) => !from.includes(id)).length ?? 0;
+  return sizeBytes === null ? null : sizeBytes * added;
 }
 
 /** Prints the moves. */
-export async function printMoves(moves: readonly Move[], context: CliContext): Promise<void> {
-  const shown = moves.map(({ topic, partition, current, replicas, bytes }) => ({
-    topic,
-    partition,
-    current,
-    replicas,
-    bytes,
-  }));
+export async function printMoves(moves: readonly WantedMove[], context: CliContext): Promise<void> {
+  const shown = moves.map((one) => (
+    {
+      topic: one.topic,
+      partition: one.partition,
+      current: one.from,
+      replicas: one.to ?? [],
+      bytes: bytesOf(one),
+    }
+  ));
   if (moves.length === 0 && !context.isJson) return;
   await printResult(context, shown, {
     TOPIC: (one) => one.topic,
@@ -153,12 +104,16 @@ export async function printMoves(moves: readonly Move[], context: CliContext): P
 }
 
 /** Prints the summary of a plan, and says that nothing was changed. */
-export async function tellPlan(moves: readonly Move[], context: CliContext): Promise<void> {
+export async function tellPlan(moves: readonly WantedMove[], context: CliContext): Promise<void> {
   await tell(context, "", `${summaryOfMoves(moves)}. Nothing was changed; run without --plan to apply.`);
 }
 
 /** Summarizes moves in one line, such as "12 partitions, 1.2 GiB to copy". */
-export function summaryOfMoves(moves: readonly Move[]): string {
-  const bytes = moves.reduce((sum, one) => sum + (one.bytes ?? 0), 0);
-  return `${counted(moves.length, "partition")}, ${humanBytes(bytes)} to copy`;
+export function summaryOfMoves(moves: readonly WantedMove[]): string {
+  const sizes = moves.map(bytesOf);
+  const known = sizes.filter((bytes) => bytes !== null);
+  const total = known.length === 0 && moves.length > 0
+    ? "an unknown size"
+    : `${known.length < sizes.length ? "at least " : ""}${humanBytes(sum(known))}`;
+  return `${counted(moves.length, "partition")}, ${total} to copy`;
 }

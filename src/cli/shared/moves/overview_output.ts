@@ -3,22 +3,16 @@
  * "broker".
  */
 
-import type {
-  BrokerOverview,
-  ClusterOverview,
-  ReassignmentProgress,
-  Totals,
-} from "../../../client/admin/overview.ts";
-import type { QuorumReplica } from "../../../client/admin/quorum.ts";
-import { humanBytes } from "../../../core/text/amounts.ts";
+import type { ClusterStatus, Reassignment } from "../../../admin/cluster/status.ts";
+import { counted, humanBytes } from "../../../core/text/amounts.ts";
 import { type CliContext, print } from "../../context.ts";
-import { type Cell, counted, printTable, sizeCell, tableOf } from "../terminal/output.ts";
+import { type Cell, printTable, sizeCell, tableOf } from "../terminal/output.ts";
 import { styleFor } from "../terminal/style.ts";
 import { formatAddress } from "../../../platform/network/address.ts";
 
 type Style = ReturnType<typeof styleFor>;
 
-export async function printOverview(overview: ClusterOverview, context: CliContext): Promise<void> {
+export async function printOverview(overview: ClusterStatus, context: CliContext): Promise<void> {
   const { stdout } = context.process;
   if (!stdout.isTerminal) {
     await printTable(context, { heads: [], rows: tabbedRows(overview) });
@@ -43,7 +37,7 @@ export async function printOverview(overview: ClusterOverview, context: CliConte
 const NO_CONTROLLER = "no controller responds: changes are not possible, and this output may be out of date";
 
 /** Lists problems as text: controllers or brokers that do not respond, and offline directories. */
-function problemsOf({ quorum, brokers }: ClusterOverview): string[] {
+function problemsOf({ quorum, brokers }: ClusterStatus): string[] {
   return [
     ...quorum === null ? [NO_CONTROLLER] : [],
     ...brokers.filter((one) => one.state !== "fenced" && one.sizeBytes === null)
@@ -55,7 +49,7 @@ function problemsOf({ quorum, brokers }: ClusterOverview): string[] {
 }
 
 /** Returns the nodes that an operator has removed from the cluster, but that have been started again. */
-function removedNodes({ quorum }: ClusterOverview): readonly QuorumReplica[] {
+function removedNodes({ quorum }: ClusterStatus) {
   return quorum?.replicas.filter((one) => one.isRemoved) ?? [];
 }
 
@@ -63,7 +57,7 @@ function returnHint(id: number): string {
   return `stop it, or admit it again with "sluice cluster remove ${id} --cancel"`;
 }
 
-function heading({ clusterId, brokers, quorum }: ClusterOverview, style: Style): string {
+function heading({ clusterId, brokers, quorum }: ClusterStatus, style: Style): string {
   const voters = quorum?.replicas.filter((one) => one.isVoter).length;
   const machines = new Set(brokers.map(({ machine }) => machine)).size;
   const where = machines > 1 && machines < brokers.length ? ` on ${counted(machines, "machine")}` : "";
@@ -75,12 +69,15 @@ function heading({ clusterId, brokers, quorum }: ClusterOverview, style: Style):
 }
 
 /** The role of a controller in the quorum. */
-export function roleOf(replica: QuorumReplica, leaderId: number): string {
+export function roleOf(
+  replica: { readonly id: number; readonly isVoter: boolean },
+  leaderId: number,
+): string {
   return replica.id === leaderId ? "leader" : replica.isVoter ? "voter" : "observer";
 }
 
 async function printControllers(
-  { quorum }: ClusterOverview,
+  { quorum }: ClusterStatus,
   context: CliContext,
   style: Style,
 ): Promise<void> {
@@ -97,7 +94,7 @@ async function printControllers(
 }
 
 async function printBrokers(
-  brokers: readonly BrokerOverview[],
+  brokers: ClusterStatus["brokers"],
   context: CliContext,
   style: Style,
 ): Promise<void> {
@@ -115,7 +112,7 @@ async function printBrokers(
   await printTable(context, table);
 }
 
-function totalsInWords(totals: Totals, style: Style): string {
+function totalsInWords(totals: ClusterStatus["totals"], style: Style): string {
   const problem = (count: number, what: string, shade: (text: string) => string) => {
     const text = `${count} ${what}`;
     return count === 0 ? style.dim(text) : shade(text);
@@ -132,7 +129,7 @@ function totalsInWords(totals: Totals, style: Style): string {
 }
 
 async function printMoves(
-  moves: readonly ReassignmentProgress[] | null,
+  moves: readonly Reassignment[] | null,
   context: CliContext,
   style: Style,
 ): Promise<void> {
@@ -150,17 +147,17 @@ async function printMoves(
 }
 
 /** The total size that all incoming replicas will have when they are complete; null when unknown. */
-export function targetBytes({ leaderBytes, adding }: ReassignmentProgress): number | null {
+export function targetBytes({ leaderBytes, adding }: Reassignment): number | null {
   return leaderBytes === null ? null : leaderBytes * adding.length;
 }
 
-function moved(move: ReassignmentProgress): string {
+function moved(move: Reassignment): string {
   const target = targetBytes(move);
   if (target === null || move.movedBytes === null) return "?";
   return `${humanBytes(move.movedBytes)} of ${humanBytes(target)}`;
 }
 
-function tabbedRows(overview: ClusterOverview): Cell[][] {
+function tabbedRows(overview: ClusterStatus): Cell[][] {
   const { clusterId, quorum, brokers, totals, reassignments } = overview;
   return [
     ["cluster", clusterId],

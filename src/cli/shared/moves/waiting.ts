@@ -2,13 +2,13 @@
 
 import { type CliContext, ExitCode, say } from "../../context.ts";
 import { listenForInterrupts } from "../terminal/interrupt.ts";
-import { counted } from "../terminal/output.ts";
 import { showProgress } from "../terminal/progress.ts";
+import { counted } from "../../../core/text/amounts.ts";
 
 /** How often the progress is requested, in milliseconds. */
 const POLL_INTERVAL_MS = 500;
 
-export interface Moving {
+interface RunningMoves {
   /** The noun that progress messages use for the things being moved, such as "partition". */
   readonly what: string;
   /** Fetches the number of items that are still moving, and a text that describes their progress. */
@@ -24,7 +24,7 @@ export interface Moving {
  * the exit code.
  */
 export async function waitForEnd(
-  { what, look, finish, hint = "" }: Moving,
+  { what, look, finish, hint = "" }: RunningMoves,
   context: CliContext,
 ): Promise<number> {
   const interrupts = listenForInterrupts(context);

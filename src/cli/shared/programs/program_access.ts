@@ -3,7 +3,6 @@
  * the broker obtains a delegation token on behalf of that user, and the programs log in with it (KIP-48, KIP-373).
  */
 
-import { callController } from "../../../client/admin/call.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import type { BrokerConfig } from "../../../config/broker_config.ts";
 import { listenerSetting } from "../../../config/listeners/listener_settings.ts";
@@ -17,9 +16,7 @@ import type { Node } from "../../../node/node.ts";
 import { interBrokerListener } from "../../../node/login/peer_login.ts";
 import { formatAddress } from "../../../platform/network/address.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
-import { createDelegationToken } from "../../../protocol/messages/38_create_delegation_token.ts";
-import { parsePrincipal } from "../../../security/delegation_tokens.ts";
-import { toBase64 } from "../../../security/sasl/scram/scram_messages.ts";
+import { createDelegationToken } from "../../../admin/access/tokens.ts";
 import type { CliContext } from "../../context.ts";
 
 /** The settings with which a deployed program connects to the cluster. */
@@ -107,29 +104,26 @@ export class ProgramAccess {
     const nowMs = this.#context.platform.clock.wallMs();
     const known = this.#tokens.get(principal);
     if (known !== undefined && nowMs < known.renewMs) return known;
-    const { type, name } = parsePrincipal(principal);
     const cluster = this.#node.openClient("sluice-stream-programs");
     try {
-      const request = { ownerPrincipalType: type, ownerPrincipalName: name, renewers: [], maxLifetimeMs: -1 };
-      const response = await callController(cluster, createDelegationToken, request);
-      const { errorCode, tokenId, hmac, issueTimestampMs, expiryTimestampMs } = response;
-      if (errorCode === ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED) {
-        throw new UsageError(
-          "cannot get a delegation token for the stream program, because delegation tokens are " +
-            "disabled; set the same delegation.token.secret.key on all nodes",
-        );
-      }
-      if (errorCode !== ErrorCode.NONE) {
-        throw new BrokerError(`cannot get a delegation token for ${principal}`, errorCode);
-      }
-      const lifetimeMs = Number(expiryTimestampMs) - Number(issueTimestampMs);
+      const { tokenId, password, lifetimeMs } = await createDelegationToken.run(cluster, {
+        owner: principal,
+      });
       const token = {
         jaas: "org.apache.kafka.common.security.scram.ScramLoginModule required " +
-          `username="${tokenId}" password="${toBase64(hmac)}" tokenauth="true";`,
+          `username="${tokenId}" password="${password}" tokenauth="true";`,
         renewMs: nowMs + lifetimeMs * RENEWED_AFTER,
       };
       this.#tokens.set(principal, token);
       return token;
+    } catch (error) {
+      if (!(error instanceof BrokerError) || error.code !== ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED) {
+        throw error;
+      }
+      throw new UsageError(
+        "cannot get a delegation token for the stream program, because delegation tokens are " +
+          "disabled; set the same delegation.token.secret.key on all nodes",
+      );
     } finally {
       cluster.close();
     }

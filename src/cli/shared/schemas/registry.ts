@@ -1,6 +1,6 @@
 /** Shared by the schema commands: the address of the registry, and the login. */
 
-import { describeConfigs, ResourceType } from "../../../client/admin/configs.ts";
+import { describeBrokerConfigs } from "../../../admin/configs/operations.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import { ClientConfig, type ClientConfigName } from "../../../config/client_config.ts";
@@ -108,7 +108,8 @@ async function registryOfCluster(options: ConnectionOptions, context: CliContext
 }
 
 async function httpOf(cluster: Cluster, id: number, broker: Address): Promise<string | null> {
-  const entries = await describeConfigs(cluster, { type: ResourceType.BROKER, name: String(id) });
+  const input = { broker: id, documentation: false };
+  const { configs: entries } = await describeBrokerConfigs.run(cluster, input);
   const value = (name: string) => entries.find((one) => one.name === name)?.value ?? "";
   const place = httpPlace(value("http.listen"), broker);
   return place === null

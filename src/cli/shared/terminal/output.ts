@@ -101,8 +101,3 @@ async function drawn({ heads, rows }: Table, { process }: CliContext): Promise<s
   table.push(...rows.map((row) => row.map(drawnCell)));
   return table.toString().split("\n").map((line) => line.trimEnd()).join("\n") + "\n";
 }
-
-/** Formats a count with its noun, such as "1 topic" or "2 topics". */
-export function counted(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? "" : "s"}`;
-}

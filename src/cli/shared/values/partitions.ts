@@ -1,6 +1,6 @@
 /** Resolves the topic patterns and partition numbers of a command line. */
 
-import { listTopics } from "../../../client/admin/topics.ts";
+import { listTopics } from "../../../admin/topics/describe.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
 import { messageOf, UsageError } from "../../../core/errors.ts";
@@ -19,7 +19,7 @@ export async function matchingTopics(
   { mayCome = false } = {},
 ): Promise<string[]> {
   if (!wanted.some(isPattern)) return [...wanted];
-  const names = (await listTopics(cluster)).filter((one) => !one.isInternal).map((one) => one.name);
+  const names = (await listTopics.run(cluster, {})).topics.map((one) => one.name);
   return wanted.flatMap((text) => {
     if (!isPattern(text)) return [text];
     const found = names.filter(matcherOf(text));

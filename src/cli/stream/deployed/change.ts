@@ -5,18 +5,25 @@ import { type Command, defineCommand } from "../../command.ts";
 import { connectionFlags } from "../../shared/connection/connect.ts";
 import { argument, message, string } from "../../shared/values/options.ts";
 import { withDeployments } from "./deploy.ts";
+import { dryRunFlag, runPlan } from "../../shared/change.ts";
 
 function changeCommand(
   change: typeof pauseProgram,
   { description, examples }: Pick<Command, "description" | "examples">,
 ): Command {
   return defineCommand({
-    options: { name: argument(string({ metavar: "PROGRAM" })) },
+    options: { name: argument(string({ metavar: "PROGRAM" })), dryRun: dryRunFlag },
     sharedOptions: connectionFlags,
     description,
     examples,
     async run(options, context) {
-      await withDeployments(options, context, (cluster) => change.run(cluster, { program: options.name }));
+      const { name: program, dryRun } = options;
+      return await withDeployments(
+        options,
+        context,
+        async (cluster) =>
+          await runPlan(await change.plan(cluster, { program }), { cluster, context, dryRun }),
+      );
     },
   });
 }

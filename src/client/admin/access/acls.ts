@@ -17,20 +17,26 @@ export async function listAcls(cluster: Cluster, filter: AclFilter): Promise<Acl
   return resources.flatMap(({ acls, ...resource }) => acls.map((acl) => ({ ...resource, ...acl })));
 }
 
-/** Adds ACLs; existing ones stay. Throws `BrokerError` for the first one that is refused. */
-export async function addAcls(cluster: Cluster, rules: readonly Acl[]): Promise<void> {
+/** Adds ACLs; existing ones stay. Returns the error of each ACL, or null if it was added. */
+export async function addAcls(cluster: Cluster, rules: readonly Acl[]): Promise<(BrokerError | null)[]> {
   const creations = rules.map(({ patternType, ...rule }) => ({ ...rule, resourcePatternType: patternType }));
   const { results } = await callController(cluster, createAcls, { creations });
-  const refused = results.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
-  if (refused !== undefined) throw refusal("add ACL", refused);
+  return results.map((one) => one.errorCode === ErrorCode.NONE ? null : refusal("add ACL", one));
 }
 
-/** Removes the ACLs that match any of the filters, and returns them. Throws `BrokerError`. */
-export async function removeAcls(cluster: Cluster, filters: readonly AclFilter[]): Promise<Acl[]> {
+/** Removes the ACLs that match the filters. Returns the removed ACLs and the error of each filter. */
+export async function removeAcls(
+  cluster: Cluster,
+  filters: readonly AclFilter[],
+): Promise<{ readonly removed: readonly Acl[]; readonly error: BrokerError | null }[]> {
   const { filterResults } = await callController(cluster, deleteAcls, { filters: filters.map(requestOf) });
-  const refused = filterResults.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
-  if (refused !== undefined) throw refusal("remove ACLs", refused);
-  return filterResults.flatMap(({ matchingAcls }) => matchingAcls);
+  return filterResults.map((result) => {
+    const refused = [result, ...result.matchingAcls].find(({ errorCode }) => errorCode !== ErrorCode.NONE);
+    return {
+      removed: result.matchingAcls.filter(({ errorCode }) => errorCode === ErrorCode.NONE),
+      error: refused === undefined ? null : refusal("remove ACLs", refused),
+    };
+  });
 }
 
 function refusal(

@@ -3,7 +3,6 @@
  * text.
  */
 
-import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { describeUserScramCredentials } from "../../../protocol/messages/50_describe_user_scram_credentials.ts";
 import {
   alterUserScramCredentials,
@@ -16,7 +15,7 @@ import {
   scramMechanismOfType,
 } from "../../../security/sasl/scram/scram_keys.ts";
 import type { Cluster } from "../../cluster.ts";
-import { BrokerError, mustSucceed } from "../../errors.ts";
+import { mustSucceed } from "../../errors.ts";
 import { callController } from "../call.ts";
 
 /** A user and the mechanisms of their credentials. */
@@ -40,34 +39,26 @@ export async function listUsers(cluster: Cluster): Promise<UserSummary[]> {
   })).sort((one, other) => one.name < other.name ? -1 : 1);
 }
 
-/** Sets a password for every mechanism, which creates the user if needed. Kafka accepts one mechanism per request. */
-export async function setPassword(
+/** Sets a user's password for one mechanism, which creates the user if needed. Kafka accepts one per request. */
+export async function setCredential(
   cluster: Cluster,
   user: string,
-  options: { readonly password: string; readonly iterations: number },
+  { mechanism, password, iterations }: {
+    readonly mechanism: (typeof SCRAM_MECHANISMS)[number];
+    readonly password: string;
+    readonly iterations: number;
+  },
 ): Promise<void> {
-  const { password, iterations } = options;
-  for (const mechanism of SCRAM_MECHANISMS) {
-    const salt = cluster.options.random.bytes(SALT_BYTES);
-    const saltedPassword = await saltPassword(mechanism, password, { salt, iterations });
-    const upsertion = { name: user, mechanism: mechanism.type, iterations, salt, saltedPassword };
-    await alter(cluster, "set the password of", { deletions: [], upsertions: [upsertion] });
-  }
+  const salt = cluster.options.random.bytes(SALT_BYTES);
+  const saltedPassword = await saltPassword(mechanism, password, { salt, iterations });
+  const upsertion = { name: user, mechanism: mechanism.type, iterations, salt, saltedPassword };
+  await alter(cluster, "set the password of", { deletions: [], upsertions: [upsertion] });
 }
 
-/** Deletes a user with all their credentials. Throws {@link BrokerError} when there is no such user. */
-export async function deleteUser(cluster: Cluster, user: string): Promise<void> {
-  const action = `cannot delete user "${user}"`;
-  const answer = await cluster.sendToAny(describeUserScramCredentials, { users: [{ name: user }] });
-  mustSucceed(action, answer);
-  const [found] = answer.results;
-  if (found === undefined || found.errorCode === ErrorCode.RESOURCE_NOT_FOUND) {
-    throw new BrokerError(action, ErrorCode.RESOURCE_NOT_FOUND, "there is no such user");
-  }
-  mustSucceed(action, found);
-  for (const { mechanism } of found.credentialInfos) {
-    await alter(cluster, "delete", { deletions: [{ name: user, mechanism }], upsertions: [] });
-  }
+/** Deletes a user's password for the mechanism with this name. The user is gone with the last one. */
+export async function deleteCredential(cluster: Cluster, user: string, name: string): Promise<void> {
+  const mechanism = SCRAM_MECHANISMS.find((one) => one.name === name)?.type ?? Number(name);
+  await alter(cluster, "delete", { deletions: [{ name: user, mechanism }], upsertions: [] });
 }
 
 async function alter(

@@ -3,7 +3,6 @@
 import { alterReplicaLogDirs } from "../../../protocol/messages/34_alter_replica_log_dirs.ts";
 import type { Decoded } from "../../../protocol/schema.ts";
 import type { Cluster } from "../../cluster.ts";
-import { mustSucceed } from "../../errors.ts";
 import { requestTopics, type TopicPartition } from "../../leaders.ts";
 import type { Outcome } from "../call.ts";
 import { alterConfigs, ResourceType } from "../configs.ts";
@@ -45,19 +44,17 @@ export function outcomesOfReplicas({ results }: Decoded<typeof alterReplicaLogDi
   );
 }
 
-/**
- * Limits the bytes per second that each broker copies between its directories; null removes the limit. Throws
- * `BrokerError`.
- */
+/** Limits the bytes per second that each broker copies between its directories; null removes the limit. */
 export async function throttleDirectories(
   cluster: Cluster,
   brokerIds: Iterable<number>,
   bytesPerSecond: number | null,
-): Promise<void> {
+): Promise<Outcome[]> {
   const value = bytesPerSecond === null ? null : String(bytesPerSecond);
   const change = { name: "replica.alter.log.dirs.io.max.bytes.per.second", value };
+  const outcomes: Outcome[] = [];
   for (const id of new Set(brokerIds)) {
-    const broker = { type: ResourceType.BROKER, name: String(id) };
-    mustSucceed("cannot set the throttle", await alterConfigs(cluster, broker, [change]));
+    outcomes.push(await alterConfigs(cluster, { type: ResourceType.BROKER, name: String(id) }, [change]));
   }
+  return outcomes;
 }

@@ -1,10 +1,6 @@
 /** Builds the dashboard's `Layout`: the brokers, topics and partitions, which change only with the cluster metadata. */
 
-import { describeCluster } from "../../../client/admin/cluster.ts";
-import { topicConfigValues } from "../../../client/admin/configs.ts";
-import { isUnderReplicated, listTopics } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
-import { BrokerError, NotServedError } from "../../../client/errors.ts";
 import { NO_NODE } from "../../../core/ids.ts";
 import { VERSION } from "../../../core/version.ts";
 import {
@@ -15,6 +11,7 @@ import {
 } from "../../../metadata/image.ts";
 import type { HttpContext } from "../../context.ts";
 import type { BrokerLayout, Layout, TopicLayout } from "../picture.ts";
+import { describeLayout } from "../../../admin/cluster/status.ts";
 
 /**
  * The maximum number of partitions that the dashboard shows. The limit is lower inside a node than in `sluice
@@ -44,17 +41,11 @@ export function layoutOfImage(image: MetadataImage, { node, config }: HttpContex
 
 /** Builds the layout of a remote cluster from Kafka protocol requests. */
 export async function layoutOfCluster(cluster: Cluster): Promise<Omit<Layout, "version">> {
-  const all = await listTopics(cluster);
-  // Fetches `min.insync.replicas` only for topics with out-of-sync replicas. The dashboard does not need it for other
-  // topics.
-  const incomplete = all.filter(({ partitions }) => partitions.some(isUnderReplicated)).map(({ name }) =>
-    name
-  );
-  const minIsr = await topicConfigValues(cluster, incomplete, "min.insync.replicas");
-  const topics = limited(all, MAX_PARTITIONS.remote, ({ name, partitions }) => ({
+  const { brokers, topics: all } = await describeLayout.run(cluster, {});
+  const topics = limited(all, MAX_PARTITIONS.remote, ({ name, partitions, minInsyncReplicas }) => ({
     name,
     isInternal: isInternal(name),
-    minInsyncReplicas: Number(minIsr.get(name) ?? 1),
+    minInsyncReplicas,
     partitions: partitions.map(({ leaderId: leader, leaderEpoch, replicas, isr }) => ({
       leader,
       leaderEpoch,
@@ -62,10 +53,6 @@ export async function layoutOfCluster(cluster: Cluster): Promise<Omit<Layout, "v
       isr,
     })),
   }));
-  const brokers = await describeCluster(cluster, { fenced: true }).then(({ brokers }) => brokers, (error) => {
-    if (!(error instanceof NotServedError || error instanceof BrokerError)) throw error;
-    return [...cluster.brokers].map(([id, address]) => ({ id, ...address, rack: null, isFenced: false }));
-  });
   return {
     clusterId: cluster.clusterId ?? "",
     nodeId: NO_NODE,

@@ -1,13 +1,12 @@
 /** Converts the results of admin requests to the compact form that the dashboard's live updates use. */
 
-import { describeLogDirs } from "../../../client/admin/cluster.ts";
+import { describeLogDirs } from "../../../admin/cluster/disks.ts";
 import type { Cluster } from "../../../client/cluster.ts";
-import { describeGroups, listGroups } from "../../../client/group/group_admin.ts";
-import { lagsOf } from "../../../client/group/lag.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
 import { reachableOffsets } from "../../../client/offsets.ts";
 import { type GroupPicture, type Layout, MAX_GROUPS, type StoragePicture } from "../picture.ts";
+import { listGroupLags } from "../../../admin/groups/describe.ts";
 
 /** Lists all partitions of a layout. First refreshes the client's metadata for topics whose leaders have changed. */
 export async function placesOf(cluster: Cluster, { topics }: Layout): Promise<TopicPartition[]> {
@@ -37,18 +36,13 @@ export async function offsetsOf(cluster: Cluster, layout: Layout, timestamp: num
  * `before`, with an unknown lag.
  */
 export async function groupsOf(cluster: Cluster, before: readonly GroupPicture[]): Promise<GroupPicture[]> {
-  const unreachable = new Set<number>();
-  const listed = (await listGroups(cluster, { onUnreachable: (id) => unreachable.add(id) })).slice(
-    0,
-    MAX_GROUPS,
-  );
-  const [described, lags] = await Promise.all([describeGroups(cluster, listed), lagsOf(cluster, listed)]);
+  const { groups: listed, ...rest } = await listGroupLags.run(cluster, { limit: MAX_GROUPS, members: true });
+  const unreachable = new Set(rest.unreachable.map(({ broker }) => broker));
   const old = new Map(before.map((one) => [one.groupId, one]));
-  const found = listed.map(({ groupId, state, type, coordinator }, index): GroupPicture => {
-    const description = described.get(groupId);
+  const found = listed.map(({ groupId, state, type, coordinator, partitions, description }): GroupPicture => {
     const last = old.get(groupId);
-    if (lags[index] === null && last !== undefined) return withUnknownLag(last);
-    const committed = lags[index] ?? [];
+    if (partitions === null && last !== undefined) return withUnknownLag(last);
+    const committed = partitions ?? [];
     return {
       groupId,
       state: description?.state || state,
@@ -57,7 +51,7 @@ export async function groupsOf(cluster: Cluster, before: readonly GroupPicture[]
       coordinator,
       members: description?.members.map(({ memberId, clientId, host, assigned }) => ({
         ...{ memberId, clientId, host },
-        assigned: [...assigned ?? []].map(([topic, partitions]) => ({ topic, partitions })),
+        assigned: assigned ?? [],
       })) ?? [],
       committed: committed.map(({ topic, partition, offset }) => ({
         topic,
@@ -87,8 +81,7 @@ function withUnknownLag(group: GroupPicture): GroupPicture {
 }
 
 export async function storageOf(cluster: Cluster): Promise<StoragePicture> {
-  await cluster.refresh([]);
-  const directories = await describeLogDirs(cluster, null, { storage: true });
+  const { directories } = await describeLogDirs.run(cluster, { storage: true });
   return {
     disks: directories.map(({ brokerId, path, totalBytes, usableBytes }) => ({
       broker: brokerId,

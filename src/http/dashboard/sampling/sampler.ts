@@ -5,7 +5,7 @@
  */
 
 import { openTransactions } from "../../../admin/open_transactions.ts";
-import { describeQuorum } from "../../../client/admin/quorum.ts";
+import { describeQuorum } from "../../../admin/cluster/quorum.ts";
 import { Cluster } from "../../../client/cluster.ts";
 import { BrokerError, NotServedError } from "../../../client/errors.ts";
 import { EARLIEST, LATEST } from "../../../client/offsets.ts";
@@ -226,7 +226,7 @@ export class Sampler {
 async function quorumOf(cluster: Cluster): Promise<QuorumPicture | "hidden"> {
   const { timers, requestTimeoutMs } = cluster.options;
   try {
-    const quorum = await within(timers, requestTimeoutMs, describeQuorum(cluster));
+    const quorum = await within(timers, requestTimeoutMs, describeQuorum.run(cluster, {}));
     if (quorum === null) throw new BrokerError("cannot describe the quorum", ErrorCode.REQUEST_TIMED_OUT);
     return quorum;
   } catch (error) {

@@ -12,7 +12,7 @@ import { BrokerError, mustSucceed } from "../../../client/errors.ts";
 import { assignorNames } from "../../../client/group/assignors/names.ts";
 import { NO_GENERATION } from "../../../client/group/consumer_protocol.ts";
 import { CoordinatorClient } from "../../../client/group/coordinator_client.ts";
-import { GroupAdmin } from "../../../client/group/group_admin.ts";
+import { assignedPartitions, findGroup } from "../../../admin/groups/describe.ts";
 import { commitOffsets, fetchOffsets } from "../../../client/group/group_offsets.ts";
 import { joinOnce } from "../../../client/group/member/join_once.ts";
 import { defaultMembershipOptions } from "../../../client/group/member/options.ts";
@@ -34,7 +34,6 @@ import {
   struct,
   withDefault,
 } from "../../../admin/schema.ts";
-import { assignedPartitions } from "../../../admin/groups/describe.ts";
 
 /** The rebalance timeout of members that use HTTP, in milliseconds. */
 const REBALANCE_TIMEOUT_MS = 60_000;
@@ -119,7 +118,7 @@ export const registerMemberRoute = route({
     const seat = await joining(group, async (cluster) => {
       // Describes the group first, to fail quickly if there is no coordinator. The join requests have much longer
       // timeouts.
-      await new GroupAdmin(cluster, group).describe();
+      await findGroup(cluster, group);
       return await joinOnce(cluster, {
         ...defaultMembershipOptions,
         groupId: group,

@@ -3,12 +3,7 @@
 import assert from "node:assert/strict";
 import { UsageError } from "../../../../src/core/errors.ts";
 import { parseRate } from "../../../../src/cli/shared/moves/flags.ts";
-import {
-  movesTo,
-  parsePlan,
-  parseReplicasWanted,
-  summaryOfMoves,
-} from "../../../../src/cli/shared/moves/moves.ts";
+import { parsePlan, parseReplicasWanted, summaryOfMoves } from "../../../../src/cli/shared/moves/moves.ts";
 import { parsePartition } from "../../../../src/cli/cluster/elect.ts";
 
 Deno.test("moves: a partition and where it is to be", () => {
@@ -88,50 +83,10 @@ Deno.test("moves: what is wrong with a plan is said with the file's name", () =>
   }
 });
 
-const topic = {
-  name: "orders",
-  topicId: "AAAAAAAAAAAAAAAAAAAAAQ",
-  isInternal: false,
-  partitions: [0, 1].map((index) => ({
-    index,
-    leaderId: 2,
-    leaderEpoch: 0,
-    replicas: [1, 2],
-    isr: [1, 2],
-    offlineReplicas: [],
-  })),
-};
-
-Deno.test("moves: what comes, what goes and how much that is", () => {
-  const sizes = [1, 2].map((brokerId) => ({
-    topic: "orders",
-    partition: 0,
-    brokerId,
-    logDir: "d",
-    sizeBytes: brokerId * 1000,
-    offsetLag: 0,
-    storage: null,
-    remote: null,
-  }));
-  const wanted = [
-    { topic: "orders", partition: 0, replicas: [3, 4, 2] },
-    { topic: "orders", partition: 1, replicas: [1, 2] },
-  ];
-  const moves = movesTo(wanted, [topic], sizes);
-  assert.deepEqual(moves, [{
-    topic: "orders",
-    partition: 0,
-    replicas: [3, 4, 2],
-    current: [1, 2],
-    adding: [3, 4],
-    removing: [1],
-    bytes: 4000,
-  }], "the size is the leader's, and what is in its place already is left out");
-  assert.equal(summaryOfMoves(moves), "1 partition, 3.9 KiB to copy");
-  const [unknown] = movesTo([{ topic: "orders", partition: 1, replicas: [2, 1] }], [topic], []);
-  assert.deepEqual([unknown!.bytes, unknown!.adding], [null, []]);
-  assert.throws(
-    () => movesTo([{ topic: "orders", partition: 2, replicas: [1] }], [topic], []),
-    /topic "orders" has no partition 2; its last one is 1/,
-  );
+Deno.test("moves: the summary counts the bytes of new replicas, and an unknown size is not 0", () => {
+  const move = { topic: "orders", partition: 0, from: [1, 2], to: [3, 4, 2], sizeBytes: 2000 };
+  const unknown = { ...move, partition: 1, sizeBytes: null };
+  assert.equal(summaryOfMoves([move]), "1 partition, 3.9 KiB to copy");
+  assert.equal(summaryOfMoves([move, unknown]), "2 partitions, at least 3.9 KiB to copy");
+  assert.equal(summaryOfMoves([unknown]), "1 partition, an unknown size to copy");
 });

@@ -2,12 +2,12 @@
 
 import assert from "node:assert/strict";
 import { printOverview } from "../../../../src/cli/shared/moves/overview_output.ts";
-import type { BrokerOverview } from "../../../../src/client/admin/overview.ts";
+import type { ClusterStatus } from "../../../../src/admin/cluster/status.ts";
 import { FakeProcess, platformWith } from "../fake_process.ts";
 
 async function headingFor(machines: readonly string[]): Promise<string> {
   const process = new FakeProcess({ args: [], isTerminal: true, environment: { NO_COLOR: "1" } });
-  const brokers = machines.map((machine, index): BrokerOverview => ({
+  const brokers = machines.map((machine, index): ClusterStatus["brokers"][number] => ({
     ...{
       id: index + 1,
       host: "10.0.0.1",

@@ -3,11 +3,10 @@
  * other brokers.
  */
 
-import { cordonBroker } from "../../../../client/admin/brokers.ts";
-import { mustSucceed } from "../../../../client/errors.ts";
+import { cancelDrain } from "../../../../admin/cluster/drain.ts";
 import { messageOf } from "../../../../core/errors.ts";
 import type { Node } from "../../../../node/node.ts";
-import { takeOut } from "../../moves/take_out.ts";
+import { takeOut } from "../../moves/drain.ts";
 import { type CliContext, ExitCode, print } from "../../../context.ts";
 import type { Run } from "../run.ts";
 import { LEFT } from "./kept_broker.ts";
@@ -32,8 +31,7 @@ export async function stayAfterAll(
   if (!disk.exists(note)) return;
   const cluster = node.openClient("sluice-broker");
   try {
-    await cluster.refresh([]);
-    mustSucceed("cannot allow new replicas", await cordonBroker(cluster, node.id, false));
+    await cancelDrain.run(cluster, { broker: node.id });
     disk.remove(note);
   } catch (error) {
     run.logger.error(
@@ -72,12 +70,11 @@ export async function leaveForGood(
   // Keeps `takeOut` from installing signal handlers. On Ctrl-C, its handlers print a hint that is meant only for users
   // of the CLI command. The replica moves continue even if this process exits.
   const process = { ...context.process, onSignal: () => () => {} };
-  const options = { node: node.id, fewerReplicas: true, throttle: undefined, yes: false };
+  const options = { node: node.id, fewerReplicas: true };
   const cluster = node.openClient("sluice-broker");
   const isOut = async () => {
     try {
-      await cluster.refresh([]);
-      return await takeOut(cluster, options, { ...context, process }) === ExitCode.DONE;
+      return await takeOut(options, { cluster, context: { ...context, process } }) === ExitCode.DONE;
     } catch (error) {
       if (!isStopping) {
         run.logger.error("this broker cannot leave the cluster yet", { reason: messageOf(error) });

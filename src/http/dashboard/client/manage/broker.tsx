@@ -6,7 +6,7 @@
 
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import type { PlannedMove } from "../../../../admin/cluster/drain.ts";
+import type { PlannedMove } from "../../../../admin/cluster/moves.ts";
 import { sum } from "../../../../core/collections/lists.ts";
 import { path, request } from "../api.ts";
 import { bytes, plural } from "../format.ts";

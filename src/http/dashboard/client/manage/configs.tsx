@@ -3,7 +3,7 @@
 
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import type { describeTopicConfigs } from "../../../../admin/configs.ts";
+import type { describeTopicConfigs } from "../../../../admin/configs/operations.ts";
 import type { OutputOf } from "../../../../admin/operation.ts";
 import { visible } from "../../../../core/text/visible.ts";
 import { path, request } from "../api.ts";

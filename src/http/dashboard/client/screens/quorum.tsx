@@ -1,7 +1,7 @@
 /** @jsxImportSource preact */
 /** The metadata quorum and the replication of partitions: offsets, lag, epochs. */
 
-import type { QuorumReplica } from "../../../../client/admin/quorum.ts";
+import type { QuorumReplica } from "../../../../admin/cluster/quorum.ts";
 import { bytes, count, duration } from "../format.ts";
 import { Chip, Empty, Figures, Note, PageHead, Panel } from "../parts/basics.tsx";
 import { Chart, SpanChoice } from "../parts/chart.tsx";

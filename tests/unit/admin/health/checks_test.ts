@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { findingsOf } from "../../../../src/cli/doctor/checks.ts";
-import type { CliContext } from "../../../../src/cli/context.ts";
+import { findingsOf } from "../../../../src/admin/health/checks.ts";
 import type { ClusterOverview } from "../../../../src/client/admin/overview.ts";
 import type { Cluster } from "../../../../src/client/cluster.ts";
 import { silentLogger } from "../../../../src/core/logger.ts";
@@ -36,8 +35,7 @@ async function disksWith(logDirs: readonly LogDir[]): Promise<string[]> {
   const brokers = [1, 2].map((id) => ({ id, host: "h", port: id, state: "alive" }));
   const totals = { partitions: 3, offline: 0, underMinIsr: 0, underReplicated: 0 };
   const overview = { brokers, totals, quorum: null } as unknown as ClusterOverview;
-  const context = { platform: { disk: {} } } as unknown as CliContext;
-  const findings = await findingsOf(cluster, overview, context);
+  const findings = await findingsOf(cluster, overview);
   return findings.filter(({ check }) => check.startsWith("disk")).map(({ status, detail }) =>
     `${status}: ${detail}`
   );

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { brokerFindings } from "../../../../src/cli/doctor/broker_checks.ts";
+import { brokerFindings } from "../../../../src/admin/health/broker_checks.ts";
 import type { BrokerOverview, ClusterOverview } from "../../../../src/client/admin/overview.ts";
 import type { Cluster } from "../../../../src/client/cluster.ts";
 import { NetworkError } from "../../../../src/platform/network/network.ts";

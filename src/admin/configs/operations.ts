@@ -1,41 +1,15 @@
 /** The operations on the configs of topics, groups, one broker and all brokers. */
 
-import {
-  alterConfigs,
-  type ConfigResource,
-  describeConfigs,
-  resourceText,
-  ResourceType,
-} from "../client/admin/configs.ts";
-import type { Cluster } from "../client/cluster.ts";
-import { mustSucceed } from "../client/errors.ts";
-import { ClusterRight, GroupRight, type Right, TopicRight } from "../security/acl/rights.ts";
-import { brokerId, changesOf, configChanges, configEntry, groupId, topicName } from "./fields.ts";
-import { operation, OperationError } from "./operation.ts";
-import { boolean, type Infer, list, type Shape, type ShapeOf, struct, withDefault } from "./schema.ts";
-
-/** The configs of a resource, sorted by name. */
-export async function configsOf(
-  cluster: Cluster,
-  resource: ConfigResource,
-  options: { documentation?: boolean } = {},
-) {
-  await findBroker(cluster, resource);
-  return await describeConfigs(cluster, resource, options);
-}
-
-/** Applies config changes to a resource. Its other configs stay unchanged. */
-export async function setConfigs(
-  cluster: Cluster,
-  resource: ConfigResource,
-  configs: Infer<typeof configChanges>,
-): Promise<void> {
-  await findBroker(cluster, resource);
-  mustSucceed(
-    `cannot set the configs of ${resourceText(resource)}`,
-    await alterConfigs(cluster, resource, changesOf(configs)),
-  );
-}
+import { type ConfigResource, describeConfigs, ResourceType } from "../../client/admin/configs.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { ClusterRight, GroupRight, type Right, TopicRight } from "../../security/acl/rights.ts";
+import { brokerId, changesOf, configChanges, configEntry, groupId, topicName } from "../fields.ts";
+import { changeOperation, operation } from "../operation.ts";
+import { OperationError } from "../errors.ts";
+import { boolean, list, type Shape, type ShapeOf, struct, withDefault } from "../schema.ts";
+import { planOf } from "../plan.ts";
+import { configStep } from "./step.ts";
+import { force } from "../topics/own_state.ts";
 
 /**
  * Throws if the resource is a broker that is not in the cluster's metadata. A request about a broker's configs must go
@@ -76,17 +50,24 @@ function configOperations<Fields extends Shape>(kind: {
         documentation: withDefault(boolean({ description: "Include the documentation." }), false),
       },
       output: struct({ configs: list(configEntry) }),
-      run: async (cluster, input) => ({ configs: await configsOf(cluster, resourceOf(input), input) }),
+      run: async (cluster, input) => {
+        await findBroker(cluster, resourceOf(input));
+        return { configs: await describeConfigs(cluster, resourceOf(input), input) };
+      },
     }),
-    operation({
+    changeOperation({
       name: `alter${name}Configs`,
       route: `PATCH ${path}/configs`,
       tag: "Configs",
       summary: `Changes configs of ${noun}`,
       needs: [rights.ALTER_CONFIGS],
       changesAccess: rights === ClusterRight,
-      input: { ...fields, configs: configChanges },
-      run: (cluster, input) => setConfigs(cluster, resourceOf(input), input.configs),
+      input: { ...fields, configs: configChanges, force },
+      async plan(cluster, input) {
+        const resource = resourceOf(input);
+        await findBroker(cluster, resource);
+        return planOf(await configStep(cluster, { resource, configs: changesOf(input.configs) }, input));
+      },
     }),
   ] as const;
 }
@@ -126,3 +107,12 @@ export const [describeClusterConfigs, alterClusterConfigs] = configOperations({
   input: {},
   resourceOf: () => ({ type: ResourceType.BROKER, name: "" }),
 });
+
+/** The config values of a topic by name; empty if the cluster does not show them, for whatever reason. */
+export async function readableTopicConfigs(
+  cluster: Cluster,
+  topic: string,
+): Promise<Map<string, string | null>> {
+  const configs = await describeConfigs(cluster, { type: ResourceType.TOPIC, name: topic }).catch(() => []);
+  return new Map(configs.map(({ name, value }) => [name, value]));
+}

@@ -1,8 +1,8 @@
 /** What empties a broker, and what to say when nothing can. */
 
 import assert from "node:assert/strict";
-import { drainMoves } from "../../../../src/cli/shared/moves/drain.ts";
-import { CommandError } from "../../../../src/cli/exit.ts";
+import { drainMoves } from "../../../src/admin/cluster/drain.ts";
+import { OperationError } from "../../../src/admin/errors.ts";
 
 function facts(
   brokers: readonly number[],
@@ -12,51 +12,51 @@ function facts(
   return {
     brokers: brokers.map((id) => ({ id, rack: null, host: `h${id}`, isAlive: !dead.includes(id) })),
     partitions: partitions.map((replicas, index) => ({ topic: "t", index, replicas, sizeBytes: 10 })),
-    topics: [],
-    sizes: [],
   };
 }
 
-const options = { node: 3, fewerReplicas: false, throttle: null };
+const options = { fewerReplicas: false };
 
 Deno.test("drain: each replica goes to a broker that has none", () => {
-  const moves = drainMoves(facts([1, 2, 3, 4], [[1, 3], [3, 2], [1, 2]]), options);
+  const moves = drainMoves(facts([1, 2, 3, 4], [[1, 3], [3, 2], [1, 2]]), 3, options);
   assert.deepEqual(moves.map((one) => one.partition), [0, 1]);
-  for (const { replicas, current, adding, removing } of moves) {
-    assert.equal(replicas.length, current.length);
-    assert.deepEqual(removing, [3]);
-    assert.equal(adding.length, 1);
-    assert.ok(!current.includes(adding[0]!));
+  for (const { from, to } of moves) {
+    assert.equal(to.length, from.length);
+    assert.deepEqual(from.filter((id) => !to.includes(id)), [3]);
+    assert.equal(new Set(to).size, to.length);
   }
 });
 
 Deno.test("drain: with nowhere to go it is refused, or leaves one replica less", () => {
   const cluster = facts([1, 2, 3], [[1, 2, 3], [3, 1]]);
   assert.throws(
-    () => drainMoves(cluster, options),
+    () => drainMoves(cluster, 3, options),
     (error: Error) =>
-      error instanceof CommandError && /replica of t-0 from broker 3\n.*--fewer-replicas/.test(error.message),
+      error instanceof OperationError && /replica of t-0 from broker 3$/.test(error.message) &&
+      /--fewer-replicas/.test(error.advice!),
   );
-  const moves = drainMoves(cluster, { ...options, fewerReplicas: true });
-  assert.deepEqual(moves.find((one) => one.partition === 0)?.replicas, [1, 2]);
-  assert.deepEqual(moves.find((one) => one.partition === 1)?.replicas.toSorted(), [1, 2]);
+  const moves = drainMoves(cluster, 3, { ...options, fewerReplicas: true });
+  assert.deepEqual(moves.find((one) => one.partition === 0)?.to, [1, 2]);
+  assert.deepEqual(moves.find((one) => one.partition === 1)?.to.toSorted(), [1, 2]);
 });
 
 Deno.test("drain: the last replica is never dropped", () => {
   const cluster = facts([2, 3], [[3]], [2]);
-  assert.throws(() => drainMoves(cluster, { ...options, fewerReplicas: true }), /Add a broker first\.$/);
-  assert.deepEqual(drainMoves(cluster, { ...options, givenUp: new Set(["t-0"]) }), []);
+  assert.throws(() => drainMoves(cluster, 3, { ...options, fewerReplicas: true }), {
+    advice: "Add a broker first.",
+  });
+  assert.deepEqual(drainMoves(cluster, 3, { ...options, givenUp: new Set(["t-0"]) }), []);
 });
 
 Deno.test("drain: a partition that is on its way already is moved on", () => {
   const cluster = facts([1, 2, 3], [[3, 1]]);
   const fixed = { ...cluster, partitions: cluster.partitions.map((one) => ({ ...one, isFixed: true })) };
-  assert.deepEqual(drainMoves(fixed, options)[0]?.replicas.toSorted(), [1, 2]);
+  assert.deepEqual(drainMoves(fixed, 3, options)[0]?.to.toSorted(), [1, 2]);
 });
 
 Deno.test("drain: a broker that nobody knows is refused", () => {
   assert.throws(
-    () => drainMoves(facts([1, 2], []), options),
+    () => drainMoves(facts([1, 2], []), 3, options),
     /unknown broker 3; the brokers of the cluster are 1, 2/,
   );
 });

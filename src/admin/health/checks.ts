@@ -9,13 +9,12 @@ import type { ClusterOverview } from "../../client/admin/overview.ts";
 import { listTopics } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { humanBytes } from "../../core/text/amounts.ts";
-import { rangeText } from "../../log/damage/integrity.ts";
-import type { CliContext } from "../context.ts";
 import { brokerFindings } from "./broker_checks.ts";
 import { deadLetterFindings } from "./dead_letters.ts";
 import type { Finding } from "./finding.ts";
-import { listPrograms } from "../../admin/programs.ts";
+import { listPrograms } from "../programs.ts";
 import { messageOf } from "../../core/errors.ts";
+import { offsetsText } from "../change.ts";
 
 /** A disk is reported as a problem when less than this fraction of it is free. */
 const FREE_SHARE = 0.1;
@@ -26,18 +25,12 @@ const FREE_SHARE = 0.1;
 const SILENT_VOTER_MS = 5_000;
 /** How many records a voter may lag behind the leader before it is reported. */
 const MAX_LAG = 1_000;
-/**
- * The lowest open-file limit that is accepted without a finding. This is only a minimum: a node with a few hundred
- * partitions and a few hundred clients already needs more files.
- */
-const MIN_OPEN_FILES = 4_096;
 const MAX_NAMED_STRAYS = 10;
 const MAX_NAMED_PARTITIONS = 20;
 
 export async function findingsOf(
   cluster: Cluster,
   overview: ClusterOverview,
-  context: CliContext,
 ): Promise<Finding[]> {
   const dirs = await describeLogDirs(cluster, null, { storage: true, strays: true });
   return [
@@ -51,7 +44,6 @@ export async function findingsOf(
     ...remoteStorage(dirs),
     ...await programFindings(cluster),
     ...await deadLetterFindings(cluster),
-    openFiles(context),
   ];
 }
 
@@ -129,7 +121,7 @@ function records(dirs: readonly LogDirDescription[]): Finding[] {
   return damagedReplicas(dirs).flatMap(({ topic, partition, brokerId, storage }) =>
     storage!.damage.map(({ startOffset: from, endOffset: to, isLost }): Finding => {
       const command = `"sluice topic accept-loss ${topic} --partition ${partition}"`;
-      const offsets = rangeText({ from, to });
+      const offsets = offsetsText(from, to);
       return {
         status: "wrong",
         check: `records of ${topic}-${partition}`,
@@ -211,19 +203,6 @@ function remoteStorage(dirs: readonly LogDirDescription[]): Finding[] {
       `it is failing for ${of.length} of ${tiered.length} partitions, whose segments stay on disk until ` +
       `they are uploaded: ${failure}`,
   }));
-}
-
-function openFiles({ platform }: CliContext): Finding {
-  const check = "open files";
-  const limit = platform.disk.openFilesLimit;
-  if (limit === undefined) return { status: "note", check, detail: "the limit is unknown on this system" };
-  return limit < MIN_OPEN_FILES
-    ? {
-      status: "note",
-      check,
-      detail: `the limit is ${limit}; a broker needs ${MIN_OPEN_FILES} or more (ulimit -n)`,
-    }
-    : { status: "ok", check, detail: `the limit is ${limit}` };
 }
 
 /** Checks the stream programs that are deployed to the cluster. */

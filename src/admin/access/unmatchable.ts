@@ -1,0 +1,27 @@
+/** Finds ACLs that brokers accept although no request can ever match them. */
+
+import type { Acl } from "../../security/acl/acl.ts";
+import { AclOperation, nameOf, ResourceType, WILDCARD } from "../../security/acl/names.ts";
+import { operationsOf } from "../../security/acl/rights.ts";
+
+/** Returns why an ACL can never match; null if it can. */
+export function whyUnmatchable({ principal, operation, resourceType, resourceName }: Acl): string | null {
+  const user = principal.slice(principal.indexOf(":") + 1);
+  const operations: readonly number[] = operationsOf[resourceType] ?? [];
+  if (operation !== AclOperation.ALL && !operations.includes(operation)) {
+    const resource = nameOf(ResourceType, resourceType).toLowerCase().replace("_", " ");
+    return `a ${resource} has no operation ${nameOf(AclOperation, operation)}`;
+  }
+  if (resourceName !== WILDCARD && resourceName.includes("*")) {
+    return 'a "*" is a wildcard only at the end of a name';
+  }
+  if (resourceType === ResourceType.TOPIC && !/^(\*|[\w.-]{1,249})$/.test(resourceName)) {
+    return 'the name of a topic has only letters, digits, ".", "_" and "-"';
+  }
+  if (user !== WILDCARD && user.includes("*")) return 'a "*" is a wildcard only as the whole name of a user';
+  if (user !== user.trim()) return "the name of the user begins or ends with a space";
+  if (/^User:(user|group):/i.test(principal) || /^(?!User:)user:/i.test(principal)) {
+    return 'the type of a user is spelled "User:", and brokers know no groups of users';
+  }
+  return null;
+}

@@ -1,0 +1,28 @@
+/** Finds the brokers that an input names. */
+
+import type { Cluster } from "../../client/cluster.ts";
+import { OperationError } from "../errors.ts";
+
+/** Throws if one of the brokers in `ids` is not among `known`. */
+export function checkBrokers(ids: Iterable<number>, known: Iterable<number>): void {
+  const all = [...known].sort((a, b) => a - b);
+  for (const id of ids) {
+    if (all.includes(id)) continue;
+    throw new OperationError(
+      "missing",
+      `unknown broker ${id}; the brokers of the cluster are ${all.join(", ")}`,
+    );
+  }
+}
+
+/** Returns the ids of all running brokers, or `only` that one. Throws if it is not running. */
+export async function runningBrokers(cluster: Cluster, only: number | undefined): Promise<number[]> {
+  await cluster.refresh([]);
+  const running = [...cluster.brokers.keys()].sort((a, b) => a - b);
+  if (only === undefined) return running;
+  if (running.includes(only)) return [only];
+  throw new OperationError(
+    "missing",
+    `broker ${only} is not running; the running brokers are ${running.join(", ")}`,
+  );
+}

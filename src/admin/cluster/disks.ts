@@ -1,0 +1,120 @@
+/** The operations on the log directories of brokers. */
+
+import * as client from "../../client/admin/cluster.ts";
+import { moveToDirectories, throttleDirectories } from "../../client/admin/moves/disk_moves.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
+import type { Change } from "../change.ts";
+import { brokerId, place } from "../fields.ts";
+import { changeOperation, operation } from "../operation.ts";
+import { batch, errorsByName, planOf } from "../plan.ts";
+import {
+  boolean,
+  type Infer,
+  integer,
+  list,
+  nullable,
+  number,
+  optional,
+  string,
+  struct,
+  withDefault,
+} from "../schema.ts";
+import { remoteStorage } from "../topics/partitions.ts";
+import { checkBrokers, runningBrokers } from "./brokers.ts";
+import { throttle, throttleStep } from "./moves.ts";
+import { type Outcome } from "../../client/admin/call.ts";
+
+const storedReplica = struct({
+  ...place,
+  brokerId,
+  logDir: string(),
+  sizeBytes: integer(),
+  offsetLag: integer(),
+  storage: nullable(struct({
+    segments: integer(),
+    startOffset: integer(),
+    endOffset: integer(),
+    bytesPerSecond: nullable(number()),
+    cleanBytes: nullable(integer()),
+    dirtyBytes: nullable(integer()),
+  }, { description: "Only from Sluice's brokers, on request." })),
+  remote: nullable(remoteStorage),
+});
+export type StoredReplica = Infer<typeof storedReplica>;
+
+const logDir = struct({
+  brokerId,
+  path: string(),
+  totalBytes: integer({ description: "The size of the disk; -1 when it is unknown." }),
+  usableBytes: integer({ description: "The free space; -1 when it is unknown." }),
+  isOffline: boolean(),
+  isCordoned: boolean(),
+  replicas: list(storedReplica),
+  futures: list(storedReplica, { description: "Replicas that are being copied from other directories." }),
+});
+export type LogDir = Infer<typeof logDir>;
+
+export const describeLogDirs = operation({
+  name: "describeLogDirs",
+  tag: "Cluster",
+  summary: "Describes the log directories of the brokers that respond",
+  needs: [ClusterRight.DESCRIBE, TopicRight.DESCRIBE],
+  input: {
+    partitions: optional(list(struct(place), { description: "Only the replicas of these partitions." })),
+    storage: withDefault(boolean({ description: "Include segments and offsets." }), false),
+  },
+  output: struct({ directories: list(logDir) }),
+  async run(cluster, { partitions = null, storage }) {
+    await cluster.refresh([]);
+    return { directories: await client.describeLogDirs(cluster, partitions, { storage }) };
+  },
+});
+
+const directoryMove = struct({ ...place, brokerId, directory: string({ minLength: 1, maxLength: 4_096 }) });
+export type DirectoryMove = Infer<typeof directoryMove>;
+
+export const moveBetweenDisks = changeOperation({
+  name: "moveBetweenDisks",
+  tag: "Cluster",
+  summary: "Begins to move replicas to other log directories of their brokers",
+  description: "A replica that its broker does not have yet will be created in the directory.",
+  needs: [ClusterRight.ALTER],
+  input: { moves: list(directoryMove, { minItems: 1, maxItems: 100_000 }), throttle },
+  async plan(cluster, { moves, throttle }) {
+    const byBroker = Map.groupBy(moves, (one) => one.brokerId);
+    checkBrokers(byBroker.keys(), await runningBrokers(cluster, undefined));
+    const steps = [...byBroker].flatMap(([id, some]) => {
+      const changes = some.map((one): Change => (
+        {
+          action: "change",
+          kind: "partition",
+          name: keyOf(one),
+          details: [`to ${one.directory} on broker ${id}`],
+        }
+      ));
+      const run = async () =>
+        errorsByName(
+          some.map(keyOf),
+          (await moveToDirectories(cluster, some)).map(explained),
+          (name) => `move ${name}`,
+        );
+      return batch(changes, run, { isIndependent: true });
+    });
+    if (throttle === undefined) return planOf(...steps);
+    return planOf(
+      throttleStep("disks", throttle, () => throttleDirectories(cluster, byBroker.keys(), throttle)),
+      ...steps,
+    );
+  },
+});
+
+function explained(outcome: Outcome): Outcome {
+  if (outcome.errorCode === ErrorCode.REPLICA_NOT_AVAILABLE) return { ...outcome, errorCode: ErrorCode.NONE };
+  if (outcome.errorCode !== ErrorCode.LOG_DIR_NOT_FOUND) return outcome;
+  return {
+    ...outcome,
+    errorMessage: 'unknown directory on this broker; "sluice cluster disks" lists its directories',
+  };
+}

@@ -1,0 +1,74 @@
+/** The operation that elects leaders of partitions (KIP-460). */
+
+import * as client from "../../client/admin/moves/elections.ts";
+import { listTopics } from "../../client/admin/topics.ts";
+import type { PartitionMetadata } from "../../client/cluster.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
+import type { Change } from "../change.ts";
+import { place } from "../fields.ts";
+import { changeOperation } from "../operation.ts";
+import { errorOf } from "../plan.ts";
+import { integer, list, oneOf, optional, struct } from "../schema.ts";
+import { type TopicPartition } from "../../client/leaders.ts";
+
+export const electLeaders = changeOperation({
+  name: "electLeaders",
+  tag: "Cluster",
+  summary: "Elects leaders of partitions",
+  needs: [ClusterRight.ALTER, TopicRight.DESCRIBE],
+  input: {
+    type: oneOf(["preferred", "unclean"], {
+      description: "The first replica if it is in sync; or, where there is no leader, any live replica.",
+    }),
+    partitions: optional(
+      list(struct(place), { description: "By default all that need it.", maxItems: 100_000 }),
+    ),
+  },
+  output: list(struct({ ...place, leaderId: integer({ description: "-1 for none." }) })),
+  async plan(cluster, { type, partitions = null }) {
+    const { topics } = await cluster.refresh(
+      partitions && [...new Set(partitions.map(({ topic }) => topic))],
+    );
+    const stateOf = ({ topic, partition }: TopicPartition) => cluster.known(topic)?.partitions[partition];
+    const needsElection = (state: PartitionMetadata | undefined) =>
+      state === undefined || (type === "unclean" ? state.leaderId < 0 : state.leaderId !== state.replicas[0]);
+    const changeOf = (one: TopicPartition): Change => ({
+      ...{ action: "change", kind: "partition", name: keyOf(one) },
+      ...type === "unclean" ? { details: ["leader: none -> any live replica"], risk: "data" } : {
+        details: [
+          `leader: ${stateOf(one)?.leaderId ?? "unknown"} -> ${stateOf(one)?.replicas[0] ?? "unknown"}`,
+        ],
+      },
+    });
+    const named = partitions ??
+      topics.flatMap(({ name, partitions }) =>
+        partitions.map((one) => ({ topic: name!, partition: one.partitionIndex }))
+      );
+    const elected: TopicPartition[] = [];
+    // The controller decides which partitions need an election, because a broker's view of the leaders may be old.
+    const run = async () => {
+      const outcomes = (await client.electLeaders(cluster, type, partitions))
+        .filter(({ errorCode }) => errorCode !== ErrorCode.ELECTION_NOT_NEEDED);
+      for (const { topic, partition, errorCode } of outcomes) {
+        if (errorCode === ErrorCode.NONE) elected.push({ topic, partition });
+      }
+      return outcomes.map((one) => ({
+        change: changeOf(one),
+        error: errorOf(`elect a leader of ${one.name}`, one),
+      }));
+    };
+    return {
+      steps: [{
+        changes: named.filter((one) => needsElection(stateOf(one))).map(changeOf),
+        run,
+        isIndependent: true,
+      }],
+      async output() {
+        if (elected.length > 0) await listTopics(cluster, [...new Set(elected.map(({ topic }) => topic))]);
+        return elected.map((one) => ({ ...one, leaderId: stateOf(one)?.leaderId ?? -1 }));
+      },
+    };
+  },
+});

@@ -1,0 +1,115 @@
+/** The steps that move partitions between brokers, which all operations that move replicas share. */
+
+import type { Outcome } from "../../client/admin/call.ts";
+import { describeLogDirs } from "../../client/admin/cluster.ts";
+import {
+  alterReassignments,
+  checkReassignments,
+  type ReplicasWanted,
+} from "../../client/admin/moves/reassignments.ts";
+import { removeThrottle, setThrottle } from "../../client/admin/moves/throttle.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import { humanBytes } from "../../core/text/amounts.ts";
+import type { PartitionMove } from "../../placement/balance_plan.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { Change } from "../change.ts";
+import { partitionIndex } from "../fields.ts";
+import { batch, errorOf, errorsByName, type Step } from "../plan.ts";
+import { type Infer, integer, list, named, nullable, optional, string, struct } from "../schema.ts";
+
+export const plannedMove = named(
+  "PlannedMove",
+  struct({
+    topic: string(),
+    partition: partitionIndex,
+    from: list(integer(), { description: "The brokers that have the partition now." }),
+    to: list(integer(), { description: "The new brokers, the preferred leader first." }),
+    sizeBytes: nullable(integer({ description: "The size of one replica; null when it is unknown." })),
+  }),
+);
+export type PlannedMove = Infer<typeof plannedMove>;
+
+/** A move, or with `to` null the cancellation of one. */
+export type WantedMove = Omit<PlannedMove, "to"> & { readonly to: PlannedMove["to"] | null };
+
+export const throttle = optional(integer({
+  description: "Bytes per second that each broker may copy. The limit stays until `removeThrottles` is run.",
+  minimum: 1,
+}));
+
+export function moveOf({ topic, index, from, to, sizeBytes }: PartitionMove): PlannedMove {
+  return { topic, partition: index, from, to, sizeBytes: sizeBytes ?? null };
+}
+
+/** Adds the current replicas and sizes to moves that a user has named. An unknown partition has no replicas. */
+export async function movesTo<Wanted extends ReplicasWanted>(cluster: Cluster, wanted: readonly Wanted[]) {
+  await cluster.refresh([...new Set(wanted.map(({ topic }) => topic))]);
+  const found = wanted.map(({ topic, partition }) => cluster.known(topic)?.partitions[partition]);
+  const dirs = await describeLogDirs(cluster, wanted.filter((_, index) => found[index] !== undefined));
+  const sizes = new Map(
+    dirs.flatMap((dir) => dir.replicas).map((one) => [`${one.brokerId} ${keyOf(one)}`, one]),
+  );
+  return wanted.map(({ topic, partition, replicas }, index) => ({
+    ...{ topic, partition, from: found[index]?.replicas ?? [], to: replicas as Wanted["replicas"] },
+    sizeBytes: sizes.get(`${found[index]?.leaderId} ${keyOf({ topic, partition })}`)?.sizeBytes ?? null,
+  }));
+}
+
+/** The steps that set the throttle, if there is one, and then start or cancel the moves. */
+export function moveSteps(cluster: Cluster, moves: readonly WantedMove[], bytesPerSecond?: number): Step[] {
+  const changes = moves.map(({ from, to, ...place }): Change => ({
+    ...{ action: "change", kind: "partition", name: keyOf(place) },
+    details: [to === null ? "cancel its move" : `replicas: ${from.join() || "unknown"} -> ${to.join()}`],
+    ...to !== null && to.length < from.length && { risk: "data" },
+  }));
+  const wanted = moves.map(({ topic, partition, to }) => ({ topic, partition, replicas: to }));
+  const cancelled = new Set(moves.filter(({ to }) => to === null).map(keyOf));
+  const errorsOf = (outcomes: readonly Outcome[]) =>
+    errorsByName(
+      moves.map(keyOf),
+      outcomes.map((one) =>
+        one.errorCode === ErrorCode.NO_REASSIGNMENT_IN_PROGRESS
+          ? { ...one, errorMessage: "no reassignment is in progress" }
+          : one
+      ),
+      (name) => `${cancelled.has(name) ? "cancel the move of" : "move"} ${name}`,
+    );
+  const steps = batch(changes, async () => errorsOf(await alterReassignments(cluster, wanted)), {
+    check: async () => errorsOf(await checkReassignments(cluster, wanted)),
+    isIndependent: true,
+  });
+  if (bytesPerSecond === undefined || moves.length === 0) return steps;
+  const throttled = moves.map(({ topic, partition, from, to }) => (
+    { topic, partition, sources: from, adding: to?.filter((id) => !from.includes(id)) ?? [] }
+  ));
+  return [
+    throttleStep("replication", bytesPerSecond, () => setThrottle(cluster, throttled, bytesPerSecond)),
+    ...steps,
+  ];
+}
+
+/** The step that removes the replication throttle from all brokers and from `topics`. */
+export function unthrottleStep(cluster: Cluster, topics: readonly string[]): Step {
+  return throttleStep("replication", null, () => removeThrottle(cluster, topics));
+}
+
+/** The step that sets a throttle, or with null removes it. `send` makes one request for each broker and topic. */
+export function throttleStep(
+  name: string,
+  bytesPerSecond: number | null,
+  send: () => Promise<Outcome[]>,
+): Step {
+  const change: Change = bytesPerSecond === null
+    ? { action: "delete", kind: "throttle", name, details: [] }
+    : { action: "create", kind: "throttle", name, details: [`${humanBytes(bytesPerSecond)}/s`] };
+  const action = `${bytesPerSecond === null ? "remove" : "set"} the throttle`;
+  return {
+    changes: [change],
+    async run() {
+      const outcomes = await send();
+      const error = outcomes.map((one) => errorOf(`${action} on "${one.name}"`, one)).find(Boolean) ?? null;
+      return [{ change, error, hasBegun: outcomes.some(({ errorCode }) => errorCode === ErrorCode.NONE) }];
+    },
+  };
+}

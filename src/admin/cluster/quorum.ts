@@ -1,0 +1,136 @@
+/** The operations on the quorum of controllers. */
+
+import * as client from "../../client/admin/quorum.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { ClusterRight } from "../../security/acl/rights.ts";
+import { OperationError } from "../errors.ts";
+import { brokerId } from "../fields.ts";
+import { changeOperation, operation } from "../operation.ts";
+import { planOf, type Step, step } from "../plan.ts";
+import {
+  boolean,
+  type Infer,
+  integer,
+  list,
+  nullable,
+  optional,
+  type Schema,
+  string,
+  struct,
+} from "../schema.ts";
+import { formatAddress } from "../../platform/network/address.ts";
+
+/** The fields of a voter or an observer. `time` creates the schema of its times. */
+export function quorumReplicaFields<Time>(time: (description: string) => Schema<Time>) {
+  return {
+    id: integer(),
+    directoryId: string(),
+    isVoter: boolean({ description: "False for an observer." }),
+    logEndOffset: integer(),
+    lag: integer({ description: "How many metadata records it is behind the leader." }),
+    lastFetchMs: time("When it last fetched."),
+    lastCaughtUpMs: time("When it last had everything."),
+    isRemoved: boolean({
+      description: "It was removed from the cluster, still runs, and waits to be admitted.",
+    }),
+    endpoint: nullable(struct({ name: string(), host: string(), port: integer() })),
+  };
+}
+
+export const quorumFields = { leaderId: integer(), leaderEpoch: integer(), highWatermark: integer() };
+
+const quorum = struct({
+  ...quorumFields,
+  replicas: list(
+    struct(
+      quorumReplicaFields((text) => integer({ description: `${text} In Unix milliseconds; -1 for never.` })),
+    ),
+  ),
+});
+export type Quorum = Infer<typeof quorum>;
+export type QuorumReplica = Quorum["replicas"][number];
+
+export const describeQuorum = operation({
+  name: "describeQuorum",
+  tag: "Cluster",
+  summary: "Describes the quorum of controllers as its leader sees it",
+  needs: [ClusterRight.DESCRIBE],
+  input: {},
+  output: quorum,
+  run: (cluster) => client.describeQuorum(cluster),
+});
+
+/** Lists the ids of the voters or of the observers for a message. */
+export function idsOf({ replicas }: Quorum, { isVoter }: { readonly isVoter: boolean }): string {
+  return replicas.filter((one) => one.isVoter === isVoter).map(({ id }) => id).join(", ") || "none";
+}
+
+export const addVoter = changeOperation({
+  name: "addVoter",
+  tag: "Cluster",
+  summary: "Makes an observing controller a voter",
+  needs: [ClusterRight.ALTER],
+  input: {
+    node: brokerId,
+    address: optional(
+      struct({ host: string({ maxLength: 255 }), port: integer({ minimum: 1, maximum: 65_535 }) }, {
+        description: "The address of the controller, if the cluster does not know it.",
+      }),
+    ),
+  },
+  async plan(cluster, { node, address }) {
+    const quorum = await client.describeQuorum(cluster);
+    const replica = quorum.replicas.find(({ id }) => id === node);
+    if (replica === undefined) {
+      throw new OperationError(
+        "missing",
+        `node ${node} is not an observer of the quorum; its observers are: ${
+          idsOf(quorum, { isVoter: false })
+        }`,
+        'Start one with "sluice controller --join HOST:PORT".',
+      );
+    }
+    if (replica.isVoter) throw new OperationError("conflict", `node ${node} is already a voter`);
+    const name = quorum.replicas.find((one) => one.endpoint !== null)?.endpoint?.name ?? "CONTROLLER";
+    const endpoint = address === undefined ? replica.endpoint : { name, ...address };
+    if (endpoint === null) {
+      throw new OperationError(
+        "invalid",
+        `the address of controller ${node} is unknown; pass --address HOST:PORT`,
+      );
+    }
+    return planOf(step(
+      { action: "create", kind: "voter", name: String(node), details: [formatAddress(endpoint)] },
+      () => client.addVoter(cluster, replica, [endpoint]),
+    ));
+  },
+});
+
+/** The step that removes a node from the voters. Throws when the node is not a voter, or is the last voter. */
+export function voterRemovalStep(cluster: Cluster, quorum: Quorum, node: number): Step {
+  const voters = quorum.replicas.filter(({ isVoter }) => isVoter);
+  const replica = voters.find(({ id }) => id === node);
+  if (replica === undefined) {
+    throw new OperationError(
+      "missing",
+      `node ${node} is not a voter; the voters are ${idsOf(quorum, { isVoter: true })}`,
+    );
+  }
+  if (voters.length === 1) {
+    throw new OperationError("conflict", `cannot remove node ${node}: it is the only voter`);
+  }
+  return step(
+    { action: "delete", kind: "voter", name: String(node), details: [] },
+    () => client.removeVoter(cluster, replica),
+  );
+}
+
+export const removeVoter = changeOperation({
+  name: "removeVoter",
+  tag: "Cluster",
+  summary: "Removes a controller from the voters",
+  needs: [ClusterRight.ALTER],
+  input: { node: brokerId },
+  plan: async (cluster, { node }) =>
+    planOf(voterRemovalStep(cluster, await client.describeQuorum(cluster), node)),
+});

@@ -1,0 +1,107 @@
+/** The operations that move named partitions, and that follow, cancel and unthrottle running moves. */
+
+import { describeCluster, describeLogDirs, replicasByBroker } from "../../client/admin/cluster.ts";
+import { throttleDirectories } from "../../client/admin/moves/disk_moves.ts";
+import * as client from "../../client/admin/moves/reassignments.ts";
+import { throttledTopics } from "../../client/admin/moves/throttle.ts";
+import { progressOf } from "../../client/admin/overview.ts";
+import { listTopics } from "../../client/admin/topics.ts";
+import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
+import { OperationError } from "../errors.ts";
+import { brokerId, place, topicName } from "../fields.ts";
+import { changeOperation, operation } from "../operation.ts";
+import { planOf } from "../plan.ts";
+import { list, optional, struct } from "../schema.ts";
+import { checkBrokers } from "./brokers.ts";
+import { moveSteps, movesTo, plannedMove, throttle, throttleStep, unthrottleStep } from "./moves.ts";
+import { reassignment, reassignmentOf } from "./status.ts";
+
+const MAX_PARTITIONS = 100_000;
+
+export const reassignPartitions = changeOperation({
+  name: "reassignPartitions",
+  tag: "Cluster",
+  summary: "Begins to move partitions to other brokers",
+  description: "Nothing moves if a partition or a broker is unknown.",
+  needs: [ClusterRight.ALTER, TopicRight.DESCRIBE],
+  input: {
+    partitions: list(struct({ ...place, replicas: list(brokerId, { minItems: 1 }) }), {
+      maxItems: MAX_PARTITIONS,
+    }),
+    throttle,
+  },
+  output: struct({ moves: list(plannedMove) }),
+  async plan(cluster, { partitions, throttle }) {
+    await listTopics(cluster, [...new Set(partitions.map(({ topic }) => topic))]);
+    const { brokers } = await describeCluster(cluster, { fenced: true });
+    checkBrokers(new Set(partitions.flatMap(({ replicas }) => replicas)), brokers.map(({ id }) => id));
+    const moves = (await movesTo(cluster, partitions)).filter(({ from, to }) => from.join() !== to.join());
+    for (const { topic, partition } of moves.filter(({ from }) => from.length === 0)) {
+      const last = (cluster.known(topic)?.partitions.length ?? 0) - 1;
+      throw new OperationError(
+        "missing",
+        `topic "${topic}" has no partition ${partition}; its last one is ${last}`,
+      );
+    }
+    return { steps: moveSteps(cluster, moves, throttle), facts: moves, output: () => ({ moves }) };
+  },
+});
+
+export const cancelReassignments = changeOperation({
+  name: "cancelReassignments",
+  tag: "Cluster",
+  summary: "Cancels running moves",
+  needs: [ClusterRight.ALTER],
+  input: {
+    partitions: optional(list(struct(place), { description: "By default all.", maxItems: MAX_PARTITIONS })),
+  },
+  async plan(cluster, { partitions }) {
+    const places = partitions ?? await client.listReassignments(cluster);
+    const moves = places.map(({ topic, partition }) => ({
+      topic,
+      partition,
+      from: [],
+      to: null,
+      sizeBytes: null,
+    }));
+    return planOf(...moveSteps(cluster, moves));
+  },
+});
+
+export const listReassignments = operation({
+  name: "listReassignments",
+  tag: "Cluster",
+  summary: "Lists the running moves with their progress",
+  needs: [ClusterRight.DESCRIBE, TopicRight.DESCRIBE],
+  input: {},
+  output: struct({ reassignments: list(reassignment) }),
+  async run(cluster) {
+    const moves = await client.listReassignments(cluster);
+    if (moves.length === 0) return { reassignments: [] };
+    const topics = await listTopics(cluster);
+    const sizes = replicasByBroker(await describeLogDirs(cluster, moves));
+    return { reassignments: moves.map((one) => reassignmentOf(progressOf(one, topics, sizes))) };
+  },
+});
+
+export const removeThrottles = changeOperation({
+  name: "removeThrottles",
+  tag: "Cluster",
+  summary: "Removes the throttle of moves",
+  description: "Without input, removes the throttle of all topics, unless a move is running.",
+  needs: [ClusterRight.ALTER_CONFIGS, TopicRight.ALTER_CONFIGS],
+  input: {
+    topics: optional(list(topicName, { description: "The topics whose moves have ended." })),
+    brokers: optional(
+      list(brokerId, { description: "Instead: the brokers whose moves between disks have ended." }),
+    ),
+  },
+  async plan(cluster, { topics, brokers }) {
+    if (brokers !== undefined) {
+      return planOf(throttleStep("disks", null, () => throttleDirectories(cluster, brokers, null)));
+    }
+    if (topics !== undefined) return planOf(unthrottleStep(cluster, topics));
+    if ((await client.listReassignments(cluster)).length > 0) return planOf();
+    return planOf(unthrottleStep(cluster, await throttledTopics(cluster)));
+  },
+});

@@ -1,0 +1,135 @@
+/** The operations that remove a node from the cluster, and that admit it again. */
+
+import * as client from "../../client/admin/brokers.ts";
+import { describeCluster } from "../../client/admin/cluster.ts";
+import { balanceFacts } from "../../client/admin/moves/balance_input.ts";
+import { listReassignments } from "../../client/admin/moves/reassignments.ts";
+import { describeQuorum } from "../../client/admin/quorum.ts";
+import type { Cluster, TopicMetadata } from "../../client/cluster.ts";
+import { mustSucceed } from "../../client/errors.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
+import type { Change } from "../change.ts";
+import { OperationError } from "../errors.ts";
+import { brokerId } from "../fields.ts";
+import { changeOperation } from "../operation.ts";
+import { planOf, type Step, step } from "../plan.ts";
+import { boolean, struct, withDefault } from "../schema.ts";
+import { cordonStep, drainMoves, fewerReplicas } from "./drain.ts";
+import { moveSteps, throttle } from "./moves.ts";
+import { idsOf, voterRemovalStep } from "./quorum.ts";
+import { counted } from "../../core/text/amounts.ts";
+
+export const removeNode = changeOperation({
+  name: "removeNode",
+  tag: "Cluster",
+  summary: "Removes a node from the cluster permanently",
+  description:
+    "While the node has replicas, this only begins to move them. Repeat it until `isRemoved` is true.",
+  needs: [ClusterRight.ALTER, ClusterRight.ALTER_CONFIGS, TopicRight.DESCRIBE],
+  input: {
+    node: brokerId,
+    fewerReplicas,
+    throttle,
+    acceptLoss: withDefault(
+      boolean({ description: "Remove a stopped node even if it has the only copy of some partitions." }),
+      false,
+    ),
+  },
+  output: struct({ isRemoved: boolean() }),
+  async plan(cluster, { node, fewerReplicas, throttle, acceptLoss }) {
+    await cluster.refresh([]);
+    const [{ brokers }, quorum] = await Promise.all([
+      describeCluster(cluster, { fenced: true }),
+      describeQuorum(cluster),
+    ]);
+    const broker = brokers.find(({ id }) => id === node);
+    const isVoter = quorum.replicas.some((one) => one.isVoter && one.id === node);
+    if (broker === undefined && !isVoter) {
+      throw new OperationError(
+        "missing",
+        `unknown node ${node}; the cluster has the brokers ${brokers.map(({ id }) => id).join(", ")} and ` +
+          `the controllers ${idsOf(quorum, { isVoter: true })}`,
+      );
+    }
+    if (broker !== undefined && brokers.length === 1) {
+      throw new OperationError("conflict", `cannot remove broker ${node}: it is the only broker`);
+    }
+    const voterSteps = isVoter ? [voterRemovalStep(cluster, quorum, node)] : [];
+    const facts = broker && await balanceFacts(cluster);
+    const lost = broker?.isFenced ? onlyOn(node, facts!.topics) : new Set<string>();
+    if (lost.size > 0 && !acceptLoss) throw lossError(node, [...lost]);
+    const moves = facts ? drainMoves(facts, node, { fewerReplicas, givenUp: lost }) : [];
+    // Until a move that takes a replica off the node has ended, the node may have the only copy of that partition.
+    const running = (facts ? await listReassignments(cluster) : [])
+      .filter((move) => move.removing.includes(node) && !lost.has(keyOf(move)));
+    const isRemoved = moves.length + running.length === 0;
+    // A stopped broker cannot be cordoned. A removed one is uncordoned, because a new node may reuse its id.
+    const cordon = broker?.isFenced === false ? [cordonStep(cluster, node, !isRemoved)] : [];
+    return {
+      steps: isRemoved
+        ? [...voterSteps, ...cordon, removalStep(cluster, node, lost.size)]
+        : [...cordon, ...moveSteps(cluster, moves, throttle)],
+      facts: [...moves, ...running],
+      output: () => ({ isRemoved }),
+    };
+  },
+});
+
+/** Returns the partitions of `node` that have no in-sync replica on another broker. */
+function onlyOn(node: number, topics: readonly TopicMetadata[]): Set<string> {
+  return new Set(
+    topics.flatMap(({ name, partitions }) =>
+      partitions.filter(({ replicas, isr }) => replicas.includes(node) && isr.every((id) => id === node))
+        .map((one) => `${name}-${one.index}`)
+    ),
+  );
+}
+
+function lossError(node: number, [first, ...others]: readonly string[]): OperationError {
+  const more = others.length === 0 ? "" : ` and ${counted(others.length, "other partition")}`;
+  return new OperationError(
+    "conflict",
+    `broker ${node} is down and has the only copy of ${first}${more}: the records would be lost`,
+    "Start the broker and try again, or accept the loss with --yes.",
+  );
+}
+
+function removalStep(cluster: Cluster, node: number, lostPartitions: number): Step {
+  const change: Change = {
+    ...{ action: "delete", kind: "node", name: String(node), details: [] },
+    ...lostPartitions > 0 &&
+      { details: [`with the only copy of ${counted(lostPartitions, "partition")}`], risk: "data" },
+  };
+  return step(change, async () => {
+    const removed = await client.removeNode(cluster, node);
+    if (removed.errorCode === ErrorCode.INVALID_REPLICA_ASSIGNMENT) {
+      throw new OperationError(
+        "conflict",
+        `node ${node} was assigned a new replica during the drain: ${removed.errorMessage}`,
+        "Run the command again.",
+      );
+    }
+    // BROKER_ID_NOT_REGISTERED counts as success. Kafka returns it for a controller-only node. It also occurs on a
+    // retry, if the first request removed the node but its response was lost.
+    if (removed.errorCode !== ErrorCode.BROKER_ID_NOT_REGISTERED) {
+      mustSucceed(`cannot remove node ${node}`, removed);
+    }
+  });
+}
+
+export const readmitNode = changeOperation({
+  name: "readmitNode",
+  tag: "Cluster",
+  summary: "Allows a removed node to join the cluster again",
+  needs: [ClusterRight.ALTER_CONFIGS],
+  input: { node: brokerId },
+  async plan(cluster, { node }) {
+    await cluster.refresh([]);
+    return planOf(step(
+      { action: "change", kind: "node", name: String(node), details: ["admit it again"] },
+      async () => mustSucceed(`cannot admit node ${node} again`, await client.readmitNode(cluster, node)),
+    ));
+  },
+});

@@ -1,0 +1,218 @@
+/**
+ * Plans: the one way in which a cluster is changed. An operation makes a plan, and running the operation carries out
+ * that plan. Previews and the log of changes show the same value.
+ */
+
+import { createHash } from "node:crypto";
+import type { Cluster } from "../client/cluster.ts";
+import { BrokerError } from "../client/errors.ts";
+import { UsageError } from "../core/errors.ts";
+import { printExact } from "../core/text/exact_json.ts";
+import { ErrorCode } from "../protocol/error_codes.ts";
+import type { Change, ChangeResult, ShownPlan } from "./change.ts";
+import { OperationError } from "./errors.ts";
+import { type Outcome } from "../client/admin/call.ts";
+
+/** The response to one change of a step. */
+export interface Attempt {
+  readonly change: Change;
+  /** Null if the change was accepted. */
+  readonly error: Error | null;
+  /** Whether an earlier request has made a part of the change. */
+  readonly hasBegun?: boolean;
+}
+
+/** Changes that are sent together. */
+export interface Step {
+  readonly changes: readonly Change[];
+  /** Makes the changes. An error that it throws counts for all of them. */
+  run(): Promise<readonly Attempt[]>;
+  /** Asks whether the changes would be accepted, without making them. Omitted if the cluster cannot be asked. */
+  readonly check?: Step["run"] | undefined;
+  /** Facts that the step depends on although its changes do not show them, such as the id of a topic. */
+  readonly ground?: unknown;
+  /** Whether the plan continues when one of these changes is refused. */
+  readonly isIndependent?: boolean;
+}
+
+export interface Plan<Output = void> {
+  readonly steps: readonly Step[];
+  /**
+   * An input that gives this plan again, for an operation whose input names a moving position. Without it, a plan that
+   * names the end of a busy topic would be stale at once.
+   */
+  readonly pinnedInput?: object;
+  /** Builds the operation's output from the results of a run or a preview. */
+  output(results: readonly Result[]): Output | Promise<Output>;
+}
+
+/** The result of one change. */
+export interface Result extends Pick<Attempt, "change" | "error">, Pick<Step, "isIndependent"> {
+  readonly outcome: ChangeResult["outcome"];
+}
+
+/** Creates the plan of an operation without output. */
+export function planOf(...steps: readonly Step[]): Plan {
+  return { steps, output: () => {} };
+}
+
+/** Creates a step with one change, which the requests in `run` make one after the other. */
+export function step(
+  change: Change,
+  run: (() => Promise<unknown>) | readonly (() => Promise<unknown>)[],
+  check?: () => Promise<unknown>,
+): Step {
+  const attempt = async (requests: readonly (() => Promise<unknown>)[]) => {
+    for (const [index, request] of requests.entries()) {
+      try {
+        await request();
+      } catch (error) {
+        if (index === 0 || !(error instanceof Error)) throw error;
+        return [{ change, error, hasBegun: true }];
+      }
+    }
+    return [{ change, error: null }];
+  };
+  return { changes: [change], run: () => attempt([run].flat()), check: check && (() => attempt([check])) };
+}
+
+/** The error of each change of a batch, in the order of the changes; null for a change that was accepted. */
+type Errors = Promise<readonly (Error | null)[]>;
+
+/** Creates the step that makes several changes with one request; no step if there are no changes. */
+export function batch(
+  changes: readonly Change[],
+  run: () => Errors,
+  { check, ...facts }: Pick<Step, "ground" | "isIndependent"> & { readonly check?: () => Errors } = {},
+): Step[] {
+  const attempt = async (send: () => Errors) =>
+    (await send()).map((error, index) => ({ change: changes[index]!, error }));
+  if (changes.length === 0) return [];
+  return [{ changes, ...facts, run: () => attempt(run), check: check && (() => attempt(check)) }];
+}
+
+/** Converts a broker's response for one item to an error; null for success. A missing response is an unknown error. */
+export function errorOf(
+  action: string,
+  answer: { readonly errorCode: number; readonly errorMessage?: string | null } | undefined,
+): BrokerError | null {
+  const { errorCode, errorMessage } = answer ?? { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR };
+  return errorCode === ErrorCode.NONE ? null : new BrokerError(`cannot ${action}`, errorCode, errorMessage);
+}
+
+/** The errors of a batch whose response names its items, in the order of `names`. */
+export function errorsByName(
+  names: readonly string[],
+  outcomes: readonly Outcome[],
+  action: (name: string) => string,
+): (BrokerError | null)[] {
+  const byName = new Map(outcomes.map((one) => [one.name, one]));
+  return names.map((name) => errorOf(action(name), byName.get(name)));
+}
+
+export function changesIn({ steps }: Pick<Plan<unknown>, "steps">): Change[] {
+  return steps.flatMap(({ changes }) => changes);
+}
+
+/** Identifies a plan by what it shows and what it depends on. */
+export function idOf(plan: Plan<unknown>): string {
+  return createHash("sha256").update(
+    printExact(plan.steps.map(({ changes, ground = null }) => [changes, ground])),
+  ).digest("hex")
+    .slice(0, 24);
+}
+
+/**
+ * Makes the changes of a plan, or with `isPreview` only asks whether they would be accepted. Returns a result for each
+ * change; a failed request does not throw.
+ */
+export async function carryOut(
+  cluster: Cluster,
+  { steps }: Pick<Plan<unknown>, "steps">,
+  { isPreview = false } = {},
+): Promise<Result[]> {
+  const results: Result[] = [];
+  let isOver = false;
+  for (const { changes, run, check, isIndependent = false } of steps) {
+    if (isOver) {
+      for (const change of changes) results.push({ change, error: null, outcome: "skipped" });
+      continue;
+    }
+    const lostBefore = cluster.lostResponses;
+    const all = (error: Error | null): readonly Attempt[] => changes.map((change) => ({ change, error }));
+    const attempts = await (isPreview ? check?.() : run())?.catch((error) => {
+      // A preview changes nothing, so it may fail as a whole. So may a step without a change to report the error for.
+      if (!(error instanceof Error) || changes.length === 0 || (isPreview && !isRefusal(error))) throw error;
+      return all(error);
+    }) ?? all(null);
+    // The client repeats a request whose response was lost. The repetition may be refused because the first request
+    // has succeeded, as with "the topic already exists".
+    const wasRepeated = !isPreview && cluster.lostResponses > lostBefore;
+    for (const { change, error, hasBegun } of attempts) {
+      const isRefused = error !== null && isRefusal(error) && !wasRepeated && !hasBegun;
+      const outcome = error === null ? (isPreview ? "planned" : "done") : isRefused ? "refused" : "unknown";
+      results.push({ change, error, outcome, isIndependent });
+      isOver ||= stopsPlan(results.at(-1)!);
+    }
+  }
+  return results;
+}
+
+const stopsPlan = ({ error, outcome, isIndependent }: Result) =>
+  error !== null && !(isIndependent && outcome === "refused");
+
+/** Whether a failure has ended the plan. A refused change of an independent step does not. */
+export function hasStopped(results: readonly Result[]): boolean {
+  return results.some(stopsPlan);
+}
+
+/** The error codes with which a broker says that it does not know whether the change was made. */
+const UNCERTAIN: ReadonlySet<number> = new Set([
+  ErrorCode.UNKNOWN_SERVER_ERROR,
+  ErrorCode.REQUEST_TIMED_OUT,
+  ErrorCode.NETWORK_EXCEPTION,
+  ErrorCode.NOT_CONTROLLER,
+  ErrorCode.NOT_COORDINATOR,
+  ErrorCode.COORDINATOR_NOT_AVAILABLE,
+]);
+
+/** Whether an error proves that its request has changed nothing. */
+function isRefusal(error: Error): boolean {
+  if (error instanceof BrokerError) return !UNCERTAIN.has(error.code);
+  // The codes of a schema registry begin with the HTTP status.
+  if ("code" in error && typeof error.code === "number") return String(error.code).startsWith("4");
+  return error instanceof OperationError || error instanceof UsageError;
+}
+
+export function shownResult({ change, outcome, error }: Result): ChangeResult {
+  return { ...change, outcome, ...error && { reason: error.message } };
+}
+
+/** A plan as people and programs see it. `results` are those of its preview. */
+export function shownPlan(plan: Plan<unknown>, results: readonly Result[]): ShownPlan {
+  const { pinnedInput: input } = plan;
+  return { id: idOf(plan), changes: results.map(shownResult), ...input && { input: input as never } };
+}
+
+/**
+ * Throws the first error among `results`, if there is one. Its field `changes` has the result of every change, and its
+ * message says so if the cluster has changed or may have.
+ */
+export function mustBeDone(results: readonly Result[]): void {
+  const error = results.find(({ error }) => error !== null)?.error;
+  if (!error) return;
+  const count = (wanted: Result["outcome"]) => results.filter(({ outcome }) => outcome === wanted).length;
+  const [done, unknown] = [count("done"), count("unknown")];
+  if (results.length === 1 && unknown === 1) error.message += "; it is unknown whether the change was made";
+  const changes = results.map(shownResult);
+  if (results.length > 1 && done + unknown > 0) {
+    error.message += `; of ${results.length} changes, ${done} ${done === 1 ? "was" : "were"} made` +
+      (unknown === 0 ? "" : ` and ${unknown} may have been made`);
+  }
+  throw Object.assign(error, { changes });
+}
+
+/** Throws the first reason why the cluster would refuse a change of these steps. */
+export async function mustBeAccepted(cluster: Cluster, steps: readonly Step[]): Promise<void> {
+  mustBeDone(await carryOut(cluster, { steps }, { isPreview: true }));
+}

@@ -1,0 +1,193 @@
+/** The operations that delete topics or records, and that give up damaged records. */
+
+import { describeLogDirs } from "../../client/admin/cluster.ts";
+import { acceptLosses, damagedReplicas } from "../../client/admin/losses.ts";
+import * as client from "../../client/admin/topics.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { startingPoints } from "../../client/consumer/positions.ts";
+import { BrokerError } from "../../client/errors.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
+import { type Change, offsetsText } from "../change.ts";
+import { OperationError } from "../errors.ts";
+import {
+  brokerId,
+  partitionIndex,
+  partitionIndexes,
+  place,
+  position,
+  topicName,
+  topicNames,
+} from "../fields.ts";
+import { changeOperation } from "../operation.ts";
+import { batch, errorsByName, type Plan, planOf } from "../plan.ts";
+import { integer, list, optional, string, struct } from "../schema.ts";
+import { force, guardOwnState } from "./own_state.ts";
+import { partitionsOf } from "./partitions.ts";
+
+async function planDeletion(
+  cluster: Cluster,
+  names: readonly string[],
+  options: { readonly force: boolean },
+): Promise<Plan> {
+  for (const name of names) guardOwnState("delete", name, options);
+  const { topics } = await cluster.refresh(names);
+  const errorsOf = (outcomes: readonly { readonly name: string | null; readonly errorCode: number }[]) => {
+    const told = outcomes.map((one) => ({
+      errorMessage: null,
+      ...one,
+      name: one.name ?? "",
+      ...one.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && { errorMessage: "there is no such topic" },
+    }));
+    return errorsByName(names, told, (name) => `delete topic "${name}"`);
+  };
+  const details = ["with all its records"];
+  const changes = names.map((name): Change => ({
+    action: "delete",
+    kind: "topic",
+    name,
+    details,
+    risk: "data",
+  }));
+  const steps = batch(changes, async () => errorsOf(await client.deleteTopics(cluster, names)), {
+    check: () => Promise.resolve(errorsOf(topics)),
+    ground: names.map((name) => cluster.known(name)?.topicId ?? null),
+    isIndependent: true,
+  });
+  return planOf(...steps);
+}
+
+export const deleteTopic = changeOperation({
+  name: "deleteTopic",
+  route: "DELETE /topics/{topic}",
+  tag: "Topics",
+  summary: "Deletes a topic with all its records",
+  description: "A topic with the cluster's own state needs `force`.",
+  needs: [TopicRight.DELETE],
+  input: { topic: topicName, force },
+  plan: (cluster, input) => planDeletion(cluster, [input.topic], input),
+});
+
+export const deleteTopics = changeOperation({
+  name: "deleteTopics",
+  tag: "Topics",
+  summary: "Deletes several topics with all their records",
+  needs: [TopicRight.DELETE],
+  input: { topics: topicNames, force },
+  plan: (cluster, input) => planDeletion(cluster, input.topics, input),
+});
+
+export const trimTopic = changeOperation({
+  name: "trimTopic",
+  route: "POST /topics/{topic}/trim",
+  tag: "Topics",
+  summary: "Deletes the records before a position",
+  description: "The topic and its offsets stay. This cannot be undone.",
+  needs: [TopicRight.DELETE],
+  input: {
+    topic: topicName,
+    before: optional(position("The first record to keep:")),
+    partitions: partitionIndexes,
+    offsets: optional(list(struct({ partition: partitionIndex, offset: integer({ minimum: 0 }) }), {
+      description: "Instead of `before` and `partitions`: the first offset to keep in each partition.",
+      minItems: 1,
+      maxItems: 10_000,
+    })),
+    force,
+  },
+  output: struct({
+    partitions: list(struct({
+      partition: partitionIndex,
+      removed: integer({ description: "The number of offsets that were deleted." }),
+      startOffset: integer(),
+      endOffset: integer(),
+    })),
+  }),
+  async plan(cluster, { topic, before, partitions, offsets, force }, caller) {
+    if ((before === undefined) === (offsets === undefined) || (offsets && partitions)) {
+      throw new OperationError(
+        "invalid",
+        'expected either "before", with or without "partitions", or "offsets"',
+      );
+    }
+    // Checks the DELETE right on the topic itself. The DELETE right on the cluster allows deleting a topic, but not
+    // deleting its records.
+    if (!caller.has(TopicRight.DELETE, topic)) {
+      throw new BrokerError(`cannot trim topic "${topic}"`, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+    }
+    guardOwnState("trim", topic, { force });
+    const wanted = new Map(offsets?.map(({ partition, offset }) => [partition, offset]));
+    const places = await partitionsOf(cluster, topic, offsets ? [...wanted.keys()] : partitions);
+    // An offset below the log start offset deletes nothing.
+    const limits = (await startingPoints(cluster, places, before ?? { at: "end" }))
+      .map((one) => ({ ...one, offset: Math.max(wanted.get(one.partition) ?? one.offset, one.startOffset) }));
+    const changes = limits.map(({ offset, startOffset, ...one }): Change => ({
+      ...{ action: "delete", kind: "records", name: keyOf(one) },
+      ...offset > startOffset
+        ? { details: [offsetsText(startOffset, offset)], risk: "data" }
+        : { details: ["none"] },
+    }));
+    const starts = limits.map(({ offset }) => offset);
+    const trim = (limit: client.TrimTo, index: number) =>
+      client.trimPartitions(cluster, [limit]).then(([start]) => {
+        starts[index] = start!;
+        return null;
+      }, (error: Error) => error);
+    // Checked here, because a broker would refuse this partition and trim the others.
+    const beyond = limits.find(({ offset, endOffset }) => offset > endOffset);
+    if (beyond !== undefined) {
+      const reason = `offset ${beyond.offset} is beyond its end, ${beyond.endOffset}`;
+      throw new BrokerError(`cannot trim ${keyOf(beyond)}`, ErrorCode.OFFSET_OUT_OF_RANGE, reason);
+    }
+    return {
+      steps: batch(changes, () => Promise.all(limits.map(trim)), { ground: cluster.known(topic)?.topicId }),
+      pinnedInput: { offsets: limits.map(({ partition, offset }) => ({ partition, offset })), force },
+      output: () => ({
+        partitions: limits.map(({ partition, startOffset, endOffset }, index) => ({
+          partition,
+          removed: Math.max(0, starts[index]! - startOffset),
+          startOffset: starts[index]!,
+          endOffset,
+        })),
+      }),
+    };
+  },
+});
+
+export const acceptLoss = changeOperation({
+  name: "acceptLoss",
+  tag: "Topics",
+  summary: "Accepts the loss of damaged records",
+  description: "Only Sluice's brokers support it. This cannot be undone.",
+  needs: [ClusterRight.ALTER],
+  input: { partitions: list(struct(place), { minItems: 1, maxItems: 100_000 }) },
+  output: list(struct({
+    topic: string(),
+    partition: partitionIndex,
+    brokerId,
+    firstOffset: integer(),
+    lastOffset: integer(),
+  })),
+  async plan(cluster, { partitions }) {
+    await cluster.refresh([]);
+    const replicas = damagedReplicas(await describeLogDirs(cluster, partitions, { storage: true }));
+    const ranges = replicas.map(({ topic, partition, brokerId, storage }) =>
+      storage!.damage.map(({ startOffset: firstOffset, endOffset }) => (
+        { topic, partition, brokerId, firstOffset, lastOffset: endOffset - 1 }
+      ))
+    );
+    const steps = replicas.flatMap((replica, index) => {
+      const name = keyOf(replica);
+      const details = ranges[index]!.map((one) =>
+        `${offsetsText(one.firstOffset, one.lastOffset + 1)} on broker ${one.brokerId}`
+      );
+      const run = async () =>
+        errorsByName([name], await acceptLosses(cluster, [replica]), () => `accept the loss in ${name}`);
+      return batch([{ action: "delete", kind: "records", name, details, risk: "data" }], run, {
+        isIndependent: true,
+      });
+    });
+    return { steps, output: (results) => ranges.flatMap((all, index) => results[index]!.error ? [] : all) };
+  },
+});

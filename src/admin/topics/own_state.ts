@@ -1,0 +1,35 @@
+/** Guards the topics in which a cluster keeps its own state. */
+
+import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from "../../core/topic_names.ts";
+import { PROGRAMS_TOPIC } from "../../protocol/records/stream_programs.ts";
+import { OperationError } from "../errors.ts";
+import { boolean, withDefault } from "../schema.ts";
+
+const CONTENTS: ReadonlyMap<string, string> = new Map([
+  [OFFSETS_TOPIC, "the offsets of all groups"],
+  [TRANSACTIONS_TOPIC, "the state of all transactions"],
+  [SHARE_STATE_TOPIC, "the state of all share groups"],
+  [PROGRAMS_TOPIC, "all deployed programs"],
+  ["_schemas", "all schemas"],
+  ["__remote_log_metadata", "the list of all segments in remote storage"],
+]);
+
+/** The input field that turns the guard off. */
+export const force = withDefault(
+  boolean({ description: "Allow it even if it destroys the cluster's own state, such as `_schemas`." }),
+  false,
+);
+
+export function holdsOwnState(topic: string): boolean {
+  return CONTENTS.has(topic);
+}
+
+/** Throws if `topic` holds the cluster's own state. `action` is what would destroy it, such as "delete". */
+export function guardOwnState(action: string, topic: string, options: { readonly force?: boolean }): void {
+  if (options.force || !holdsOwnState(topic)) return;
+  throw new OperationError(
+    "forbidden",
+    `cannot ${action} topic "${topic}": it is internal, and holds ${CONTENTS.get(topic)}`,
+    "To do it anyway, pass --force to the command, or force=true to the operation.",
+  );
+}

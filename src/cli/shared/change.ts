@@ -1,0 +1,143 @@
+/** Runs the plan of an operation for a command: its preview, its warnings, and the result of each change. */
+
+import { type Change, changeText, RISK_TEXTS } from "../../admin/change.ts";
+import type { ChangeOperation, GivenInput } from "../../admin/operation.ts";
+import {
+  carryOut,
+  changesIn,
+  hasStopped,
+  idOf,
+  mustBeDone,
+  type Plan,
+  type Result,
+  shownResult,
+} from "../../admin/plan.ts";
+import type { Shape } from "../../admin/schema.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { confirm } from "../confirm.ts";
+import { type CliContext, complain, sayLine, tell } from "../context.ts";
+import { type ConnectionOptions, withCluster } from "./connection/connect.ts";
+import { printResult } from "./terminal/output.ts";
+import { message, toggle } from "./values/options.ts";
+
+export const dryRunFlag = toggle("--dry-run", message`Only show what would change.`);
+export const forceFlag = toggle(
+  "--force",
+  message`Allow it even if it destroys the cluster's own state, such as _schemas.`,
+);
+
+/** What a command shows of a change. */
+export interface Showing<Output> {
+  /** Whether to ask the cluster about the changes instead of making them. */
+  readonly dryRun?: boolean;
+  /** Prints the output. */
+  show?(output: Output): Promise<unknown>;
+  /** Whether `show` also prints a dry run, in place of the table of changes. */
+  readonly showsDryRun?: boolean;
+  /** The line that a terminal gets for each change that was made. */
+  said?(change: Change): string;
+  /** The error code of a refusal that is no failure, as with --if-exists. */
+  readonly ignoredCode?: number | false;
+}
+
+/** Connects, plans an operation and carries out the plan. Resolves with the exit code. */
+export function runChange<Fields extends Shape, Output>(
+  operation: Pick<ChangeOperation<Fields, Output>, "plan" | "input">,
+  input: NoInfer<GivenInput<Fields>>,
+  { options, context, ...showing }: Showing<Output> & {
+    readonly options: ConnectionOptions & { readonly dryRun?: boolean };
+    readonly context: CliContext;
+  },
+): Promise<number> {
+  return withCluster(
+    options,
+    context,
+    async (cluster) =>
+      await runPlan(await operation.plan(cluster, input), {
+        cluster,
+        context,
+        dryRun: options.dryRun ?? false,
+        ...showing,
+      }),
+  );
+}
+
+/**
+ * Carries out a plan, and resolves with the exit code. A refused change of an independent step gets an error line. Any
+ * other failure is thrown, after the result of each change is printed if some were made.
+ */
+export async function runPlan<Output>(
+  plan: Plan<Output>,
+  { cluster, context, dryRun = false, ...showing }: Showing<Output> & {
+    readonly cluster: Cluster;
+    readonly context: CliContext;
+  },
+): Promise<number> {
+  await sayWarnings(changesIn(plan), context);
+  const results = await carryOut(cluster, plan, { isPreview: dryRun });
+  if (hasStopped(results)) await failWith(results, context);
+  const accepted = results.filter(({ error }) => error === null);
+  if (dryRun && !showing.showsDryRun) await printChanges(accepted, context);
+  else await showing.show?.(await plan.output(results));
+  if (!dryRun && showing.said) await tell(context, ...accepted.map(({ change }) => showing.said!(change)));
+  const errors = results.flatMap(({ error }) => error ?? []);
+  return await complain(
+    context,
+    ...errors.filter((error) => !("code" in error) || error.code !== showing.ignoredCode).map(({ message }) =>
+      message
+    ),
+  );
+}
+
+/** Throws the error that has stopped a plan. If the cluster has changed or may have, first says how. */
+export async function failWith(results: readonly Result[], context: CliContext): Promise<void> {
+  const hasChanged = results.some(({ outcome }) => outcome === "done" || outcome === "unknown");
+  for (const { change, outcome } of hasChanged && results.length > 1 ? results : []) {
+    await sayLine(context, `${outcome}: ${changeText(change)}`);
+  }
+  mustBeDone(results);
+}
+
+export async function sayWarnings(changes: readonly Change[], context: CliContext): Promise<void> {
+  for (const { kind, name, details, warning } of changes) {
+    // The name of an ACL is its user, and only the details tell the ACLs of one user apart.
+    const subject = kind === "acl" ? `acl ${name} ${details[0]}` : `${kind} ${name}`;
+    if (warning !== undefined) await sayLine(context, `warning: ${subject}: ${warning}`);
+  }
+}
+
+/** Prints changes as a table or as JSON. */
+export function printChanges(results: readonly Result[], context: CliContext): Promise<void> {
+  if (results.length === 0 && !context.isJson) return tell(context, "no changes");
+  const hasRisks = context.process.stdout.isTerminal &&
+    results.some(({ change }) => change.risk !== undefined);
+  return printResult(context, results.map(shownResult), {
+    ACTION: (one) => one.action,
+    KIND: (one) => one.kind,
+    NAME: (one) => one.name,
+    DETAILS: (one) => one.details.join(", "),
+    RISK: hasRisks && (({ risk }) => risk === undefined ? "" : RISK_TEXTS[risk]),
+  });
+}
+
+/**
+ * Makes a plan and has the user confirm it. `ask` prints the changes and returns the action to confirm, or null if they
+ * need no confirmation. If the cluster changes while the user reads, the new plan is shown instead of being run.
+ */
+export async function confirmedPlan<P extends Plan<unknown>>(
+  makePlan: () => Promise<P>,
+  ask: (changes: readonly Change[]) => Promise<string | null>,
+  context: CliContext,
+): Promise<P> {
+  let plan = await makePlan();
+  let action = await ask(changesIn(plan));
+  while (action !== null) {
+    await confirm(action, context);
+    const confirmed = idOf(plan);
+    plan = await makePlan();
+    if (idOf(plan) === confirmed) break;
+    await sayLine(context, "the cluster has changed meanwhile; this is the new plan:");
+    action = await ask(changesIn(plan)) ?? "continue";
+  }
+  return plan;
+}
