@@ -110,6 +110,8 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
   DescribeLogDirsResponse: [
     "/** Sluice extension: the broker's time in Unix milliseconds if the request sets `storage`; otherwise 0. */",
     'clockMs: int64("2+", { tag: OWN_TAGS }),',
+    "/** The broker's version and commit if the request sets `storage`; otherwise empty. */",
+    'build: string("2+", { default: "", tag: OWN_TAGS + 1 }),',
   ],
   "DescribeQuorumResponse.replicaState": [
     "/** Sluice extension: true if the node was removed from the cluster. Only an operator can let it rejoin. */",

@@ -68,7 +68,7 @@ cluster("status shows everything, for people, pipes and programs", async () => {
     assert.equal(terminal.code, 0);
     const plain = withoutStyle(terminal.stdout);
     assert.match(plain, new RegExp(`^${clusterId}  3 brokers, 3 controllers$`, "m"));
-    assert.match(plain, /^BROKER\s+ADDRESS\s+RACK\s+STATE\s+LEADERS\s+REPLICAS\s+SIZE$/m);
+    assert.match(plain, /^BROKER\s+ADDRESS\s+RACK\s+STATE\s+LEADERS\s+REPLICAS\s+SIZE\s+BUILD$/m);
     assert.match(plain, /^ +2 {2}127\.0\.0\.1:\d+ {2}rack-2 {2}alive /m);
     assert.match(plain, /^1 topic, 3 partitions, 9 replicas$/m);
     const lines = (await done(nodes, "cluster status")).trim().split("\n").map((line) => line.split("\t"));
@@ -77,12 +77,17 @@ cluster("status shows everything, for people, pipes and programs", async () => {
     const leader = lines.find(([kind, , , role]) => kind === "controller" && role === "leader");
     assert.equal(Number(leader?.[1]), quorum!.leaderId);
     assert.deepEqual(lines.find(([, name]) => name === "underReplicated"), ["total", "underReplicated", "0"]);
+    assert.match(
+      lines.filter(([kind]) => kind === "build").join(" "),
+      /^build,1,(\d+\.\S+) build,2,\1 build,3,\1$/,
+    );
   });
 
   await nodes.kill(3);
   await eventually(async () => {
     const { brokers, totals } = await overviewOf(nodes);
     assert.deepEqual(brokers.map((one) => one.state), ["alive", "alive", "fenced"]);
+    assert.equal(brokers[2]!.build, null);
     assert.equal(totals.underReplicated, 3);
     assert.equal(totals.offline, 0);
   });

@@ -45,6 +45,7 @@ const broker = named(
   struct({
     ...brokerFields,
     machine: string({ description: "The same for all brokers of one machine." }),
+    build: nullable(string({ description: "Its version and commit; null if it does not report them." })),
     state: oneOf(["alive", "fenced", "draining", "drained"]),
     leaders: integer({ description: "The number of partitions that it leads." }),
     replicas: integer({ description: "The number of its replicas." }),

@@ -1,4 +1,4 @@
-/** Checks the advertised address and the clock of each broker. */
+/** Checks the advertised address, the clock and the build of each broker. */
 
 import { isItself } from "../../client/admin/brokers.ts";
 import { clockAheadMs } from "../../client/admin/cluster.ts";
@@ -13,7 +13,16 @@ const MAX_CLOCK_DIFFERENCE_MS = 1_000;
 export async function brokerFindings(cluster: Cluster, { brokers }: ClusterOverview): Promise<Finding[]> {
   const addresses = await Promise.all(brokers.map((broker) => addressOf(cluster, broker, brokers)));
   const alive = brokers.filter(({ state }) => state !== "fenced");
-  return [...addresses, await clocks(cluster, alive)];
+  return [...addresses, await clocks(cluster, alive), builds(alive)];
+}
+
+/** Names the build of each broker. Different builds work together, but should be left only during an upgrade. */
+function builds(brokers: readonly BrokerOverview[]): Finding {
+  const groups = Map.groupBy(brokers, ({ build }) => build ?? "unknown");
+  const detail = [...groups].map(([build, same]) =>
+    `${build} on ${same.length === 1 ? "broker" : "brokers"} ${same.map(({ id }) => id).join(", ")}`
+  ).join("; ");
+  return { status: groups.size === 1 && !groups.has("unknown") ? "ok" : "note", check: "build", detail };
 }
 
 /**

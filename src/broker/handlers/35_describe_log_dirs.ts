@@ -3,10 +3,11 @@
  *
  * Sluice extends the response:
  * - It always says which disks are slow.
- * - On request (a tagged field), it includes the broker's time, and the segments and damage of each replica.
+ * - On request (a tagged field), it includes the broker's time and build, and the segments and damage of each replica.
  */
 
 import { addTo } from "../../core/collections/lists.ts";
+import { BUILD } from "../../core/version.ts";
 import { isMarked } from "../../log/files/directory_entries.ts";
 import { STRAY_DIRECTORY_SUFFIX } from "../../log/files/file_names.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -70,6 +71,7 @@ export function describeLogDirsHandler(broker: BrokerContext): Handler {
         };
       }),
       clockMs: request.storage ? Math.round(broker.platform.clock.wallMs()) : 0,
+      build: request.storage ? BUILD : "",
     };
   }, { needs: broker.access.onCluster(ClusterRight.DESCRIBE) });
 }

@@ -172,6 +172,16 @@ export async function clockAheadMs(cluster: Cluster, brokerId: number): Promise<
   }
 }
 
+/** Returns a broker's version and commit; null if it does not respond or, like Apache Kafka, does not report them. */
+export async function buildOf(cluster: Cluster, brokerId: number): Promise<string | null> {
+  try {
+    return (await cluster.send(brokerId, describeLogDirsApi, { topics: [], storage: true })).build || null;
+  } catch (error) {
+    if (isConnectionError(error)) return null;
+    throw error;
+  }
+}
+
 async function logDirsOf(
   cluster: Cluster,
   brokerId: number,

@@ -6,6 +6,7 @@ import type { Cluster, TopicMetadata } from "../cluster.ts";
 import { BrokerError, UnreachableError } from "../errors.ts";
 import {
   type BrokerDescription,
+  buildOf,
   describeCluster,
   describeLogDirs,
   replicasByBroker,
@@ -36,6 +37,8 @@ export interface BrokerOverview extends BrokerDescription {
   readonly sizeBytes: number | null;
   /** The broker's log directories whose disk has failed. */
   readonly lostDirectories: readonly string[];
+  /** The broker's version and commit; null if it does not report them. */
+  readonly build: string | null;
 }
 
 /** A partition that is being reassigned, and its progress. */
@@ -89,6 +92,12 @@ export async function describeOverview(cluster: Cluster): Promise<ClusterOvervie
   ]);
   await timers.yield();
   const cordoned = await cordonedBrokers(cluster, description.brokers);
+  // A broker that has not responded above is not waited for a second time.
+  const builds = await Promise.all(
+    description.brokers.map(({ id }) =>
+      dirs.some((dir) => dir.brokerId === id) ? buildOf(cluster, id) : null
+    ),
+  );
   await timers.yield();
   // The controller requests come last, so that a missing controller does not delay the other requests.
   const [quorum, moves] = await Promise.all([
@@ -104,8 +113,9 @@ export async function describeOverview(cluster: Cluster): Promise<ClusterOvervie
   return {
     clusterId: description.clusterId,
     quorum,
-    brokers: description.brokers.map((one) => ({
+    brokers: description.brokers.map((one, index) => ({
       ...one,
+      build: builds[index] ?? null,
       state: stateOf(one, { isOpen: !cordoned.has(one.id), isEmpty: !byBroker.has(one.id) }),
       ...byBroker.get(one.id) ?? NO_PARTITIONS,
       sizeBytes: sizes.get(one.id)?.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) ?? null,

@@ -82,6 +82,8 @@ export const describeLogDirsResponse = message("DescribeLogDirsResponse", {
     }),
     /** Sluice extension: the broker's time in Unix milliseconds if the request sets `storage`; otherwise 0. */
     clockMs: int64("2+", { tag: OWN_TAGS }),
+    /** The broker's version and commit if the request sets `storage`; otherwise empty. */
+    build: string("2+", { default: "", tag: OWN_TAGS + 1 }),
   },
 });
 

@@ -108,6 +108,7 @@ async function printBrokers(
     LEADERS: (one) => one.leaders,
     REPLICAS: (one) => one.replicas,
     SIZE: (one) => sizeCell(one.sizeBytes, context),
+    BUILD: (one) => one.build ?? "unknown",
   });
   await printTable(context, table);
 }
@@ -192,5 +193,6 @@ function tabbedRows(overview: ClusterStatus): Cell[][] {
       one.movedBytes ?? "?",
       targetBytes(one) ?? "?",
     ]),
+    ...brokers.map(({ id, build }): Cell[] => ["build", id, build ?? "unknown"]),
   ];
 }

@@ -40,3 +40,17 @@ Deno.test("doctor: the clock of every broker is compared, and one that does not 
   assert.match(detail, /broker 2 is 3600 s ahead of .*broker 3 is 3600 s behind/);
   assert.deepEqual(await clockOf([0, null]), { status: "note", detail: "cannot get the time of broker 2" });
 });
+
+Deno.test("doctor: each build is named with its brokers, and different or unknown ones get a note", async () => {
+  const findingFor = async (...builds: (string | null)[]) => {
+    const { cluster, overview } = clusterOf(builds.map(() => 0));
+    const brokers = overview.brokers.map((one, index) => ({ ...one, build: builds[index] ?? null }));
+    const found = (await brokerFindings(cluster, { ...overview, brokers })).find(({ check }) =>
+      check === "build"
+    )!;
+    return `${found.status}: ${found.detail}`;
+  };
+  assert.equal(await findingFor("0.2.0-a", "0.2.0-a"), "ok: 0.2.0-a on brokers 1, 2");
+  assert.equal(await findingFor("0.2.0-a", "0.2.0-b"), "note: 0.2.0-a on broker 1; 0.2.0-b on broker 2");
+  assert.equal(await findingFor(null), "note: unknown on broker 1");
+});

@@ -17,7 +17,7 @@ async function headingFor(machines: readonly string[]): Promise<string> {
       isFenced: false,
       state: "alive",
     },
-    ...{ leaders: 0, replicas: 0, sizeBytes: 0, lostDirectories: [] },
+    ...{ leaders: 0, replicas: 0, sizeBytes: 0, lostDirectories: [], build: null },
   }));
   const totals = {
     ...{ topics: 0, partitions: 0, replicas: 0, underReplicated: 0, underMinIsr: 0, offline: 0 },
