@@ -62,8 +62,19 @@ const clientTable = {
 export type ClientConfigName = keyof typeof clientTable;
 export type ClientValues = { readonly [Name in ClientConfigName]: ValueOf<(typeof clientTable)[Name]> };
 
+/** A client config with this prefix applies only to the schema registry, as in Confluent's tools. */
+const REGISTRY_PREFIX = "schema.registry.";
+
+/** Returns the client config that a name such as `schema.registry.ssl.truststore.location` sets for the registry. */
+export function registryConfigOf(name: string): string | null {
+  const plain = name.startsWith(REGISTRY_PREFIX) ? name.slice(REGISTRY_PREFIX.length) : "";
+  return /^(basic\.auth|ssl\.(key|keystore|truststore))\./.test(plain) && Object.hasOwn(clientTable, plain)
+    ? plain
+    : null;
+}
+
 export function isSecretConfig(name: string): boolean {
-  return definitionIn(clientTable as Table, name)?.type === "password";
+  return definitionIn(clientTable as Table, registryConfigOf(name) ?? name)?.type === "password";
 }
 
 export class ClientConfig {

@@ -206,6 +206,23 @@ Deno.test("cores: one HTTP port tells of every broker", async () => {
   assert.match(stranger.text, /not on this machine; the nodes on this machine are 1, 2/);
 });
 
+Deno.test("cores: the session of the login page is good for every broker", async () => {
+  const configs = { "http.login": true, "cluster.first.users": "admin:a" };
+  await using broker = await startCores(2, { http: "127.0.0.1:0", configs });
+  const body = new URLSearchParams({ name: "admin", password: "a" });
+  const loggedIn = await fetch(`${broker.httpUrl}/login`, { method: "POST", body, redirect: "manual" });
+  await loggedIn.body?.cancel();
+  const statusWith = async (cookie: string) => {
+    const response = await fetch(`${broker.httpUrl}/metrics?node=2`, { headers: { cookie } });
+    await response.body?.cancel();
+    return response.status;
+  };
+  assert.deepEqual([
+    await statusWith(loggedIn.headers.get("set-cookie")!.split(";")[0]!),
+    await statusWith(""),
+  ], [200, 401]);
+});
+
 Deno.test("cores: SIGHUP restarts one broker after the other, and no acknowledged record is lost", async () => {
   await using broker = await startCores(2);
   await createTopic(broker, "t", 4);

@@ -17,7 +17,7 @@ import { contextFile, contextNames } from "../shared/connection/context_files.ts
 import { CommandError } from "../exit.ts";
 import { jaasOfUser } from "../shared/connection/login.ts";
 import { openSchemasLater } from "../shared/schemas/later_sources.ts";
-import { HiddenRegistry, openRegistry } from "../shared/schemas/registry.ts";
+import { HiddenRegistry, openRegistry, type RegistryOptions } from "../shared/schemas/registry.ts";
 import { type RegistryClient, RegistryRefusal } from "../shared/schemas/registry_client.ts";
 import type { DashboardOptions } from "./command.ts";
 
@@ -71,7 +71,10 @@ export async function clustersOf(
   return clusters;
 }
 
-async function accessOf(options: DashboardOptions, context: CliContext): Promise<RemoteAccess> {
+async function accessOf(
+  options: DashboardOptions & RegistryOptions,
+  context: CliContext,
+): Promise<RemoteAccess> {
   const { client } = await clientOf(options, context);
   let opening: Promise<RegistryClient> | null = null;
   // Opens the schema registry once and caches it. A failure is not cached, because the cluster may have been down only
@@ -134,12 +137,8 @@ async function accessForUsers(options: DashboardOptions, context: CliContext): P
     );
   }
   const accessFor: AccessFor = (name, password) => {
-    const set = [
-      ...options.set,
-      ["sasl.jaas.config", jaasOfUser(name, password)] as const,
-      ["basic.auth.credentials.source", "SASL_INHERIT"] as const,
-    ];
-    return accessOf({ ...options, user: undefined, set }, context);
+    const set = [...options.set, ["sasl.jaas.config", jaasOfUser(name, password)] as const];
+    return accessOf({ ...options, user: undefined, set, isVisitor: true }, context);
   };
   // Tries a dummy login, so that invalid TLS settings fail at startup and not at the first login.
   await accessFor("nobody", "none");

@@ -61,7 +61,9 @@ export class Authenticator {
     if (pathname === "/login") return await this.#onLogin(request, info);
     if (pathname === "/logout") return this.#onLogout(request);
     const found = this.#sessions.find(request) ?? await this.#byHeader(request);
-    if (found === null) return unauthorized(request, pathname, "Authentication is required.");
+    if (found === null) {
+      return unauthorized(request, pathname + new URL(request.url).search, "Authentication is required.");
+    }
     return typeof found === "string" ? await this.#refuse(request, info, found) : found;
   }
 

@@ -16,7 +16,9 @@ function escaped(text: string): string {
 
 /** Builds the login page. `next` is the page to open after the login; `problem` says why the last attempt failed. */
 export function loginPage(next: string, problem: string | null): Response {
-  const form = `<form method="post" action="login">
+  // The form has no action, so the browser posts to the page's own address. It then keeps the fragment, which names the
+  // dashboard's page and never reaches the server.
+  const form = `<form method="post">
 <h1>Log in to Sluice</h1>
 ${problem === null ? "" : `<p role="alert">${escaped(problem)}</p>`}
 <label>Name <input name="name" autocomplete="username" required autofocus></label>

@@ -73,8 +73,8 @@ export class RemoteServer {
     this.#entrances = new Map(clusters.map(({ name, access }) => [
       name,
       typeof access === "function"
-        ? this.#withLogin(name, access, { config, load, keepsHistory: false })
-        : sharedEntrance(access, { config, load, keepsHistory: true }),
+        ? this.#withLogin(name, access, { config, load, keepsHistory: false, isVisitor: true })
+        : sharedEntrance(access, { config, load, keepsHistory: true, isVisitor: false }),
     ]));
     const app = () => Promise.resolve({ answer: this.#answer.bind(this) });
     const gate = gateOf({ probes: app, all: app }, { limits, logger, load, counters: new HttpCounters() });

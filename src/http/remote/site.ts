@@ -19,6 +19,8 @@ import { Problem } from "../../admin/problem.ts";
 import { notFound } from "../rest/serve.ts";
 import { routerOf } from "../router.ts";
 import type { SentHandler, SentInfo } from "../sender.ts";
+import { guardedRegistry, guardedSchemas, isRegistryChange } from "./guarded_registry.ts";
+import { BrokerError } from "../../client/errors.ts";
 
 /** The schema registry of a remote cluster. */
 export interface RemoteRegistry {
@@ -42,6 +44,8 @@ export interface SiteOptions {
   readonly load: HttpLoad;
   /** Whether to record the chart history of the last hour even while no page is open. */
   readonly keepsHistory: boolean;
+  /** Whether the Kafka client has the login of a visitor, whose ACLs then also decide about schemas. */
+  readonly isVisitor: boolean;
 }
 
 type RemoteSession = Omit<NonNullable<Session["remote"]>, "hasRegistry">;
@@ -52,14 +56,17 @@ export class Site {
   readonly #stopping = new AbortController();
   readonly #registry: RemoteRegistry;
 
-  constructor({ options, registry, openSchemas }: RemoteAccess, { config, load, keepsHistory }: SiteOptions) {
+  constructor(
+    { options, registry, openSchemas }: RemoteAccess,
+    { config, load, keepsHistory, isVisitor }: SiteOptions,
+  ) {
     const cluster = new Cluster(options);
     const { clock, timers, random, logger } = options;
     const context: RemoteContext = {
       ...{ config, load, clock, timers, random, logger },
       cluster: () => cluster,
       stopping: this.#stopping.signal,
-      schemas: openSchemas(cluster),
+      schemas: isVisitor ? guardedSchemas(openSchemas(cluster), cluster) : openSchemas(cluster),
       past: () => recorder.past,
     };
     const recorder = HistoryRecorder.of(context);
@@ -69,7 +76,7 @@ export class Site {
       "abort",
       () => [context.schemas, bodies, cluster].forEach((one) => one.close()),
     );
-    this.#registry = registry;
+    this.#registry = isVisitor ? guardedRegistry(registry, cluster) : registry;
     this.#cluster = cluster;
     const endpoints = [...openRest(context).endpoints, ...openDashboard(context, { demo: false })];
     this.#router = routerOf(endpoints, async (request, sender) => {
@@ -84,7 +91,7 @@ export class Site {
         request,
         hasBody ? parseJson(await bodies.read(request, config.get("http.max.body.bytes"))) : undefined,
       );
-      if (response.ok && isRegistryChange(request)) sender.noteChange();
+      if (response.ok && isRegistryChange(request.method, pathOf(request.url))) sender.noteChange();
       return response;
     });
   }
@@ -121,7 +128,7 @@ export class Site {
       return jsonAnswer(await this.#registry.ask(method, pathname + search, body));
     } catch (error) {
       const code = isFields(error) ? error["code"] : undefined;
-      if (typeof code !== "number") throw error;
+      if (typeof code !== "number" || error instanceof BrokerError) throw error;
       // Confluent's error codes begin with the HTTP status: 40401 has the status 404.
       const status = Number(String(code).slice(0, 3));
       return jsonAnswer(
@@ -130,10 +137,4 @@ export class Site {
       );
     }
   }
-}
-
-/** A compatibility check and the look-up of a schema in a subject use POST, but change nothing. */
-function isRegistryChange({ method, url }: Pick<Request, "method" | "url">): boolean {
-  return method !== "GET" &&
-    !(method === "POST" && /^\/(compatibility\/.*|subjects\/[^/]+)$/.test(pathOf(url)));
 }

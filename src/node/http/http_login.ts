@@ -15,6 +15,7 @@ import { Access, type Asker } from "../../server/access/access.ts";
 import { configuredListeners } from "../listeners/listeners.ts";
 import type { NodeContext } from "../node_context.ts";
 import { tokenCheck } from "../login/oauth_tokens.ts";
+import { forwardedUser } from "./neighbours.ts";
 
 /**
  * The listener name under which the settings for bearer tokens are looked up: `listener.name.http.sasl.oauthbearer.*`.
@@ -51,7 +52,11 @@ export async function withLogin(handler: SentHandler, context: NodeContext): Pro
   });
   if (!hasLogin) return authorization.before(handler, () => ANONYMOUS);
   const authenticator = await authenticatorOf(context);
-  return authorization.before(handler, (request, info) => authenticator.identify(request, info));
+  return authorization.before(
+    handler,
+    (request, info) =>
+      forwardedUser(request, context.options.neighbours) ?? authenticator.identify(request, info),
+  );
 }
 
 function listenersNeedLogin(config: BrokerConfig): boolean {

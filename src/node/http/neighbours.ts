@@ -11,6 +11,7 @@ import type { SentHandler } from "../../http/sender.ts";
 import { formatAddress } from "../../platform/network/address.ts";
 import type { Http, HttpHandler } from "../../platform/http.ts";
 import type { Address } from "../../platform/network/network.ts";
+import { type Principal } from "../../security/principal.ts";
 
 export interface Neighbours {
   readonly key: string;
@@ -22,10 +23,12 @@ export interface Neighbours {
 }
 
 const KEY_HEADER = "x-sluice-neighbour";
+/** The user who has logged in at the first broker, which alone knows the sessions of the login page. */
+const USER_HEADER = "x-sluice-user";
 /** The paths whose response differs between nodes. Only requests for these paths are forwarded. */
 const OWN_PATHS = /^\/(metrics|live|health(\/.*)?)$/;
 /** The request headers that are forwarded to another broker of this machine. */
-const PASSED_HEADERS = ["accept", "authorization"];
+const PASSED_HEADERS = ["accept"];
 /** The response headers of another broker that are passed back to the client. */
 const KEPT_HEADERS = ["content-type", "cache-control", "retry-after", "www-authenticate"];
 
@@ -40,6 +43,13 @@ export function onlyFromNeighbours(handler: HttpHandler, { key }: Neighbours): H
     );
     return problemResponse(problem, pathOf(request.url));
   };
+}
+
+/** The user for whom the machine's first broker has forwarded a request; null for any other request. */
+export function forwardedUser({ headers }: Request, neighbours: Neighbours | undefined): Principal | null {
+  const name = headers.get(USER_HEADER);
+  const isForwarded = neighbours?.addresses === null && headers.get(KEY_HEADER) === neighbours.key;
+  return isForwarded && name !== null ? { type: "User", name: decodeURIComponent(name) } : null;
 }
 
 /** Wraps `handler` so that requests with `?node=N` are forwarded to that broker of this machine. */
@@ -62,6 +72,7 @@ export function withNeighbours(
     }
     const headers = new Headers({ [KEY_HEADER]: key, "accept-encoding": "identity" });
     copyHeaders(PASSED_HEADERS, request.headers, headers);
+    if (info.sender?.user !== undefined) headers.set(USER_HEADER, encodeURIComponent(info.sender.user));
     try {
       const url = `http://${formatAddress(address)}${path}`;
       const { body, status, headers: answered } = await http.fetchDirect(

@@ -3,7 +3,12 @@
  * the command line, and short flags for the most common configs.
  */
 
-import { ClientConfig, type ClientConfigName, isSecretConfig } from "../../../config/client_config.ts";
+import {
+  ClientConfig,
+  type ClientConfigName,
+  isSecretConfig,
+  registryConfigOf,
+} from "../../../config/client_config.ts";
 import { parseProperties, withoutQuotes } from "../../../config/sources/properties_file.ts";
 import { messageOf, UsageError } from "../../../core/errors.ts";
 import type { Network } from "../../../platform/network/network.ts";
@@ -62,10 +67,11 @@ async function clientConfig(options: AccessOptions, context: CliContext): Promis
   for (const warning of file === undefined ? [] : fileSettings(file, context).warnings) {
     await sayLine(context, `${file}: ${warning}`);
   }
-  if (config.unused.length > 0) {
+  const unused = config.unused.filter((name) => registryConfigOf(name) === null);
+  if (unused.length > 0) {
     await sayLine(
       context,
-      `${options.clientConfig ?? "--set"}: this command ignores these configs: ${config.unused.join(", ")}`,
+      `${options.clientConfig ?? "--set"}: this command ignores these configs: ${unused.join(", ")}`,
     );
   }
   return config;

@@ -3,7 +3,7 @@
 import { describeBrokerConfigs } from "../../../admin/configs/operations.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
-import { ClientConfig, type ClientConfigName } from "../../../config/client_config.ts";
+import { ClientConfig, type ClientConfigName, registryConfigOf } from "../../../config/client_config.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { formatAddress, isLoopback, isWildcard, parseAddress } from "../../../platform/network/address.ts";
 import type { Address } from "../../../platform/network/network.ts";
@@ -17,11 +17,11 @@ import {
   withClientConfig,
   withCluster,
 } from "../connection/connect.ts";
-import type { CliContext } from "../../context.ts";
+import { type CliContext, sayLine } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
 import { jaasWithPassword } from "../connection/login.ts";
 import { message, option, optional, valueOf } from "../values/options.ts";
-import { RegistryClient } from "./registry_client.ts";
+import { type RegistryAccess, RegistryClient, RegistryRefusal } from "./registry_client.ts";
 import { parseUrl } from "./registry_url.ts";
 
 export const registryFlags = {
@@ -34,19 +34,26 @@ export const registryFlags = {
 
 export interface RegistryOptions extends ConnectionOptions {
   readonly registry: string | undefined;
+  /** Whether the login for the brokers is that of a visitor of the dashboard. */
+  readonly isVisitor?: boolean;
 }
 
 /** Creates a client for the schema registry that the options name, or else for the cluster's own registry. */
 export async function openRegistry(given: RegistryOptions, context: CliContext): Promise<RegistryClient> {
-  const { config, options, named } = await settingsOf(given, context);
-  const login = ownLogin(config) ?? passwordOf(await jaasWithPassword(config, options, context));
+  const settings = await settingsOf(given, context);
+  const { config, named } = settings;
+  // The connection to the brokers reports the other unused configs, but many schema commands open none.
+  const ignored = config.unused.filter((name) => /^(schema\.registry|bearer\.auth)\./.test(name));
+  if (ignored.length > 0 && !given.isVisitor) {
+    await sayLine(context, `the schema registry is asked without these configs: ${ignored.join(", ")}`);
+  }
   const credentials = await tlsStores({
     get: (name) => config.get(name as ClientConfigName) as never,
     readFile: (path) => context.platform.disk.readFile(path),
   });
   const access = {
     url: named ?? await registryOfCluster(given, context),
-    login,
+    ...await loginOf(settings, context),
     credentials: credentials.trusted === null && credentials.chain === null ? null : credentials,
   };
   return new RegistryClient(access, context.platform);
@@ -60,10 +67,57 @@ export async function hasNamedRegistry(given: RegistryOptions, context: CliConte
 /** Returns the client config, and the registry URL that the user has set (`named`, null if there is none). */
 async function settingsOf(given: RegistryOptions, context: CliContext) {
   const { options } = await withClientConfig(given, context);
-  const config = new ClientConfig(clientSettings(options, context));
+  const config = new ClientConfig(forRegistry(clientSettings(options, context)));
   const url = given.registry || context.process.env("SLUICE_REGISTRY") ||
     config.get("schema.registry.url")?.[0];
-  return { config, options, named: url === undefined ? null : parseUrl(url) };
+  return {
+    config,
+    options,
+    isVisitor: given.isVisitor === true,
+    named: url === undefined ? null : parseUrl(url),
+  };
+}
+
+/** Replaces each config with its version for the registry, such as `schema.registry.basic.auth.user.info`. */
+function forRegistry(settings: ReadonlyMap<string, string>): (readonly [string, string])[] {
+  const own = [...settings].flatMap(([name, text]) => {
+    const plain = registryConfigOf(name);
+    return plain === null ? [] : [[plain, text] as const];
+  });
+  return [...[...settings].filter(([name]) => registryConfigOf(name) === null), ...own];
+}
+
+/**
+ * Chooses the login for a registry. The password for the brokers goes to the cluster's own registry, and to another one
+ * with SASL_INHERIT. Otherwise it is sent only to a registry that asks for a login, with a warning unless that is a
+ * node of Sluice. A visitor of the dashboard sees no warning, so their password goes only to such a node.
+ */
+async function loginOf(
+  { config, options, named, isVisitor }: Awaited<ReturnType<typeof settingsOf>>,
+  context: CliContext,
+): Promise<Pick<RegistryAccess, "login" | "loginOnRequest">> {
+  const own = ownLogin(config);
+  if (own !== null && (named !== null || !isVisitor)) return { login: own };
+  const login = passwordOf(await jaasWithPassword(config, options, context));
+  // A schema command with a named registry talks to no broker, so its --user is the registry's.
+  const isForRegistry = context.command.startsWith("sluice schema ") && options.user !== undefined;
+  const inherits = config.get("basic.auth.credentials.source").toUpperCase() === "SASL_INHERIT";
+  if (login === null || named === null || isForRegistry || inherits) return { login };
+  const advice = "set basic.auth.user.info=NAME:PASSWORD, or basic.auth.credentials.source=SASL_INHERIT";
+  return {
+    login: null,
+    async loginOnRequest(challenge) {
+      if (challenge.includes('realm="sluice"')) return login;
+      if (isVisitor) {
+        throw new RegistryRefusal(`the schema registry needs a login of its own; ${advice}`, 40301);
+      }
+      await sayLine(
+        context,
+        `warning: ${named} asks for a login, and gets the password for the brokers; ${advice}`,
+      );
+      return login;
+    },
+  };
 }
 
 /** Returns the registry credentials from `basic.auth.user.info`; null if the login for the brokers should be used. */
@@ -89,7 +143,7 @@ async function registryOfCluster(options: ConnectionOptions, context: CliContext
   try {
     const url = await withCluster(options, context, async (cluster) => {
       await cluster.refresh([]);
-      for (const [id, broker] of cluster.brokers) {
+      for (const [id, broker] of [...cluster.brokers]) {
         const found = await httpOf(cluster, id, broker);
         if (found !== null) return found;
       }

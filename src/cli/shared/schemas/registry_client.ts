@@ -38,16 +38,21 @@ export interface SchemaEntry {
   readonly references?: readonly { readonly subject: string; readonly version: number }[];
 }
 
+type Login = { readonly user: string; readonly password: string };
+
 export interface RegistryAccess {
   /** The registry's base URL, without a trailing slash. */
   readonly url: string;
-  readonly login: { readonly user: string; readonly password: string } | null;
+  readonly login: Login | null;
+  /** Returns the login for a registry that has asked for one. `challenge` is its WWW-Authenticate header. */
+  loginOnRequest?(challenge: string): Promise<Login>;
   readonly credentials: HttpCredentials | null;
 }
 
 export class RegistryClient {
   readonly #access: RegistryAccess;
   readonly #platform: Platform;
+  #requestedLogin: Promise<Login> | null = null;
 
   constructor(access: RegistryAccess, platform: Platform) {
     this.#access = access;
@@ -59,14 +64,23 @@ export class RegistryClient {
    * `CommandError` if there is no response.
    */
   async ask(method: string, path: string, body?: unknown): Promise<unknown> {
-    const { url, login, credentials } = this.#access;
+    const { url, credentials, loginOnRequest } = this.#access;
+    const login = this.#access.login ?? await this.#requestedLogin;
     const headers = new Headers({ accept: JSON_TYPE });
     if (body !== undefined) headers.set("content-type", JSON_TYPE);
     if (login !== null) {
       headers.set("authorization", `Basic ${toBase64(encodeUtf8(`${login.user}:${login.password}`))}`);
     }
     const content = body === undefined ? {} : { body: printExact(body) };
-    const { status, text } = await this.#send(url + path, { method, headers, ...content }, credentials);
+    const { status, text, challenge } = await this.#send(
+      url + path,
+      { method, headers, ...content },
+      credentials,
+    );
+    if (status === 401 && login === null && loginOnRequest !== undefined) {
+      await (this.#requestedLogin ??= loginOnRequest(challenge));
+      return await this.ask(method, path, body);
+    }
     const answer = jsonOf(text);
     if (status < 300 && answer !== undefined) return answer;
     const { message, error_code: code } = isFields(answer) ? answer : {};
@@ -87,7 +101,11 @@ export class RegistryClient {
       const request = new Request(url, { ...init, signal: abort.signal, redirect: "error" });
       const response = await http.fetch(request, credentials);
       const body = await bodyOf(response, MAX_ANSWER_BYTES);
-      return { status: response.status, text: new TextDecoder().decode(body) };
+      return {
+        status: response.status,
+        challenge: response.headers.get("www-authenticate") ?? "",
+        text: new TextDecoder().decode(body),
+      };
     } catch (error) {
       if (error instanceof DecodeError) throw new CommandError(`${this.#access.url}: ${error.message}`);
       throw new CommandError(

@@ -1,29 +1,38 @@
 /** The brokers of a machine behind the HTTP port of the first one. */
 
 import assert from "node:assert/strict";
-import { onlyFromNeighbours, withNeighbours } from "../../../../src/node/http/neighbours.ts";
+import { anybody } from "../../../../src/admin/operation.ts";
+import { forwardedUser, onlyFromNeighbours, withNeighbours } from "../../../../src/node/http/neighbours.ts";
 
 const remote = { host: "127.0.0.1", port: 1 };
+const second = { key: "secret", addresses: null };
 
 /** Passes on what is asked of node 2, and answers for it with what came there. */
 function firstBroker(key: string) {
   const there = onlyFromNeighbours(
-    ({ url, headers }) => new Response(`${url} ${headers.get("authorization")} ${headers.get("cookie")}`),
-    { key: "secret", addresses: null },
+    (request) => {
+      const { url, headers } = request;
+      const user = forwardedUser(request, second)?.name;
+      return new Response(`${url} ${user} ${headers.get("authorization")} ${headers.get("cookie")}`);
+    },
+    second,
   );
   const http = { fetchDirect: (request: Request) => Promise.resolve(there(request, { remote })) };
   const neighbours = { key, addresses: new Map([[2, { host: "127.0.0.1", port: 4711 }]]) };
   const answer = withNeighbours(() => new Response("mine"), neighbours, { ownId: 1, http });
   return async (path: string) => {
-    const headers = { authorization: "Basic x", cookie: "of the first" };
-    const response = await answer(new Request(`http://first:8080${path}`, { headers }), { remote });
+    const headers = { authorization: "Basic x", cookie: "of the first", "x-sluice-user": "admin" };
+    const response = await answer(new Request(`http://first:8080${path}`, { headers }), {
+      remote,
+      sender: { ...anybody, user: "zoë" },
+    });
     return [response.status, await response.text()];
   };
 }
 
-Deno.test("what is asked of another broker goes there with the login of who asks", async () => {
+Deno.test("what is asked of another broker goes there with the name of who asks, and without their password", async () => {
   const ask = firstBroker("secret");
-  assert.deepEqual(await ask("/metrics?node=2"), [200, "http://127.0.0.1:4711/metrics Basic x null"]);
+  assert.deepEqual(await ask("/metrics?node=2"), [200, "http://127.0.0.1:4711/metrics zoë null null"]);
   for (const path of ["/metrics", "/metrics?node=1", "/topics?node=2", "/health/readiness/?x=2"]) {
     assert.deepEqual(await ask(path), [200, "mine"]);
   }
@@ -35,4 +44,15 @@ Deno.test("what is asked of another broker goes there with the login of who asks
 Deno.test("a broker beside the first answers nobody else", async () => {
   const [status] = await firstBroker("a guess")("/metrics?node=2");
   assert.equal(status, 403);
+});
+
+Deno.test("the name of a user counts only beside the first broker, and only with the key", () => {
+  const request = (key: string) =>
+    new Request("http://second/metrics", {
+      headers: { "x-sluice-neighbour": key, "x-sluice-user": "admin" },
+    });
+  assert.equal(forwardedUser(request("secret"), second)?.name, "admin");
+  assert.equal(forwardedUser(request("a guess"), second), null);
+  assert.equal(forwardedUser(request("secret"), { key: "secret", addresses: new Map() }), null);
+  assert.equal(forwardedUser(request("secret"), undefined), null);
 });

@@ -1,0 +1,65 @@
+/**
+ * Gives the visitors of `sluice dashboard` the rights in a schema registry that a node would give them: those of the
+ * subject's topic. The registry may have no logins, or one for all visitors.
+ */
+
+import { ownRights } from "../../admin/access/own_rights.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { isFields } from "../../core/text/exact_json.ts";
+import type { SchemaFinder } from "../../registry/schema_finder.ts";
+import { topicOf } from "../../registry/subjects.ts";
+import { Problem } from "../../admin/problem.ts";
+import { demandChange, demandSight, maySee } from "../registry/rights.ts";
+import type { RemoteRegistry } from "./site.ts";
+
+const SUBJECT_PATH = /^\/(?:compatibility\/subjects|subjects|config|mode)\/([^/]+)/;
+const SCHEMA_PATH = /^\/schemas\/(?:ids|guids)\/[^/]+/;
+
+/** A compatibility check and the look-up of a schema in a subject use POST, but change nothing. */
+export function isRegistryChange(method: string, path: string): boolean {
+  return method !== "GET" && !(method === "POST" && /^\/(compatibility\/.*|subjects\/[^/]+)$/.test(path));
+}
+
+export function guardedRegistry(registry: RemoteRegistry, cluster: Cluster): RemoteRegistry {
+  const rightsOn = (subjects: readonly string[]) => ownRights(cluster, subjects.map(topicOf));
+  /** Leaves the subjects that the visitor may not see out of a list of subjects or of schemas. */
+  const seenOf = async (entries: readonly unknown[]) => {
+    const subjects = entries.map((one) => isFields(one) ? one["subject"] : one);
+    const rights = await rightsOn(subjects.filter((one) => typeof one === "string"));
+    return entries.filter((_, index) =>
+      typeof subjects[index] === "string" && maySee(rights, subjects[index] as string)
+    );
+  };
+  return {
+    exists: registry.exists,
+    async ask(method, address, body) {
+      const path = address.split("?")[0]!;
+      const named = SUBJECT_PATH.exec(path)?.[1];
+      const subject = named === undefined ? null : decodeURIComponent(named);
+      const schema = SCHEMA_PATH.exec(path)?.[0];
+      const isChange = isRegistryChange(method, path);
+      const isList = !isChange && /^\/(subjects|schemas)\/?$|^\/schemas\/.*\/(subjects|versions)$/.test(path);
+      if (isList) return await seenOf(await registry.ask(method, address, body) as unknown[]);
+      if (schema !== undefined && !isChange) {
+        const subjects = await registry.ask("GET", `${schema}/subjects?deleted=true`) as unknown[];
+        if ((await seenOf(subjects)).length === 0) {
+          throw new Problem(403, "this user may not see this schema");
+        }
+      } else if (path !== "/schemas/types" || isChange) {
+        (isChange ? demandChange : demandSight)(await rightsOn(subject === null ? [] : [subject]), subject);
+      }
+      return await registry.ask(method, address, body);
+    },
+  };
+}
+
+/** Guards the schemas that a visitor registers by sending a record. */
+export function guardedSchemas(schemas: SchemaFinder, cluster: Cluster): SchemaFinder {
+  return {
+    ...schemas,
+    async register(subject, body) {
+      demandChange(await ownRights(cluster, [topicOf(subject)]), subject);
+      return await schemas.register(subject, body);
+    },
+  };
+}
