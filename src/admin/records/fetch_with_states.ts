@@ -4,6 +4,7 @@ import type { Cluster } from "../../client/cluster.ts";
 import { fetchOnce, type FetchOnceOptions } from "../../client/consumer/fetch_once.ts";
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
+import { partitionPoint } from "../../core/collections/lists.ts";
 
 /**
  * The reasons why read_committed consumers may not see a transactional record:
@@ -37,4 +38,30 @@ export async function fetchWithStates(
   }
   const fetched = await fetchOnce(cluster, place, options);
   return { fetched, stateAt: (offset) => fetched.isTransactional(offset) ? "pending" : undefined };
+}
+
+/**
+ * Finds the transaction states of records that were fetched with read_uncommitted. It fetches them again if some were
+ * written in a transaction.
+ */
+export async function statesOf(
+  cluster: Cluster,
+  fetched: FetchedRecords,
+): Promise<FetchedWithStates["stateAt"]> {
+  const written = fetched.batches.filter(({ isTransactional }) => isTransactional);
+  const states = new Map<number, TransactionState | undefined>();
+  const options = { maxBytes: fetched.sizeBytes, isolation: "read_committed", keepsAborted: true } as const;
+  let stable: FetchedRecords | undefined;
+  for (const { baseOffset, lastOffset } of written) {
+    const offset = Math.max(baseOffset, fetched.fromOffset);
+    if (stable === undefined || (offset >= stable.nextOffset && offset < stable.endOffset)) {
+      stable = await fetchOnce(cluster, fetched, { ...options, offset });
+    }
+    const isKnown = lastOffset < stable.nextOffset && !stable.isEmpty;
+    states.set(baseOffset, !isKnown ? "pending" : stable.isAborted(offset) ? "aborted" : undefined);
+  }
+  return (offset) => {
+    const batch = written[partitionPoint(written.length, (index) => written[index]!.lastOffset < offset)];
+    return batch !== undefined && batch.baseOffset <= offset ? states.get(batch.baseOffset) : undefined;
+  };
 }

@@ -11,9 +11,9 @@ import { messageOf, UsageError } from "../../core/errors.ts";
 import { parseMoment } from "../../core/text/moment.ts";
 import type { ReadableRecord } from "../../registry/reading/readable_records.ts";
 import {
-  fieldOf,
   hasElement,
   numberOf,
+  numeric,
   operators,
   plain,
   primitive,
@@ -41,10 +41,11 @@ const ELEMENT_COST = 2;
 
 export interface Filter {
   /**
-   * Returns whether the record matches the filter. Throws {@link UsageError} if testing the record exceeds the cost
+   * Returns whether the record matches the filter; null if that depends on a key or value that could not be decoded.
+   * Throws {@link UsageError} if testing the record exceeds the cost
    * limit.
    */
-  matches(record: ReadableRecord, partition: number): boolean;
+  matches(record: ReadableRecord, partition: number): boolean | null;
   /** If the filter requires `key == "..."`, this is the required key. Otherwise it is null. */
   readonly exactKey: string | null;
 }
@@ -92,9 +93,12 @@ export async function parseFilter(text: string): Promise<Filter> {
   }
   const patterns = text.includes("/") ? (await import("re2js")).RE2JS : null;
   const evaluate = new Compiler(patterns, text.length).compile(root);
-  const isExact = /\d{16}|%/.test(text);
   return {
-    matches: (record, partition) => Boolean(evaluate(new Scope(record, partition, isExact))),
+    matches(record, partition) {
+      const scope = new Scope(record, partition);
+      const isMatch = Boolean(evaluate(scope));
+      return scope.undecoded === "unused" || (isMatch && scope.undecoded === "read") ? isMatch : null;
+    },
     exactKey: exactKeyOf(root),
   };
 }
@@ -194,7 +198,7 @@ class Compiler {
   #member({ object, property, computed }: jsep.MemberExpression): Evaluate {
     const owner = this.compile(object);
     const name: Evaluate = computed ? this.compile(property) : () => property["name"];
-    return (scope) => fieldOf(owner(scope), name(scope));
+    return (scope) => scope.fieldOf(owner(scope), name(scope));
   }
 
   #unary({ operator, argument }: jsep.UnaryExpression): Evaluate {
@@ -202,8 +206,8 @@ class Compiler {
     return lookUp<Evaluate>(
       {
         "!": (scope) => !operand(scope),
-        "-": (scope) => -primitive(operand(scope)),
-        "+": (scope) => Number(primitive(operand(scope))),
+        "-": (scope) => -numeric(primitive(operand(scope))),
+        "+": (scope) => numeric(primitive(operand(scope))),
       },
       operator,
       "operator",

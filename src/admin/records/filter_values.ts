@@ -17,16 +17,17 @@ export class Scope {
   readonly partition: number;
   /** The current array element of each enclosing `some` or `every` call, outermost first. */
   readonly elements: unknown[] = [];
-  readonly #isExact: boolean;
+  /** Whether the filter has read a key or value that could not be decoded, and whether it has asked for a field of it. */
+  undecoded: "unused" | "read" | "field" = "unused";
+  /** The stored texts that stand in for such keys and values. */
+  #standIns: string[] | null = null;
   #key: unknown;
   #value: unknown;
   #cost = 0;
 
-  /** If `isExact` is true, JSON integers above 2^53 are parsed without losing digits. This makes parsing slower. */
-  constructor(record: ReadableRecord, partition: number, isExact: boolean) {
+  constructor(record: ReadableRecord, partition: number) {
     this.record = record;
     this.partition = partition;
-    this.#isExact = isExact;
   }
 
   get key(): unknown {
@@ -57,6 +58,12 @@ export class Scope {
     );
   }
 
+  /** Returns a field of a value, and notes if the value only stands in for one that could not be decoded. */
+  fieldOf(owner: unknown, name: unknown): unknown {
+    if (this.#standIns?.includes(owner as string) && name !== "length") this.undecoded = "field";
+    return fieldOf(owner, name);
+  }
+
   /** Converts a value to text. Returns null for null and undefined. */
   textOf(value: unknown): string | null {
     if (value === null || value === undefined) return null;
@@ -77,9 +84,15 @@ export class Scope {
   #read(bytes: Uint8Array | null, decoded: Decoded | undefined): unknown {
     if (bytes === null) return null;
     const text = this.#decode(decoded?.json ?? bytes);
+    if (decoded?.json === null) {
+      (this.#standIns ??= []).push(text);
+      if (this.undecoded === "unused") this.undecoded = "read";
+      return text;
+    }
     if (!decoded?.json && !/^\s*[[{]/.test(text)) return text;
     try {
-      return plain(this.#isExact ? parseExact(text) : JSON.parse(text));
+      // The exact parser is slower, and only a number with 16 digits needs it.
+      return plain(/\d{16}/.test(text) ? parseExact(text) : JSON.parse(text));
     } catch (error) {
       if (error instanceof SyntaxError) return text;
       throw error;
@@ -106,7 +119,7 @@ export function numberOf(text: string): number | bigint {
  * Returns the field `name` of `owner`, ignoring inherited properties. Returns undefined if `owner` is null or
  * undefined.
  */
-export function fieldOf(owner: unknown, name: unknown): unknown {
+function fieldOf(owner: unknown, name: unknown): unknown {
   if (owner === null || owner === undefined || typeof name === "object") return undefined;
   const key = String(name);
   return Object.hasOwn(owner, key) ? plain((owner as Record<string, unknown>)[key]) : undefined;
@@ -124,6 +137,32 @@ const isNumeric = (value: unknown) => typeof value === "number" || typeof value 
 const looselyEqual = (a: unknown, b: unknown) => a == b;
 const strictlyEqual = (a: unknown, b: unknown) => isNumeric(a) && isNumeric(b) ? looselyEqual(a, b) : a === b;
 
+/** Converts an operand of arithmetic to a number, or to a bigint if a number would lose digits. */
+export function numeric(value: unknown): number | bigint {
+  return typeof value === "bigint" ? value : typeof value === "string" ? numberOf(value) : Number(value);
+}
+
+/** Arithmetic with larger integers is rounded, so that its time stays bounded. */
+const MAX_EXACT = 10n ** 400n;
+
+/** Makes an arithmetic operator keep all digits where both operands are integers, and `isWhole` allows them. */
+function exact(operate: (a: number, b: number) => number, isWhole = (_a: bigint, _b: bigint) => true) {
+  const isInteger = (value: number | bigint) =>
+    typeof value === "bigint" ? value < MAX_EXACT && value > -MAX_EXACT : Number.isSafeInteger(value);
+  return (left: unknown, right: unknown): number | bigint => {
+    const [a, b] = [numeric(left), numeric(right)];
+    const rounded = operate(Number(a), Number(b));
+    const isSmall = typeof a === "number" && typeof b === "number" &&
+      !(Math.abs(rounded) > Number.MAX_SAFE_INTEGER);
+    if (isSmall || !isInteger(a) || !isInteger(b) || !isWhole(BigInt(a), BigInt(b))) return rounded;
+    // JavaScript's operators take two bigints as they take two numbers.
+    const result = operate(BigInt(a) as never, BigInt(b) as never);
+    return Number.isSafeInteger(Number(result)) ? Number(result) : result;
+  };
+}
+
+const add = exact((a, b) => a + b);
+
 /**
  * The implementations of the filter's binary operators, such as `<` and `+`. Both operands must be primitive values.
  */
@@ -136,12 +175,11 @@ export const operators: Readonly<Record<string, (a: number, b: number) => unknow
   "<=": (a, b) => a <= b,
   ">": (a, b) => a > b,
   ">=": (a, b) => a >= b,
-  "+": (a, b) => typeof a === "string" || typeof b === "string" ? `${a}${b}` : Number(a) + Number(b),
-  "-": (a, b) => Number(a) - Number(b),
-  "*": (a, b) => Number(a) * Number(b),
-  "/": (a, b) => Number(a) / Number(b),
-  "%": (a, b) =>
-    typeof a === "bigint" && Number.isSafeInteger(b) && b !== 0 ? a % BigInt(b) : Number(a) % Number(b),
+  "+": (a, b) => typeof a === "string" || typeof b === "string" ? `${a}${b}` : add(a, b),
+  "-": exact((a, b) => a - b),
+  "*": exact((a, b) => a * b),
+  "/": exact((a, b) => a / b, (a, b) => b !== 0n && a % b === 0n),
+  "%": exact((a, b) => a % b, (_, b) => b !== 0n),
 };
 
 /** Returns whether `list` contains `wanted`. A number and a bigint of the same value count as equal. */

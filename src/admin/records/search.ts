@@ -17,6 +17,7 @@ import type { ReadableRecord } from "../../registry/reading/readable_records.ts"
 import { freshTopic } from "../topics/partitions.ts";
 import { type FetchedWithStates, fetchWithStates, type TransactionState } from "./fetch_with_states.ts";
 import type { Filter } from "./filter.ts";
+import { addUnreadable, unreadableOf, type UnreadableRecords } from "./unreadable.ts";
 
 /** The maximum size of one fetch. It is small so that the node's other clients do not wait long. */
 export const FETCH_BYTES = 262_144;
@@ -95,6 +96,8 @@ const isOpen = ({ next, end }: ScanRange) => next < end;
 export class SearchStep {
   /** The number of records read. */
   scanned = 0;
+  /** The records among them that the filter could not test. */
+  unreadable: UnreadableRecords | undefined;
   readonly #cluster: Cluster;
   readonly #options: SearchOptions;
   readonly #deadlineMs: number;
@@ -147,7 +150,11 @@ export class SearchStep {
     await this.#readOnce(range, (record, source) => {
       if (this.#matches >= enough || this.scanned >= scan || isFull()) return false;
       this.scanned++;
-      if (!filter.matches(record, range.partition)) return true;
+      const isMatch = filter.matches(record, range.partition);
+      if (isMatch === null) {
+        this.unreadable = addUnreadable(this.unreadable, unreadableOf(record, range.partition));
+      }
+      if (!isMatch) return true;
       this.#matches++;
       onMatch(record, range.partition, source.stateAt(record.offset));
       return true;
@@ -167,9 +174,12 @@ export class SearchStep {
       readonly state: TransactionState | undefined;
     }[] = [];
     let [count, hasMore] = [0, false];
+    const unreadable: UnreadableRecords[] = [];
     const visit: Visit = (record, source) => {
       count++;
-      if (!filter.matches(record, partition)) return true;
+      const isMatch = filter.matches(record, partition);
+      if (isMatch === null) unreadable.push(unreadableOf(record, partition));
+      if (!isMatch) return true;
       const { offset, timestamp, key, value, headers, decodedKey, decodedValue } = record;
       last.push({
         record: { offset, timestamp, key, value, headers, decodedKey, decodedValue },
@@ -200,6 +210,11 @@ export class SearchStep {
     const isWhole = !hasMore && last.length === 0;
     if (isWhole) range.end = start;
     this.scanned += isWhole ? count : count - unread;
+    // The next window reads the offsets below `range.end` again.
+    this.unreadable = unreadable.filter(({ offset }) => offset >= range.end).reduce(
+      addUnreadable,
+      this.unreadable,
+    );
     if (isWhole && this.#bytes - bytesBefore < WINDOW_BYTES) {
       this.#window = Math.min(this.#window * 4, 2 ** 40);
     }

@@ -4,6 +4,7 @@ import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { RecordCursor } from "../../records/record.ts";
 import type { Filter } from "./filter.ts";
 import { boolean, optional, string, withDefault } from "../schema.ts";
+import { type Decoded } from "../../registry/reading/readable_records.ts";
 
 const MAX_TERM_LENGTH = 1_000;
 
@@ -59,6 +60,9 @@ type Finder = (bytes: Uint8Array, from: number, to: number) => boolean;
 const isInAny = (contains: Finder, ...parts: (Uint8Array | null | undefined)[]) =>
   parts.some((bytes) => !!bytes && contains(bytes, 0, bytes.length));
 
+/** The result of a test that has found nothing: unknown if the key or value could not be decoded. */
+const missIn = (decoded: Decoded | undefined) => decoded?.json === null ? null : false;
+
 /**
  * Builds a filter that matches a record only if all given search terms match. Throws `UsageError` for an invalid filter
  * expression.
@@ -72,7 +76,7 @@ export async function recordFilter(
     tests.push((record) =>
       record instanceof RecordCursor
         ? record.hasKey && contains(record.payload, record.keyAt, record.keyEnd)
-        : isInAny(contains, record.key, record.decodedKey?.json)
+        : isInAny(contains, record.key, record.decodedKey?.json) || missIn(record.decodedKey)
     );
   }
   if (value !== undefined) {
@@ -80,16 +84,22 @@ export async function recordFilter(
     tests.push((record) =>
       record instanceof RecordCursor
         ? record.hasValue && contains(record.payload, record.valueAt, record.valueEnd)
-        : isInAny(contains, record.value, record.decodedValue?.json)
+        : isInAny(contains, record.value, record.decodedValue?.json) || missIn(record.decodedValue)
     );
   }
   if (header !== undefined) tests.push(hasHeader(header));
   const expression = filter === undefined ? null : await (await import("./filter.ts")).parseFilter(filter);
   if (expression !== null) tests.push(expression.matches);
   return {
-    matches: tests.length === 1
-      ? tests[0]!
-      : (record, partition) => tests.every((test) => test(record, partition)),
+    matches: tests.length === 1 ? tests[0]! : (record, partition) => {
+      let result: true | null = true;
+      for (const test of tests) {
+        const isMatch = test(record, partition);
+        if (isMatch === false) return false;
+        result &&= isMatch;
+      }
+      return result;
+    },
     exactKey: expression?.exactKey ?? null,
   };
 }

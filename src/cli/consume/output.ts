@@ -20,6 +20,13 @@ import { type CliContext, sayLine } from "../context.ts";
 import { openSchemasLater } from "../shared/schemas/later_sources.ts";
 import type { ConsumeOptions } from "./command.ts";
 import type { RecordPrinter } from "../shared/records/format.ts";
+import {
+  addUnreadable,
+  unreadableOf,
+  type UnreadableRecords,
+  unreadableText,
+} from "../../admin/records/unreadable.ts";
+import { statesOf } from "../../admin/records/fetch_with_states.ts";
 
 const OUTPUT_BYTES = 256 * 1024;
 /** How long records wait for their schemas, in milliseconds. */
@@ -54,9 +61,12 @@ export class RecordOutput {
   #left: number;
   #isClosed = false;
   #filter: Filter | null = null;
+  #unreadable: UnreadableRecords | undefined;
+  readonly #cluster: Cluster;
 
   constructor(cluster: Cluster, print: RecordPrinter, options: ConsumeOptions, context: CliContext) {
     const { clock, timers } = context.platform;
+    this.#cluster = cluster;
     this.#print = print;
     this.#options = options;
     this.#context = context;
@@ -111,14 +121,27 @@ export class RecordOutput {
   async take(fetched: FetchedRecords, isWanted: (record: ReadableRecord) => boolean): Promise<number> {
     let upTo = fetched.nextOffset;
     this.printedUpTo = fetched.fromOffset;
+    // JSON is the format that produce reads, so it says which records are not committed.
+    const { format, committed } = this.#options;
+    const stateAt = format === "json" && !committed
+      ? await statesOf(this.#cluster.forSlowRequests, fetched)
+      : null;
     const visit = (record: ReadableRecord) => {
       if (this.isFull || this.#isClosed || !isWanted(record)) {
         upTo = record.offset;
         return false;
       }
-      if (this.#filter?.matches(record, fetched.partition) ?? true) {
+      const isMatch = this.#filter === null || this.#filter.matches(record, fetched.partition);
+      if (isMatch) {
+        const transaction = stateAt?.(record.offset);
         this.#left--;
-        this.#print(this.#waiting, record, fetched);
+        this.#print(
+          this.#waiting,
+          record,
+          transaction ? { topic: fetched.topic, partition: fetched.partition, transaction } : fetched,
+        );
+      } else if (isMatch === null) {
+        this.#unreadable = addUnreadable(this.#unreadable, unreadableOf(record, fetched.partition));
       }
       this.printedUpTo = record.offset + 1;
       if (record.decodedKey?.problem) {
@@ -177,6 +200,9 @@ export class RecordOutput {
 
   /** Closes the output. A running {@link take} stops at the next record. */
   close(): void {
+    if (this.#unreadable !== undefined && !this.#isClosed) {
+      sayLine(this.#context, `warning: ${unreadableText(this.#unreadable)}`).catch(() => {});
+    }
     this.#isClosed = true;
     this.#schemas.close();
   }

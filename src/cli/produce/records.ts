@@ -5,6 +5,7 @@ import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
 import { indexOfBytes, isSameList } from "../../core/collections/lists.ts";
 import { type Draft, JsonPart, jsonRecord, NO_SCHEMAS } from "../shared/records/json_record.ts";
+import { type TransactionState } from "../../admin/records/fetch_with_states.ts";
 
 /**
  * Describes how input lines become records: the format of a line, and the key, headers and partition that all records
@@ -32,7 +33,14 @@ type Headers = NonNullable<ProducerRecord["headers"]>;
  */
 export type RecordMaker = (line: Uint8Array) => Draft | null;
 
-export function recordMaker(format: LineFormat, schemas = NO_SCHEMAS): RecordMaker {
+/** The numbers of exported records that were not committed. Aborted ones are not sent, because a copy would count. */
+export type Uncommitted = Record<TransactionState, number>;
+
+export function recordMaker(
+  format: LineFormat,
+  schemas = NO_SCHEMAS,
+  uncommitted: Uncommitted = { aborted: 0, pending: 0 },
+): RecordMaker {
   const headers: Headers = format.headers.map(([key, value]) => ({ key, value: encodeUtf8(value) }));
   const { partition } = format;
   const common = {
@@ -48,7 +56,9 @@ export function recordMaker(format: LineFormat, schemas = NO_SCHEMAS): RecordMak
       const text = textOf(line);
       if (text === null) throw new UsageError("invalid UTF-8; expected JSON in UTF-8");
       if (text.trim() === "") return null;
-      const record = jsonRecord(text, schemas);
+      const { transaction, ...record } = jsonRecord(text, schemas);
+      if (transaction === "aborted" || transaction === "pending") uncommitted[transaction]++;
+      if (transaction === "aborted") return null;
       return { ...common, ...record, headers: [...headers, ...record.headers] };
     };
   }

@@ -5,10 +5,10 @@ import type { Cluster } from "../../client/cluster.ts";
 import type { DeliveryReport, ProducerRecord } from "../../client/producer/options.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { dueAt } from "../../client/share/due_time.ts";
-import { humanBytes, withCommas } from "../../core/text/amounts.ts";
+import { counted, humanBytes, withCommas } from "../../core/text/amounts.ts";
 import { UsageError } from "../../core/errors.ts";
 import { withCluster } from "../shared/connection/connect.ts";
-import { type CliContext, complain, ExitCode, say, tell } from "../context.ts";
+import { type CliContext, complain, ExitCode, say, sayLine, tell } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { openSource } from "../shared/terminal/input.ts";
 import { type Interrupts, listenForInterrupts } from "../shared/terminal/interrupt.ts";
@@ -19,7 +19,7 @@ import { givenLines, readLines } from "./input.ts";
 import { type ByteSource, type Lines, TOO_LONG, UnreadableRest } from "../shared/records/lines.ts";
 import { producerOptions } from "../shared/records/producer_flags.ts";
 import type { Draft } from "../shared/records/json_record.ts";
-import { type RecordMaker, recordMaker } from "./records.ts";
+import { type RecordMaker, recordMaker, type Uncommitted } from "./records.ts";
 import type { RecordWriter } from "./schemas.ts";
 import { beginTransaction, endTransaction, orAbort } from "./transaction.ts";
 
@@ -148,6 +148,7 @@ async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<bo
     ? new (await import("./schemas.ts")).RecordWriter(cluster, options, context)
     : null;
   const interrupts = listenForInterrupts(context);
+  const uncommitted = { aborted: 0, pending: 0 };
   try {
     // Looks up the topic first, so that a missing topic is reported before any input is read.
     await interrupts.orAsked(cluster.topic(options.topic, { allowAutoCreate: true }));
@@ -165,14 +166,27 @@ async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<bo
     return await sendLines(sending, maxRecordBytes, {
       lines,
       maxLineBytes,
-      make: recordMaker(options, schemas),
+      make: recordMaker(options, schemas, uncommitted),
       writer,
       interrupts,
     });
   } finally {
     interrupts.release();
     writer?.close();
+    await warnOfUncommitted(uncommitted, context);
   }
+}
+
+async function warnOfUncommitted({ aborted, pending }: Uncommitted, context: CliContext): Promise<void> {
+  if (aborted > 0) {
+    await sayLine(context, `warning: left out ${counted(aborted, "record")} of aborted transactions`);
+  }
+  if (pending === 0) return;
+  await sayLine(
+    context,
+    `warning: the input has ${counted(pending, "record")} of transactions that were still open; ` +
+      '"sluice consume --committed" leaves such records out',
+  );
 }
 
 /** The input lines, and the helpers that turn them into records and detect an interrupt. */

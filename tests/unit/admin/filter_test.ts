@@ -18,7 +18,7 @@ function recordOf(key: string | null, value: string | null): ReadableRecord {
 const ORDER = '{"id":12345678901234567891,"total":120.50,"name":"Zoë","note":null,"toString":1,' +
   '"tags":["a",2],"items":[{"price":3},{"price":9}]}';
 
-async function matches(filter: string, record = recordOf("eu-7", ORDER)): Promise<boolean> {
+async function matches(filter: string, record = recordOf("eu-7", ORDER)): Promise<boolean | null> {
   return (await parseFilter(filter)).matches(record, 2);
 }
 
@@ -122,4 +122,15 @@ Deno.test("a search term finds characters that JSON has escaped", async () => {
   const filter = await recordFilter({ value: "café", ignoreCase: true });
   const values = ['"caf\\u00e9"', '"CAF\\u00C9"', '"caf\\u00e8"', null];
   assert.deepEqual(values.map((one) => filter.matches(recordOf(null, one), 0)), [true, true, false, false]);
+});
+
+Deno.test("large integers keep their digits, also when the filter has no long number", async () => {
+  const record = recordOf("1234567890123456789", '{"id":1234567890123456789,"parent":1234567890123456788}');
+  const filters = [
+    "key == value.id",
+    "value.id != value.parent",
+    'value.includes("456789")',
+    "value.parent + 1 == value.id",
+  ];
+  for (const filter of filters) assert.equal(await matches(filter, record), true, filter);
 });

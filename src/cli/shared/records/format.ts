@@ -15,6 +15,8 @@ import { parseEscapes } from "../values/escapes.ts";
 export interface Place {
   readonly topic: string;
   readonly partition: number;
+  /** Set for a record that is not committed. */
+  readonly transaction?: string;
 }
 
 /** Appends one record to the output. */
@@ -134,8 +136,13 @@ function printHeaders(output: ByteWriter, record: ReadableRecord, nullMarker: Ui
 }
 
 function jsonPrinter(show: ShowBytes): RecordPrinter {
-  return (output, record, place) =>
-    output.writeRaw(encodeUtf8(visible(printExact(recordFields(record, place, { show }))) + "\n"));
+  return (output, record, place) => {
+    const { transaction } = place;
+    const fields = recordFields(record, place, { show });
+    output.writeRaw(
+      encodeUtf8(visible(printExact(transaction ? { ...fields, transaction } : fields)) + "\n"),
+    );
+  };
 }
 
 /**

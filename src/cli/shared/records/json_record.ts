@@ -37,7 +37,7 @@ export const NO_SCHEMAS: WithSchemas = { key: false, value: false };
 
 /**
  * Fields that the input may contain because `sluice consume --format json` prints them. They are accepted, but are not
- * copied to the record. Only `decodedKey` and `decodedValue` are ever read, when the record is written with a schema.
+ * copied to the record. `decodedKey` and `decodedValue` are read when the record is written with a schema.
  */
 const ignored: ReadonlySet<string> = new Set(
   [
@@ -61,7 +61,7 @@ const known: ReadonlySet<string> = new Set([
 export function jsonRecord(
   text: string,
   schemas = NO_SCHEMAS,
-): Draft & { readonly headers: Headers } {
+): Draft & { readonly headers: Headers; readonly transaction?: unknown } {
   // Detects the start of pretty-printed JSON, or of a list of records that spans many lines.
   if (/^\s*[[{]\s*$/.test(text)) {
     throw new UsageError(
@@ -92,6 +92,7 @@ export function jsonRecord(
     headers: headersOf(fields["headers"]).filter(({ key }) => !isOutdated(key, schemas)),
     ...(partition === undefined ? {} : { partition }),
     ...(timestamp === undefined ? {} : { timestamp }),
+    ...(fields["transaction"] === undefined ? {} : { transaction: fields["transaction"] }),
   };
 }
 

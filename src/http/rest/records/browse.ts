@@ -3,7 +3,7 @@
  * continues the search.
  */
 
-import { positionOr, timeParameter, topicName } from "../../../admin/fields.ts";
+import { partitionIndex, positionOr, timeParameter, topicName } from "../../../admin/fields.ts";
 import { type ScanRange, SEARCH_ORDERS, searchRanges, SearchStep } from "../../../admin/records/search.ts";
 import { recordFilter, searchParams } from "../../../admin/records/search_terms.ts";
 import {
@@ -61,6 +61,12 @@ const searchResult = struct({
     description: "Within a partition oldest first, or newest first with `order=newest`.",
   }),
   scanned: integer({ description: "The number of records that this request has read." }),
+  unreadable: optional(
+    struct({ count: integer(), partition: partitionIndex, offset: integer(), problem: string() }, {
+      description:
+        "Records that may match, but could not be decoded; with the place and the problem of the first.",
+    }),
+  ),
   total: integer({ description: "The number of offsets that were left to read before this request." }),
   remaining: integer({ description: "The number of offsets that are left now." }),
   isDone: boolean({ description: "Whether the search has read all records." }),
@@ -111,7 +117,13 @@ export const browseRoute = route({
     const left = await step.run(ranges);
     const progress = { scanned: step.scanned, total, remaining: offsetsIn(left), isDone: left.length === 0 };
     return {
-      body: { topic, records, ...progress, ...left.length > 0 && { continuation: continuationOf(left) } },
+      body: {
+        topic,
+        records,
+        ...progress,
+        ...step.unreadable && { unreadable: step.unreadable },
+        ...left.length > 0 && { continuation: continuationOf(left) },
+      },
     };
   },
 });

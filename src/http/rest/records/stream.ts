@@ -28,6 +28,7 @@ import { isolationParam, startingPoint, viewParams } from "./consume.ts";
 import { partitionList } from "./partition_list.ts";
 import type { RecordView } from "./record_view.ts";
 import { recordFilter, searchParams } from "../../../admin/records/search_terms.ts";
+import { addUnreadable, unreadableOf, type UnreadableRecords } from "../../../admin/records/unreadable.ts";
 
 /** The interval of keep-alive events in a stream without records, in milliseconds. */
 const HEARTBEAT_MS = 15_000;
@@ -234,8 +235,11 @@ export class RecordStream {
     view.restart();
     const pieces: Piece[] = [];
     let last = fetched.nextOffset;
+    let unreadable: UnreadableRecords | undefined;
     await view.forEach(fetched, (record) => {
-      if (record.offset < from || !accepts(record, fetched.partition)) return true;
+      const isMatch = record.offset >= from && accepts(record, fetched.partition);
+      if (isMatch === null) unreadable = addUnreadable(unreadable, unreadableOf(record, fetched.partition));
+      if (!isMatch) return true;
       pieces.push(`${pieces.length === 0 ? "" : "\n\n"}event: record\ndata: `);
       for (const piece of finish(jsonPieceSteps(view.jsonOf(record, fetched)))) pieces.push(piece);
       if (view.isFull) this.#unsent = fetched;
@@ -244,6 +248,11 @@ export class RecordStream {
       return false;
     }, { loop: this.#rest.http, what: "GET /topics/{topic}/stream" });
     offsets.set(fetched.partition, last);
+    if (unreadable !== undefined) {
+      pieces.push(
+        `${pieces.length === 0 ? "" : "\n\n"}event: unreadable\ndata: ${JSON.stringify(unreadable)}`,
+      );
+    }
     return pieces.length === 0 ? [] : [...pieces, `\nid: ${idOfOffsets(offsets)}\n\n`];
   }
 
