@@ -163,7 +163,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="-p --partitions -r --replication-factor -c --config --if-not-exists --validate-only --context -b --bootstrap --timeout --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="-p --partitions -r --replication-factor -c --config --if-not-exists --validate-only --dry-run --context -b --bootstrap --timeout --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -232,7 +232,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--to --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--to --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
@@ -269,7 +269,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="-p --partitions -c --config -d --delete-config --context -b --bootstrap --timeout --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="-p --partitions -c --config -d --delete-config --dry-run --force --context -b --bootstrap --timeout --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
@@ -285,7 +285,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--if-exists -y --yes --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--if-exists -y --yes --dry-run --force --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
@@ -304,7 +304,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--before --partition --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--before --partition --dry-run --force --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
@@ -322,7 +322,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--partition --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--partition --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
@@ -445,7 +445,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--times --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names group) ;;
         esac ;;
       esac ;;
@@ -470,6 +470,7 @@ __sluice_words() {
       esac ;;
     "group delete")
       case $prev in
+        --topic) : ;;
         --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
@@ -480,7 +481,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--if-exists --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--if-exists --topic --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names group) ;;
         esac ;;
       esac ;;
@@ -516,7 +517,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--to --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--to --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names group) ;;
         esac ;;
       esac ;;
@@ -771,12 +772,13 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--topic --broker --all-brokers --group --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--topic --broker --all-brokers --group --dry-run --force --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) words="cleanup.policy compression.gzip.level compression.lz4.level compression.type compression.zstd.level delete.retention.ms errors.deadletterqueue.group.enable file.delete.delay.ms flush.messages flush.ms follower.replication.throttled.replicas index.interval.bytes internal.segment.bytes leader.replication.throttled.replicas local.retention.bytes local.retention.ms max.compaction.lag.ms max.decompressed.message.bytes max.message.bytes message.timestamp.after.max.ms message.timestamp.before.max.ms message.timestamp.type min.cleanable.dirty.ratio min.compaction.lag.ms min.insync.replicas preallocate remote.copy.lag.bytes remote.copy.lag.ms remote.log.copy.disable remote.log.delete.on.disable remote.storage.enable retention.bytes max.decompressed.batch.bytes retention.disk.percent retention.ms segment.bytes segment.index.bytes segment.jitter.ms segment.ms unclean.leader.election.enable confluent.key.schema.validation confluent.key.subject.name.strategy confluent.value.schema.validation confluent.value.subject.name.strategy redpanda.key.schema.id.validation redpanda.key.subject.name.strategy redpanda.value.schema.id.validation redpanda.value.subject.name.strategy schema.data.validation" ;;
         esac ;;
       esac ;;
     "apply "*)
       case $prev in
+        --scope) : ;;
         --registry) : ;;
         --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
@@ -789,7 +791,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--plan --dry-run --prune -y --yes --reset-secrets --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--plan --dry-run --prune --scope -y --yes --force --reset-secrets --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -824,7 +826,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--new-password-file --iterations --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--new-password-file --iterations --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -858,7 +860,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--new-password-file --iterations --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--new-password-file --iterations --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names user) ;;
         esac ;;
       esac ;;
@@ -874,7 +876,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names user) ;;
         esac ;;
       esac ;;
@@ -925,7 +927,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--hanging --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--hanging --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names transaction) ;;
         esac ;;
       esac ;;
@@ -960,7 +962,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--deny --host --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--deny --host --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -978,7 +980,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--host --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--host --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -1034,7 +1036,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--for --client-id --ip --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--for --client-id --ip --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -1053,7 +1055,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--for --client-id --ip --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--for --client-id --ip --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -1088,7 +1090,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--address --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--address --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) words="add remove" ;;
         esac ;;
       esac ;;
@@ -1145,7 +1147,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="-m --move --throttle --wait --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="-m --move --throttle --wait --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "cluster elect")
@@ -1162,7 +1164,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="-p --partition --preferred --unclean --all --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="-p --partition --preferred --unclean --all --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
@@ -1180,7 +1182,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--fewer-replicas --throttle --plan --cancel --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--fewer-replicas --throttle --plan --dry-run --cancel --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -1198,7 +1200,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--fewer-replicas --throttle --yes --cancel --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output -h --help" ;;
+          -*) words="--fewer-replicas --throttle --yes --cancel --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -1240,7 +1242,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--plan --max-moves --throttle --wait --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--plan --dry-run --max-moves --throttle --wait --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "cluster features")
@@ -1290,7 +1292,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--broker --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--broker --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) words="trace debug info warning error" ;;
         esac ;;
       esac ;;
@@ -1482,7 +1484,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names stream) ;;
         esac ;;
       esac ;;
@@ -1498,7 +1500,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names stream) ;;
         esac ;;
       esac ;;
@@ -1514,7 +1516,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names stream) ;;
         esac ;;
       esac ;;

@@ -2,7 +2,7 @@
 
 import { operations } from "../../src/admin/operations.ts";
 import { COMPONENT, type Component, type JsonSchema, struct } from "../../src/admin/schema.ts";
-import { shownPlanSchema } from "../../src/admin/change.ts";
+import { shownPlanSchema } from "../../src/admin/change_schema.ts";
 
 const commentOf = (text: unknown) =>
   text === undefined ? "" : `/** ${String(text).replaceAll("*/", "* /")} */\n`;

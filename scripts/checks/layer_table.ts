@@ -18,33 +18,20 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   metadata: ["core", "protocol"],
   log: ["core", "platform", "records"],
   tier: ["core", "platform", "records", "log"],
-  client: ["core", "platform", "protocol", "security", "records", "client/admin"],
-  // Commands, HTTP and the package reach these requests only through the operations of `admin`.
-  "client/admin": ["core", "platform", "protocol", "security", "placement", "client"],
+  client: ["core", "platform", "protocol", "security", "records", "placement"],
   server: foundation,
   placement: ["core"],
   schemas: ["core"],
-  registry: [
-    "core",
-    "platform",
-    "config",
-    "protocol",
-    "security",
-    "records",
-    "client",
-    "client/admin",
-    "schemas",
-  ],
+  registry: ["core", "platform", "config", "protocol", "security", "records", "client", "schemas"],
   coordinator: ["core", "protocol", "metadata"],
   stream: ["core", "platform", "config", "schemas"],
-  "stream/runtime": ["core", "platform", "protocol", "records", "client", "client/admin", "stream"],
-  "stream/deploy": ["core", "platform", "protocol", "records", "client", "client/admin"],
+  "stream/runtime": ["core", "platform", "protocol", "records", "client", "stream"],
+  "stream/deploy": ["core", "platform", "protocol", "records", "client"],
   admin: [
     ...foundation,
     "records",
     "metadata",
     "client",
-    "client/admin",
     "placement",
     "schemas",
     "registry",
@@ -127,6 +114,16 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   ],
   "platform/adapters": ["core", "platform"],
 };
+
+/**
+ * The layers through which people use a cluster. They import no administrative request, so that every way in has the
+ * plans and guards of the operations in `admin`.
+ */
+export const frontEnds: readonly string[] = ["cli", "http", "package"];
+
+/** The administrative requests: `client/admin`, those of groups, and all messages but those of producers and consumers. */
+export const adminRequests =
+  /^src\/(client\/admin\/|client\/group\/group_admin\.ts|protocol\/messages\/(?!(0\d|1[0-4]|18)_)\d+_)/;
 
 /** The layer of a path inside src, such as `broker/handlers/00_produce.ts`; null when there is none. */
 export function layerOf(path: string): string | null {

@@ -3,7 +3,7 @@
 import { dirname, join } from "node:path";
 import ts from "typescript";
 import type { Check, Outcome, Problem } from "./check.ts";
-import { layerOf, layers } from "./layer_table.ts";
+import { adminRequests, frontEnds, layerOf, layers } from "./layer_table.ts";
 import { ownFiles, placeOf, walk } from "./program.ts";
 
 /** One import of one file by another, both as paths from the root. */
@@ -57,10 +57,6 @@ const layer = (path: string) => layerOf(path.slice("src/".length));
 /** A file that answers one API, such as `src/broker/handlers/00_produce.ts`. */
 const isHandler = (path: string) => /\/handlers\/\d\d_\w+\.ts$/.test(path);
 
-/** The files outside of `client/admin` that have administrative requests: all messages but those of consumers. */
-const ADMIN_REQUESTS =
-  /^src\/(client\/group\/group_admin|protocol\/messages\/(?!(0\d|1[0-4]|18)_)\d+_\w+)\.ts$/;
-
 /** The command whose folder has a file; null for all other files. */
 const commandOf = (path: string) => /^src\/cli\/(?!shared\/)(\w+)\//.exec(path)?.[1] ?? null;
 
@@ -79,11 +75,11 @@ export function importProblem({ from, to }: Import): string | null {
   if (command !== null && command !== commandOf(from) && /^src\/cli\/\w+\//.test(from)) {
     return `imports from the folder of the command "${command}" (${to}); shared code belongs in src/cli/shared`;
   }
-  if (/^src\/(cli|http)\//.test(from) && ADMIN_REQUESTS.test(to)) {
-    return `builds an administrative request itself (${to}); use an operation of src/admin`;
-  }
   const fromLayer = layer(from);
   const toLayer = layer(to);
+  if (frontEnds.includes(fromLayer ?? "") && adminRequests.test(to)) {
+    return `builds an administrative request itself (${to}); use an operation of src/admin`;
+  }
   if (fromLayer === null || toLayer === null || fromLayer === toLayer) return null;
   if (layers[fromLayer]?.includes(toLayer)) return null;
   return `${fromLayer} imports ${toLayer} (${to})`;

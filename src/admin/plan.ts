@@ -114,10 +114,15 @@ export function changesIn({ steps }: Pick<Plan<unknown>, "steps">): Change[] {
   return steps.flatMap(({ changes }) => changes);
 }
 
-/** Identifies a plan by what it shows and what it depends on. */
+/** Identifies a plan by what it shows and what it depends on. Sizes do not count, because they keep changing. */
 export function idOf(plan: Plan<unknown>): string {
   return createHash("sha256").update(
-    printExact(plan.steps.map(({ changes, ground = null }) => [changes, ground])),
+    printExact(
+      plan.steps.map(({ changes, ground = null }) => [
+        changes.map(({ sizeBytes: _, ...change }) => change),
+        ground,
+      ]),
+    ),
   ).digest("hex")
     .slice(0, 24);
 }

@@ -1,7 +1,7 @@
 /** The schema of an error response in the OpenAPI document. */
 
 import { boolean, integer, list, named, optional, string, struct } from "./schema.ts";
-import { changeResult, shownPlanSchema } from "./change.ts";
+import { changeResult, shownPlanSchema } from "./change_schema.ts";
 
 export const problemSchema = named(
   "Problem",

@@ -162,6 +162,10 @@ Deno.test("with a login each user acts as themselves, whatever login the command
   await eventually(() =>
     assert.deepEqual(changes().slice(3), ["admin POST /acls", "admin PATCH /users/alice"])
   );
+  await as("admin:a").done("PATCH", "/topics/mine", { configs: { "retention.ms": "30d" } });
+  await eventually(() =>
+    assert.match(dashboard.said(), /mine": change topic mine retention.ms: 604800000 -> 2592000000$/m)
+  );
 });
 
 Deno.test("a cluster that checks no passwords lets nobody log in", async () => {

@@ -141,7 +141,7 @@ const logIn = (fields: Record<string, string>, headers: Record<string, string> =
 
 Deno.test("http login: people log in at a page and stay so until they log out", async () => {
   const page = await ask("/topics?x=1", { accept: "text/html" });
-  assert.deepEqual([page.status, page.headers.get("location")], [303, "./login?next=%2Ftopics"]);
+  assert.deepEqual([page.status, page.headers.get("location")], [303, "./login?next=%2Ftopics%3Fx%3D1"]);
   assert.match(await (await ask("/login?next=/%22%3E%3Cb%3E")).text(), /value="\/&#34;&#62;&#60;b&#62;"/);
 
   const wrong = await logIn({ name: "alice", password: "x" });
@@ -234,18 +234,23 @@ Deno.test("http login: pages of allowed origins ask without a login what they ma
   }
 });
 
-Deno.test("http login: the log names who changed the cluster, and no more than the path", async () => {
+Deno.test("http login: the log names who changed the cluster and how, but no record and no secret", async () => {
   const headers = { ...basic("alice:pass:wörd"), "content-type": "application/json" };
   const change = (method: string, path: string, body: unknown) =>
     statusOf(ask(path, headers, { method, body: JSON.stringify(body) }));
-  const secret = { configs: { "retention.ms": 86_412_345 } };
-  assert.equal(await change("POST", "/topics/audited", { ...secret, validateOnly: true }), 200);
-  assert.equal(await change("PATCH", "/topics/audited", secret), 404);
-  assert.equal(await change("POST", "/topics/audited", secret), 201);
+  const day = { configs: { "retention.ms": 86_400_000 } };
+  assert.equal(await change("POST", "/topics/audited", { ...day, validateOnly: true }), 200);
+  assert.equal(await change("PATCH", "/topics/audited", day), 404);
+  assert.equal(await change("POST", "/topics/audited", day), 201);
   // What was changed before the rest was refused counts, too.
-  assert.equal(await change("PATCH", "/topics/audited", { ...secret, partitions: 1 }), 422);
+  assert.equal(
+    await change("PATCH", "/topics/audited", { configs: { "retention.ms": -1 }, partitions: 1 }),
+    422,
+  );
   assert.equal(await change("POST", "/topics/audited/produce?acks=1", { value: "86412345" }), 200);
   assert.equal(await change("POST", "/topics/audited-too/produce?acks=1", { value: "86412345" }), 200);
+  const secret = { configs: { "listener.name.plaintext.ssl.key.password": "86412345" } };
+  assert.equal(await change("PATCH", "/brokers/1/configs", secret), 204);
   assert.equal(await change("DELETE", "/topics/audited", {}), 204);
   const changes = () =>
     shared.broker.stderr.split("\n").filter((line) => line.includes("/topics/audited"))
@@ -260,5 +265,6 @@ Deno.test("http login: the log names who changed the cluster, and no more than t
     "POST /topics/audited-too/produce",
     "DELETE /topics/audited",
   ]);
+  assert.equal(changes()[1].changes, "change topic audited retention.ms: 86400000 -> -1");
   assert.doesNotMatch(shared.broker.stderr, /86412345/);
 });

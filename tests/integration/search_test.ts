@@ -6,6 +6,7 @@ import { clientOf } from "../harness/client.ts";
 import { runCommand } from "../harness/command.ts";
 import { Rest } from "../harness/rest.ts";
 import { writeTransactions } from "../harness/transaction_states.ts";
+import { checkExports, checkSearches } from "../harness/record_properties.ts";
 
 const shared = sharedBroker({ http: "127.0.0.1:0", configs: { "transaction.state.log.num.partitions": 1 } });
 const rest = () => new Rest(shared.broker.httpUrl);
@@ -152,4 +153,37 @@ Deno.test("records of aborted and open transactions are marked", async () => {
   assert.deepEqual((await search("marked", { isolation: "read_committed" })).records.map(({ key }) => key), [
     "committed",
   ]);
+});
+
+Deno.test("a search equals a plain filter over random records, and counts those that it cannot read", () =>
+  checkSearches(shared.address, rest(), 10));
+
+Deno.test("random records have the same bytes after an export and produce", () =>
+  checkExports(shared.address, rest(), 8));
+
+Deno.test("a copy through JSON leaves aborted records out, and says so", async () => {
+  await rest().done("POST", "/topics/partly", { partitions: 1 });
+  using cluster = clientOf([shared.address]);
+  await writeTransactions(cluster, "partly", "copier");
+  const { stdout } = await sluice(["consume", "partly", "--exit", "--format", "json"]);
+  const { stderr } = await sluice(["produce", "partly-copy", "--format", "json"], stdout);
+  assert.match(
+    stderr,
+    /left out 1 record of aborted transactions[^]*1 record of transactions that were still open/,
+  );
+  assert.deepEqual((await search("partly-copy", {})).records.map(({ key }) => key), [
+    "committed",
+    "open",
+    "plain",
+  ]);
+});
+
+Deno.test("consume says how many records its filter could not test", async () => {
+  await rest().done("POST", "/topics/undecoded/produce", { valueBase64: "AAAAY2MC" });
+  const { stdout, stderr } = await sluice(["consume", "undecoded", "--exit", "--filter", "value.n != 1"]);
+  assert.deepEqual(
+    [stdout, /1 record could not be decoded, and may match too/.test(stderr)],
+    ["", true],
+    stderr,
+  );
 });

@@ -191,7 +191,7 @@ async function groupsShowLagAndMove({ page }: WatchedPage, url: string): Promise
   await go(page, "#/groups");
   await page.getByRole("link", { name: "analytics" }).click();
   await shows(page, ".page-head", "Stable");
-  assert.equal(await page.getByRole("button", { name: "Move positions" }).isDisabled(), true);
+  assert.equal(await page.getByRole("button", { name: "Reset offsets" }).isDisabled(), true);
   await shows(page, "td", /^analytics-\d$/);
   await page.getByRole("img", { name: /^Lag of analytics/ }).waitFor();
   const reset = await fetch(`${url}consumer-groups/nobody/reset`, {
@@ -201,10 +201,16 @@ async function groupsShowLagAndMove({ page }: WatchedPage, url: string): Promise
   });
   assert.equal(reset.status, 200, await reset.text());
   await go(page, "#/groups/nobody");
-  await page.getByRole("button", { name: "Move positions" }).click();
-  const move = dialog(page).getByRole("button", { name: "Move", exact: true });
+  await page.getByRole("button", { name: "Reset offsets" }).click();
+  const move = dialog(page).getByRole("button", { name: "Reset", exact: true });
   assert.equal(await move.isDisabled(), true);
-  await dialog(page).getByRole("button", { name: "Show what would move" }).click();
+  await dialog(page).getByRole("button", { name: "Preview" }).click();
+  await shows(page, "dialog td", /\d read again/);
+  // The preview follows the form.
+  await dialog(page).getByLabel("To", { exact: true }).selectOption("latest");
+  await dialog(page).getByText("read again").first().waitFor({ state: "detached" });
+  await shows(page, "dialog td", "no change");
+  await dialog(page).getByLabel("To", { exact: true }).selectOption("earliest");
   await shows(page, "dialog td", /\d read again/);
   await dialog(page).getByLabel("Type nobody to confirm").fill("nobody");
   await move.click();
@@ -296,7 +302,7 @@ async function rowsFitAPhone({ page }: WatchedPage, url: string): Promise<void> 
   assert(await ends("tbody td:nth-child(2)") <= 360);
   await go(page, "#/groups/analytics");
   await shows(page, "th", "Lag");
-  assert(await ends('[aria-label="Positions"] th:nth-child(3)') <= 360);
+  assert(await ends('[aria-label="Offsets"] th:nth-child(3)') <= 360);
   await go(page, "#/topics/orders/records");
   await page.locator("tr.record").first().waitFor();
   for (const part of ["key", "value"]) assert(await ends(`tr.record td.${part}`) <= 360, part);

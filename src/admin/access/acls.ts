@@ -117,7 +117,8 @@ export function aclChange(action: "create" | "delete", acl: Acl, user: string | 
     name,
     details: [`${permission} ${operation} on ${resource}${host === WILDCARD ? "" : ` from ${host}`}`],
     ...takesRights && { risk: "access" },
-    ...takesRights && isOwn && user !== undefined && { warning: "you may lose this permission" },
+    ...takesRights && isOwn && (user !== undefined || action === "create") &&
+      { warning: "you may lose this permission" },
     ...unmatchable !== null && { warning: `this ACL can never match: ${unmatchable}` },
   };
 }

@@ -23,5 +23,7 @@ export function whyUnmatchable({ principal, operation, resourceType, resourceNam
   if (/^User:(user|group):/i.test(principal) || /^(?!User:)user:/i.test(principal)) {
     return 'the type of a user is spelled "User:", and brokers know no groups of users';
   }
-  return null;
+  return principal.startsWith("User:")
+    ? null
+    : 'clients have the type "User", unless principal.builder.class gives them another';
 }

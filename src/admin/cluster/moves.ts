@@ -58,9 +58,10 @@ export async function movesTo<Wanted extends ReplicasWanted>(cluster: Cluster, w
 
 /** The steps that set the throttle, if there is one, and then start or cancel the moves. */
 export function moveSteps(cluster: Cluster, moves: readonly WantedMove[], bytesPerSecond?: number): Step[] {
-  const changes = moves.map(({ from, to, ...place }): Change => ({
+  const changes = moves.map(({ from, to, sizeBytes, ...place }): Change => ({
     ...{ action: "change", kind: "partition", name: keyOf(place) },
     details: [to === null ? "cancel its move" : `replicas: ${from.join() || "unknown"} -> ${to.join()}`],
+    ...sizeBytes !== null && { sizeBytes },
     ...to !== null && to.length < from.length && { risk: "data" },
   }));
   const wanted = moves.map(({ topic, partition, to }) => ({ topic, partition, replicas: to }));

@@ -10,12 +10,14 @@ import {
   ResourceType,
 } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
+import { isConnectionError } from "../../client/errors.ts";
+import { messageOf } from "../../core/errors.ts";
 import { misspelling, plainValue } from "../../config/sources/human_values.ts";
 import { baseName } from "../../config/listeners/listener_prefix.ts";
 import { brokerTable, definitionIn, type Table } from "../../config/table.ts";
 import type { Field } from "./field.ts";
 import { overwritesSecret, Secret, type Sources, type Variables } from "./secrets.ts";
-import { isPruned, type PlanOptions, type Section } from "./section.ts";
+import { forEach, isPruned, type PlanOptions, type Section } from "./section.ts";
 import { mustBeAccepted, type Step } from "../plan.ts";
 import { configStep, ownSource, type WantedConfig } from "../configs/step.ts";
 import { isSameValue } from "../configs/values.ts";
@@ -79,6 +81,27 @@ export class WantedConfigs {
     );
   }
 
+  /** Tells the user where a broker's own config hides a wanted one, because a cluster file changes no single broker. */
+  async noteOverrides({ cluster, note }: PlanOptions): Promise<void> {
+    if (this.#values.size === 0) return;
+    await cluster.refresh([]);
+    await forEach([...cluster.brokers.keys()], async (id) => {
+      const own = await ownConfigs(cluster, { type: ResourceType.BROKER, name: String(id) }).catch(
+        (error) => {
+          if (!isConnectionError(error)) throw error;
+          note(`the own configs of broker ${id} were not compared: ${messageOf(error)}`);
+          return [];
+        },
+      );
+      for (const { name } of own) {
+        const field = this.#values.get(name)?.field;
+        if (field) {
+          note(`warning: ${field.place}: broker ${id} has a value of its own, which stays in effect there`);
+        }
+      }
+    });
+  }
+
   #changeOf(name: string, now: ConfigEntry | undefined, options: PlanOptions): WantedConfig | null {
     const { field, value = null } = this.#values.get(name) ?? {};
     if (value === null) return now === undefined ? null : { name, value };
@@ -122,7 +145,10 @@ export async function planConfigs(
 export const configsSection: Section = {
   read(section, sources) {
     const wanted = new WantedConfigs(section, brokerTable, sources);
-    return (options) => section.requested(planConfigs(wanted, ALL_BROKERS, options));
+    return async (options) => {
+      await section.requested(wanted.noteOverrides(options));
+      return await section.requested(planConfigs(wanted, ALL_BROKERS, options));
+    };
   },
   export: async ({ cluster }, variables) =>
     exportedConfigs(await ownConfigs(cluster, ALL_BROKERS), variables),

@@ -5,6 +5,7 @@
 
 import { COMPATIBILITY_LEVELS } from "../../config/table/schema_registry.ts";
 import { compareTexts } from "../../core/collections/lists.ts";
+import type { Registration } from "../../registry/changes/register.ts";
 import type { RegistryConfig, SchemaReference, StoredSchema } from "../../registry/records.ts";
 import {
   contextOf,
@@ -115,6 +116,8 @@ class SchemaPlan {
   /** For each subject, the versions from the cluster file that have not been tried on the registry copy yet. */
   readonly #waiting: ReadonlyMap<string, WantedSubject["versions"][number][]>;
   readonly #existing: ReadonlySet<string>;
+  /** The version number that the last schema of each subject in the file has in the registry. */
+  readonly #lastInFile = new Map<string, number>();
 
   constructor(
     store: SchemaStore,
@@ -127,12 +130,13 @@ class SchemaPlan {
     this.#existing = new Set(trial.state.subjects("without"));
   }
 
-  async setLevel(name: string, level: string): Promise<void> {
+  /** Sets the compatibility level of a subject, or with null returns it to the default. */
+  async setLevel(name: string, level: string | null): Promise<void> {
     const subject = name === ALL ? null : name;
     const before = (await this.#trial.store.config(subject))?.compatibilityLevel;
-    if (before === level) return;
+    if ((before ?? null) === level) return;
     await this.#trial.store.setLevel(subject, level);
-    const detail = `compatibility: ${before === undefined ? "" : `${before} -> `}${level}`;
+    const detail = `compatibility: ${before === undefined ? "" : `${before} -> `}${level ?? "default"}`;
     this.#add({ action: "change", name, details: [detail] }, (store) => store.setLevel(subject, level));
   }
 
@@ -157,11 +161,17 @@ class SchemaPlan {
         await store.setLevel(subject, "NONE");
         return await store.register(version).finally(() => store.setLevel(subject, level));
       };
-      await field.requested(run(store));
+      this.#lastInFile.set(subject, (await field.requested(run(store)) as Registration).version.version);
       if (state.versions(subject).length === count) continue;
       const details = [`new ${version.schemaType} version`];
       this.#add({ action: count === 0 ? "create" : "change", name: subject, details }, run);
     }
+  }
+
+  /** Returns the latest version of a registered subject if the file ends with an earlier one; otherwise null. */
+  newerVersion(subject: string): number | null {
+    const latest = this.#trial.state.version(subject, "latest")?.version ?? 0;
+    return latest > (this.#lastInFile.get(subject) ?? Infinity) ? latest : null;
   }
 
   /** Deletes the subjects. A subject that references another one is deleted first. */
@@ -221,6 +231,20 @@ export const schemasSection: Section = {
       const plan = new SchemaPlan(store, trialRegistry(store.parser, versions, configs), wanted);
       for (const [name, { level }] of wanted) if (level !== undefined) await plan.setLevel(name, level);
       for (const subject of named) await plan.register(subject);
+      for (const subject of named) {
+        const { field, level } = wanted.get(subject)!;
+        // A reset removes all settings of a subject, and a file can name only the level.
+        const hasOnlyLevel = Object.keys(configs.get(subject) ?? {}).length === 1;
+        if (level === undefined && hasOnlyLevel && isPruned(options, subject)) {
+          await plan.setLevel(subject, null);
+        }
+        const newer = plan.newerVersion(subject);
+        if (newer === null) continue;
+        options.note(
+          `warning: ${field.place}: the registry has version ${newer}, which is newer than the one in the file; ` +
+            "apply deletes no version",
+        );
+      }
       const others = versions.map(({ subject }) => subject).filter((one) =>
         isPruned(options, one) && !wanted.has(one)
       );

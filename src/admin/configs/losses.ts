@@ -10,6 +10,7 @@ import { inWords } from "../../core/text/durations.ts";
 const LIMITS: readonly (readonly [names: RegExp, deletes: string])[] = [
   [/^(log\.)?retention\.(ms|minutes|hours)$/, "older records"],
   [/^(log\.)?retention\.bytes$/, "the oldest records of larger partitions"],
+  [/^(log\.)?retention\.disk\.percent$/, "the oldest records beyond that share of a disk"],
   [/^offsets\.retention\.minutes$/, "the offsets of groups that were idle for longer"],
 ];
 const POLICY = /^(log\.)?cleanup\.policy$/;
@@ -50,22 +51,35 @@ export function lossesOf(
     const [from, to] = [limitOf(before(name)), limitOf(after(name))];
     if (to === Infinity || to >= from) return [];
     if (Number.isNaN(from + to)) return `${name} may become lower, which would delete ${deletes}`;
-    const text = (limit: number) =>
-      limit === Infinity
-        ? "no limit"
-        : name.endsWith("bytes")
-        ? humanBytes(limit)
-        : limit < 1_000
-        ? `${limit} ms`
-        : inWords(limit);
-    return `${name} is lowered from ${text(from)} to ${text(to)}, which deletes ${deletes}`;
+    return `${name} is lowered from ${limitText(name, from)} to ${
+      limitText(name, to)
+    }, which deletes ${deletes}`;
   });
+}
+
+/** Adds a broker's retention in minutes and hours to the synonyms of the retention, which Kafka lists without them. */
+export function withCoarseRetention(
+  entries: readonly ConfigEntry[],
+  ofBroker: readonly ConfigEntry[],
+): ConfigEntry[] {
+  const coarse = ["log.retention.minutes", "log.retention.hours"]
+    .flatMap((wanted) => ofBroker.filter(({ name }) => name === wanted));
+  return entries.map((one) =>
+    /^(log\.)?retention\.ms$/.test(one.name) ? { ...one, synonyms: [...one.synonyms ?? [], ...coarse] } : one
+  );
 }
 
 /** A limit in milliseconds or bytes; NaN if it is unknown. */
 function limitOf(setting: Setting | undefined): number {
   const value = Number(setting?.value ?? NaN);
   return value < 0 ? Infinity : toMs(value, unitOf(setting?.name ?? "", {}));
+}
+
+function limitText(name: string, limit: number): string {
+  if (limit === Infinity) return "no limit";
+  if (name.endsWith("percent")) return `${limit}%`;
+  if (name.endsWith("bytes")) return humanBytes(limit);
+  return limit < 1_000 ? `${limit} ms` : inWords(limit);
 }
 
 function policyLosses(before: Setting | undefined, after: Setting | undefined): string[] {

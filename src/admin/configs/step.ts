@@ -16,8 +16,11 @@ import { definitionIn } from "../../config/table.ts";
 import type { Change } from "../change.ts";
 import { type Step, step } from "../plan.ts";
 import { guardOwnState } from "../topics/own_state.ts";
-import { lossesOf } from "./losses.ts";
+import { lossesOf, withCoarseRetention } from "./losses.ts";
 import { sentValue, tableOf } from "./values.ts";
+
+/** The configs of brokers that decide who can connect. */
+const ACCESS_CONFIGS = /^((advertised\.)?listeners$|(listener|ssl|sasl|principal)\.|max\.connections)/;
 
 /** A config to set, or with a null value to reset. */
 export interface WantedConfig extends ConfigChange {
@@ -43,32 +46,15 @@ export async function configStep(
   const table = tableOf(resource);
   const sent = configs.map((one) => ({ ...one, value: one.value && sentValue(table, one.name, one.value) }));
   const source = ownSource(resource);
-  const now = await readableConfigs(cluster, resource);
-  // The resource "all brokers" has only the configs that are set for all. A broker knows the other values.
-  const [broker] = source === "cluster" ? cluster.brokers.keys() : [];
-  const effective = broker === undefined
-    ? now
-    : await readableConfigs(cluster, { type: resource.type, name: String(broker) });
-  const losses = lossesOf(sent, effective ?? [], source === "cluster" ? ["broker", source] : [source]);
+  const known = await knownConfigs(cluster, resource, sent);
+  const losses = lossesOf(sent, known.effective, source === "cluster" ? ["broker", source] : [source]);
   if (source === "topic" && losses.length > 0) guardOwnState("delete records of", resource.name, options);
-  const details = sent.map((config) => {
-    const [own, inherited] = [now, effective].map((all) => all?.find(({ name }) => name === config.name));
-    const before = own?.source === source ? own.value ?? "secret" : undefined;
-    if (config.value === null) {
-      return `${config.name}: ${now === null ? "unknown" : before ?? "default"} -> default`;
-    }
-    // An unknown config of a broker may be a password.
-    const type = definitionIn(table, baseName(config.name))?.type ??
-      (resource.type === ResourceType.BROKER && inherited === undefined ? "password" : "string");
-    if (config.isSecret || inherited?.isSensitive || type === "password") return `${config.name}: new secret`;
-    const shown = before ??
-      (options.hidesInherited ? null : now === null ? "unknown" : inherited?.value ?? null);
-    return `${config.name}: ${shown === null ? "" : `${shown} -> `}${config.value}`;
-  });
   const change: Change = {
     action: "change",
     ...source === "cluster" ? { kind: "config", name: "all brokers" } : { kind: source, name: resource.name },
-    details,
+    details: sent.map((config) => detailOf(config, { ...known, ...options, resource })),
+    ...resource.type === ResourceType.BROKER && sent.some(({ name }) => ACCESS_CONFIGS.test(name)) &&
+      { risk: "access" },
     ...losses.length > 0 && { risk: "data", warning: losses.join("; ") },
   };
   const send = async (validateOnly: boolean) =>
@@ -77,6 +63,39 @@ export async function configStep(
       await alterConfigs(cluster, resource, sent, { validateOnly }),
     );
   return step(change, () => send(false), () => send(true));
+}
+
+/** Reads the configs that a resource shows, null if it shows none, and those that are in effect on it. */
+async function knownConfigs(cluster: Cluster, resource: ConfigResource, changes: readonly ConfigChange[]) {
+  const now = await readableConfigs(cluster, resource);
+  // The resource "all brokers" has only the configs that are set for all. A broker knows the other values, and also
+  // the retention that a topic returns to.
+  const isOfAll = ownSource(resource) === "cluster";
+  const needsBroker = isOfAll || changes.some(({ name, value }) => name === "retention.ms" && value === null);
+  const [id] = needsBroker ? cluster.brokers.keys() : [];
+  const ofBroker = id === undefined
+    ? now
+    : await readableConfigs(cluster, { type: ResourceType.BROKER, name: String(id) });
+  return { now, effective: withCoarseRetention((isOfAll ? ofBroker : now) ?? [], ofBroker ?? []) };
+}
+
+/** Formats the old and the new value of a config, unless they are secrets. */
+function detailOf(
+  { name, value, isSecret }: WantedConfig,
+  { resource, now, effective, hidesInherited }: Awaited<ReturnType<typeof knownConfigs>> & {
+    readonly resource: ConfigResource;
+    readonly hidesInherited?: boolean;
+  },
+): string {
+  const [own, inherited] = [now, effective].map((all) => all?.find((one) => one.name === name));
+  const before = own?.source === ownSource(resource) ? own.value ?? "secret" : undefined;
+  if (value === null) return `${name}: ${now === null ? "unknown" : before ?? "default"} -> default`;
+  // An unknown config of a broker may be a password.
+  const type = definitionIn(tableOf(resource), baseName(name))?.type ??
+    (resource.type === ResourceType.BROKER && inherited === undefined ? "password" : "string");
+  if (isSecret || inherited?.isSensitive || type === "password") return `${name}: new secret`;
+  const shown = before ?? (hidesInherited ? null : now === null ? "unknown" : inherited?.value ?? null);
+  return `${name}: ${shown === null ? "" : `${shown} -> `}${value}`;
 }
 
 /**

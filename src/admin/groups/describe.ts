@@ -30,6 +30,7 @@ import {
 } from "../schema.ts";
 import { messageOf } from "../../core/errors.ts";
 import { type Cluster } from "../../client/cluster.ts";
+import { lagTimes } from "./lag_times.ts";
 
 /** The partitions of a topic that are assigned to a member. */
 export const assignedPartitions = named(
@@ -60,6 +61,10 @@ const groupPartition = named(
     ),
     endOffset: nullable(integer({ description: "Null when the leader does not respond." })),
     lag: nullable(integer({ description: "The number of offsets that are still to be read." })),
+    lagMs: optional(nullable(integer({
+      description:
+        "With `times`: the age of the oldest record that is still to be read; null when it is unknown.",
+    }))),
     metadata: string({ description: "The text that was committed with the offset." }),
     memberId: nullable(string({ description: "The member that reads it now; null in a share group." })),
   }),
@@ -174,7 +179,13 @@ export const describeGroup = operation({
   summary: "Describes a group: members, committed offsets and lag",
   description: "Topics that the user may not describe are left out.",
   needs: [GroupRight.DESCRIBE],
-  input: { group: groupId },
+  input: {
+    group: groupId,
+    times: withDefault(
+      boolean({ description: "Also give each lag as a time, which needs READ on the topics." }),
+      false,
+    ),
+  },
   output: struct({
     groupId: string(),
     state: string(),
@@ -190,7 +201,7 @@ export const describeGroup = operation({
     ),
   }),
   waitsFor: "coordinator",
-  async run(cluster, { group }, caller) {
+  async run(cluster, { group, times }, caller) {
     const description = await findGroup(cluster, group);
     if (description === null) {
       throw new BrokerError(
@@ -203,13 +214,16 @@ export const describeGroup = operation({
     const isVisible = ({ topic }: { readonly topic: string }) => caller.has(TopicRight.DESCRIBE, topic);
     const partitions = (await lagOf(cluster, description, committed)).filter(isVisible);
     const lags = partitions.filter((one) => one.committedOffset !== null).map(({ lag }) => lag);
+    const lagsMs = times
+      ? await lagTimes(cluster, partitions, (topic) => caller.has(TopicRight.READ, topic))
+      : null;
     const { members, ...facts } = description;
     return {
       ...facts,
       lag: totalLag(lags) ?? 0,
       isLagComplete: isLagComplete(lags),
       members: members.map((one) => memberOf(one, isVisible)),
-      partitions,
+      partitions: partitions.map((one, index) => ({ ...one, ...lagsMs && { lagMs: lagsMs[index] } })),
     };
   },
 });

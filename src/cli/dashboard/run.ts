@@ -40,7 +40,9 @@ export async function runDashboard(options: DashboardOptions, context: CliContex
     onChange({ cluster, user, method, path, changes = [] }) {
       if (user === null) return;
       const time = new Date(platform.clock.wallMs()).toISOString();
-      const what = changes.length === 0 ? "" : ` what=${JSON.stringify(changes.map(loggedText))}`;
+      const what = changes.length === 0
+        ? ""
+        : `: ${JSON.stringify(changes.map(loggedText).join("; ")).slice(1, -1)}`;
       logger.warn(
         `${time} change cluster=${cluster} user=${JSON.stringify(user)} request="${method} ${path}"${what}`,
       );

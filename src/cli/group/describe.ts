@@ -12,9 +12,14 @@ import { printJson, printTable, tableOf } from "../shared/terminal/output.ts";
 import { styleFor } from "../shared/terminal/style.ts";
 import { groupNames, shortMemberId, shortPartitions } from "../shared/group_names.ts";
 import { counted } from "../../core/text/amounts.ts";
+import { toggle } from "../shared/values/options.ts";
+import { inWords } from "../../core/text/durations.ts";
 
 export const describeCommand = defineCommand({
-  options: { names: groupNames },
+  options: {
+    names: groupNames,
+    times: toggle("--times", message`Also show each lag as a time: the age of the oldest unread record.`),
+  },
   sharedOptions: resultFlags,
   description:
     message`Shows the committed offset, end, lag and consumer of each partition, and the members of the groups. In a pipe, one line per partition begins with the name of the group and ends with member, client and host.`,
@@ -29,7 +34,7 @@ export const describeCommand = defineCommand({
     await withCluster(options, context, async (cluster) => {
       for (const group of new Set(options.names)) {
         try {
-          groups.push(await describeGroup.run(cluster, { group }));
+          groups.push(await describeGroup.run(cluster, { group, times: options.times }));
         } catch (error) {
           if (!(error instanceof BrokerError) || error.code !== ErrorCode.GROUP_ID_NOT_FOUND) throw error;
           missing.push(`cannot describe group "${group}": there is no such group`);
@@ -80,6 +85,8 @@ async function printGroup(group: Described, context: CliContext): Promise<void> 
       !isTerminal ? memberId ?? "" : member === undefined ? "" : shortMemberId(member),
     CLIENT: !isTerminal && (({ member }) => member?.clientId ?? ""),
     HOST: !isTerminal && (({ member }) => member?.host ?? ""),
+    "BEHIND BY": partitions.some(({ lagMs }) => lagMs !== undefined) &&
+      (({ lagMs = null }) => lagMs === null ? "?" : isTerminal ? inWords(lagMs) : lagMs),
   });
   await printTable(context, table);
   if (isTerminal) await printMembers(group, context);

@@ -4,13 +4,14 @@ import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import { longOf, printExact } from "../../core/text/exact_json.ts";
 import { defineCommand } from "../command.ts";
 import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
-import { print, tell } from "../context.ts";
+import { ExitCode, print, sayLine, tell } from "../context.ts";
 import { fileFlag, readImport } from "../shared/terminal/input.ts";
 import { argument, message, option, string } from "../shared/values/options.ts";
 import { groupNames } from "../shared/group_names.ts";
 import { dryRunFlag, runChange } from "../shared/change.ts";
 import { cloneGroup, exportOffsets, importOffsets } from "../../admin/groups/transfer.ts";
 import { type OutputOf } from "../../admin/operation.ts";
+import { CommandError } from "../exit.ts";
 
 export const exportCommand = defineCommand({
   options: { names: groupNames },
@@ -50,7 +51,16 @@ export const importCommand = defineCommand({
       parse: parsePosition,
     });
     const show = () => tell(context, `${positions.length} positions`);
-    return await runChange(importOffsets, { offsets: positions }, { options, context, show });
+    return await runChange(importOffsets, { offsets: positions }, { options, context, show }).catch(
+      async (error) => {
+        // Scripts use a dry run to check a file where there is no cluster.
+        if (!options.dryRun || !(error instanceof CommandError) || error.exitCode !== ExitCode.UNREACHABLE) {
+          throw error;
+        }
+        await sayLine(context, "warning: only the input was checked, because the cluster does not respond");
+        await show();
+      },
+    );
   },
 });
 

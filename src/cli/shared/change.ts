@@ -106,12 +106,21 @@ export async function sayWarnings(changes: readonly Change[], context: CliContex
   }
 }
 
-/** Prints changes as a table or as JSON. */
-export function printChanges(results: readonly Result[], context: CliContext): Promise<void> {
-  if (results.length === 0 && !context.isJson) return tell(context, "no changes");
-  const hasRisks = context.process.stdout.isTerminal &&
-    results.some(({ change }) => change.risk !== undefined);
-  return printResult(context, results.map(shownResult), {
+/** The most changes that the line about a risk names. */
+const MAX_NAMED = 10;
+
+/** Prints changes as a table or as JSON. The columns of a pipe are fixed, so its risks go to standard error. */
+export async function printChanges(results: readonly Result[], context: CliContext): Promise<void> {
+  if (results.length === 0 && !context.isJson) return await tell(context, "no changes");
+  const risky = results.filter(({ change }) => change.risk !== undefined);
+  const hasRisks = context.process.stdout.isTerminal && risky.length > 0;
+  const unmarked = hasRisks || context.isJson ? [] : risky.filter(({ outcome }) => outcome === "planned");
+  for (const [risk, same] of Map.groupBy(unmarked, ({ change }) => change.risk!)) {
+    const names = [...new Set(same.map(({ change }) => `${change.kind} ${change.name}`))];
+    const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : "";
+    await sayLine(context, `warning: ${RISK_TEXTS[risk]}: ${names.slice(0, MAX_NAMED).join(", ")}${more}`);
+  }
+  await printResult(context, results.map(shownResult), {
     ACTION: (one) => one.action,
     KIND: (one) => one.kind,
     NAME: (one) => one.name,

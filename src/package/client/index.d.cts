@@ -1,7 +1,7 @@
 /// <reference lib="esnext.disposable" />
 /** A client for Sluice and Apache Kafka: `import { connect } from "sluice/client"`. */
 
-import type { Operations } from "./admin.cjs";
+import type { Operations, Plan } from "./admin.cjs";
 
 /** Milliseconds, or a text such as "500ms" or "5m". */
 export type Duration = number | string;
@@ -275,6 +275,10 @@ export interface KafkaError extends Error {
    * failed record.
    */
   readonly sent?: readonly (Sent | null)[];
+  /** Set when an admin operation fails while it changes the cluster: the result of each change. */
+  readonly changes?: Plan["changes"];
+  /** Set when the plan of `ifPlan` is stale: the plan that would run now. */
+  readonly plan?: Plan;
 }
 
 export function isKafkaError(error: unknown): error is KafkaError;

@@ -13,6 +13,8 @@ import { kafkaTools } from "../../harness/kafka_tools.ts";
 import { checkClient } from "../../harness/library/cases.ts";
 import { QUICK_GROUPS } from "../../harness/library/target.ts";
 import { checkOperations } from "../../harness/operations.ts";
+import { checkPlansOfFiles, checkResultsOfFailures } from "../../harness/plan_properties.ts";
+import { checkExports, checkSearches } from "../../harness/record_properties.ts";
 import { Rest } from "../../harness/rest.ts";
 import { checkClusterFile } from "./cluster_file.ts";
 import { checkPages } from "./pages.ts";
@@ -77,6 +79,11 @@ Deno.test("the dashboard and the client work with Apache Kafka", { ignore: tools
     "a cluster file is applied and exported",
     () => checkClusterFile(login, { SLUICE_PASSWORD: "a" }),
   );
+  const plain = { host: "127.0.0.1", port: kafka.port };
+  await t.step("the plan of a random file is exactly what changes", () => checkPlansOfFiles(plain, 3));
+  await t.step("a failure leaves a result that is true", () => checkResultsOfFailures(plain, 5));
+  await t.step("a search equals a plain filter", () => checkSearches(plain, rest, 3));
+  await t.step("an export and produce give the same bytes", () => checkExports(plain, rest, 2));
   const options = { tls: { ca: authority.identity.certificate }, sasl: { username: "admin", password: "a" } };
   await checkClient(t, { bootstrap: secure, options });
   // Kafka reports the lag of a share group in its own way.

@@ -86,7 +86,8 @@ async function checkDialogs(page: Page, seen: Set<string>): Promise<void> {
     await dialog(page).waitFor();
     await isSound(page, "dialog");
     await page.keyboard.press("Escape");
-    await dialog(page).waitFor({ state: "detached" });
+    // A closed dialog loses its role at once, but its buttons count until it is removed.
+    await page.locator("dialog").waitFor({ state: "detached" });
     await buttons.nth(index).and(page.locator(":focus")).waitFor();
   }
 }
@@ -127,12 +128,13 @@ export async function checkPages(t: Deno.TestContext, browser: TestBrowser, targ
   };
 
   await step("the login page", async () => {
-    await page.goto(target.url);
+    await page.goto(`${target.url}/#/topics/pages`);
     await logIn(page, HOSTILE, "wrong");
     await page.getByRole("alert").waitFor();
     await isSound(page);
   }, /status of 401/);
   await enter("bob", "b");
+  await step("a link survives the login page", () => shows(page, "h1", "pages"));
   for (const [at, , text] of all) {
     await step(`bob at ${at.slice(0, 50)}`, async () => {
       await open(page, at, text);

@@ -21,6 +21,7 @@ import { runSluice } from "../../harness/sluice_command.ts";
 import { WireClient } from "../../harness/wire.ts";
 import { checkPages } from "./pages.ts";
 import { NODE_CONFIGS } from "./scene.ts";
+import { press, shows, submit } from "./steps.ts";
 
 const browserPath = findBrowser();
 const ignore = browserPath === null;
@@ -143,6 +144,40 @@ Deno.test(
     await page.getByRole("link", { name: "copy", exact: true }).click();
     await page.getByRole("link", { name: "Records", exact: true }).click();
     await page.getByText("travels").waitFor();
+    assert.deepEqual(complaints, []);
+  },
+);
+
+Deno.test(
+  "records that are sent again are counted first, and stay in their partition",
+  { ignore },
+  async () => {
+    await using broker = await startBroker({ http: "127.0.0.1:0" });
+    const rest = new Rest(broker.httpUrl);
+    await rest.done("POST", "/topics/keyed", { partitions: 3 });
+    // No hash sends one key to three partitions.
+    const records = [0, 1, 2].map((partition) => ({ key: "k", value: `line\r\n${partition}`, partition }));
+    await rest.done("POST", "/topics/keyed/produce", { records });
+    const { page, complaints } = await browser.show();
+    await page.goto(`${broker.httpUrl}/#/topics/keyed/records`);
+    await shows(page, ".panel", "3 matches");
+    await press(page, "Send all matches again");
+    await shows(page, "dialog", "3 records to send");
+    await submit(page, "Send", { "To topic": "keyed" });
+    await shows(page, "dialog", "Sent 3 records");
+    await page.keyboard.press("Escape");
+    await page.locator("tr.record").filter({ hasText: /line.*2/s }).first().getByRole("button").press(
+      "Enter",
+    );
+    await press(page, "Send again");
+    await submit(page, "Send", { Value: "line\nedited" });
+    await shows(page, "dialog", "Sent to keyed");
+    await page.getByLabel("Send as a tombstone").check();
+    await submit(page, "Send");
+    const stored = async () =>
+      (await rest.done("GET", "/topics/keyed/records?partition=0,2")).records
+        .map(({ partition, value }: Record<string, unknown>) => `${partition} ${value}`).join("|");
+    await becomes(stored, "0 line\r\n0|0 line\r\n0|2 line\r\n2|2 line\r\n2|2 line\r\nedited|2 null");
     assert.deepEqual(complaints, []);
   },
 );

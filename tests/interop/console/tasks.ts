@@ -66,11 +66,9 @@ async function topic(page: Page, rest: Rest): Promise<void> {
   await shows(page, "h1:focus", "onerror");
   await go(page, "#/topics/pages");
   await press(page, "Trim");
-  await submit(page, "Delete records", {
-    "Delete": "tail",
-    "Records to keep in each partition": "5",
-    "Type pages to confirm": "pages",
-  });
+  await submit(page, "Preview", { "Delete": "tail", "Records to keep in each partition": "5" });
+  await shows(page, "dialog tr", /pages-0.*offsets 0 to \d+.*loses data/);
+  await submit(page, "Delete records", { "Type pages to confirm": "pages" });
   await dialog(page).waitFor({ state: "detached" });
   assert.equal((await rest.done("GET", "/topics/pages/records")).records.length, 10);
   await press(page, "Clone");

@@ -225,6 +225,17 @@ Deno.test("handlers import nothing from each other", () => {
   assert.equal(importProblem(imported(produce, "src/broker/replica/partition.ts")), null);
 });
 
+Deno.test("commands, HTTP and the package reach administrative requests only through operations", () => {
+  const requests = ["client/admin/topics", "client/group/group_admin", "protocol/messages/20_delete_topics"];
+  for (const to of requests.map((path) => `src/${path}.ts`)) {
+    for (const from of ["src/cli/topic/delete.ts", "src/http/app.ts", "src/package/client/admin.ts"]) {
+      assert.match(importProblem(imported(from, to)) ?? "", /use an operation/);
+    }
+    assert.equal(importProblem(imported("src/admin/topics/delete.ts", to)), null);
+  }
+  assert.equal(importProblem(imported("src/http/app.ts", "src/protocol/messages/01_fetch.ts")), null);
+});
+
 Deno.test("the layer table itself has no cycle, and broker and controller do not know each other", () => {
   const edges = Object.entries(layers).flatMap(([from, may]) => may.map((to) => imported(from, to)));
   assert.equal(findCycle(edges), null);

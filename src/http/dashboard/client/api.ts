@@ -1,15 +1,21 @@
 /** Requests to the node that serves the page. */
 
 import { parseExact, printExact } from "../../../core/text/exact_json.ts";
+import { type Infer } from "../../../admin/schema.ts";
+import { type problemSchema } from "../../../admin/problem_schema.ts";
 
 /** A failed HTTP request, with a message for the user. */
-class ApiError extends Error {
+export class ApiError extends Error {
   override readonly name = "ApiError";
+  /** The HTTP status; 0 if there was no response. */
   readonly status: number;
+  /** The body of the error response. */
+  readonly problem: Partial<Infer<typeof problemSchema>>;
 
-  constructor(message: string, status: number) {
+  constructor(message: string, status: number, problem: unknown = null) {
     super(message);
     this.status = status;
+    this.problem = problem ?? {};
   }
 }
 
@@ -41,7 +47,7 @@ export async function request<T>(
   } catch {
     if (response.ok) throw new ApiError("The response is not JSON.", response.status);
   }
-  if (!response.ok) throw new ApiError(refusal(answer, response), response.status);
+  if (!response.ok) throw new ApiError(refusal(answer, response), response.status, answer);
   return answer as T;
 }
 

@@ -1,6 +1,7 @@
 /** Formats numbers, sizes and times for display. */
 
 import { humanBytes } from "../../../core/text/amounts.ts";
+import { sum } from "../../../core/collections/lists.ts";
 
 const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 const short = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
@@ -15,7 +16,7 @@ export function count(value: number | null | undefined): string {
 
 /** Formats a number in compact form, such as `12.3K`, for narrow spaces. */
 export function compact(value: number | null | undefined): string {
-  if (value === null || value === undefined || !Number.isFinite(value)) return UNKNOWN;
+  if (value === null || value === undefined || value < 0 || !Number.isFinite(value)) return UNKNOWN;
   return short.format(value);
 }
 
@@ -73,7 +74,7 @@ function digitsBehindMs(value: number | bigint): number {
 }
 
 /**
- * Formats a record's timestamp as `2026-11-20 14:03:07.123`, in the user's time zone.
+ * Formats a record's timestamp as `2026-11-20 14:03:07.123+01:00`, in the user's time zone. Filters accept this form.
  * - A very large value is taken as microseconds or nanoseconds, which some producers send. It gets more digits.
  * - A value that cannot be a time is shown as a plain number.
  */
@@ -84,7 +85,24 @@ export function timestamp(value: number | bigint | null | undefined): string {
   const at = new Date(Number(whole.slice(0, whole.length - digits)));
   if (Number.isNaN(at.getTime())) return whole;
   const day = `${at.getFullYear()}-${padded(at.getMonth() + 1)}-${padded(at.getDate())}`;
-  return `${day} ${clock(at)}.${padded(at.getMilliseconds(), 3)}${whole.slice(whole.length - digits)}`;
+  return `${day} ${clock(at)}.${padded(at.getMilliseconds(), 3)}${whole.slice(whole.length - digits)}${
+    zone(at)
+  }`;
+}
+
+/** The offset of the user's time zone from UTC at a moment, such as `+01:00`. */
+export function zone(at = new Date()): string {
+  const minutes = Math.round(Math.abs(at.getTimezoneOffset()));
+  return `${at.getTimezoneOffset() > 0 ? "-" : "+"}${padded(Math.floor(minutes / 60))}:${
+    padded(minutes % 60)
+  }`;
+}
+
+/** Formats the sum of sizes, of which the negative or null ones are unknown. */
+export function totalBytes(sizes: readonly (number | null)[]): string {
+  const known = sizes.filter((size) => size !== null && size >= 0) as number[];
+  if (known.length === sizes.length) return bytes(sum(known));
+  return known.length === 0 ? UNKNOWN : `at least ${bytes(sum(known))}`;
 }
 
 /** Formats a time of day, such as `14:03:07`, in the user's time zone. */

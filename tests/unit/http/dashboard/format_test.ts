@@ -11,6 +11,7 @@ import {
   rate,
   timestamp,
 } from "../../../../src/http/dashboard/client/format.ts";
+import { parseMoment } from "../../../../src/core/text/moment.ts";
 
 Deno.test("what is not known is a dash", () => {
   for (const format of [bytes, byteRate, compact, count, duration, rate, timestamp]) {
@@ -58,10 +59,11 @@ Deno.test("one thing is not many", () => {
 Deno.test("the time of a record is a time in any unit that producers use, or its number", () => {
   const at = Date.UTC(2026, 10, 20, 14, 3, 7, 123);
   const shown = timestamp(at);
-  assert.match(shown, /^2026-11-2\d \d\d:\d\d:07\.123$/);
-  assert.equal(timestamp(at * 1000 + 456), `${shown}456`);
-  assert.equal(timestamp(BigInt(at) * 1_000_000n + 456_789n), `${shown}456789`);
+  assert.match(shown, /^2026-11-2\d \d\d:\d\d:07\.123[+-]\d\d:\d\d$/);
+  assert.equal(parseMoment(shown), at, "a filter reads the shown time as the same moment");
+  assert.equal(timestamp(at * 1000 + 456), shown.replace(".123", ".123456"));
+  assert.equal(timestamp(BigInt(at) * 1_000_000n + 456_789n), shown.replace(".123", ".123456789"));
   assert.equal(timestamp(90_071_992_547_409_931n), "90071992547409931");
   assert.equal(timestamp(2n ** 63n - 1n).slice(0, 4), "2262");
-  assert.deepEqual([timestamp(0).slice(-4), timestamp(-1n)], [".000", "–"]);
+  assert.deepEqual([timestamp(0).slice(-10, -6), timestamp(-1n)], [".000", "–"]);
 });

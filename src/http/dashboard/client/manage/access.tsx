@@ -10,7 +10,7 @@ import type { OutputOf } from "../../../../admin/operation.ts";
 import { visible } from "../../../../core/text/visible.ts";
 import { path, request } from "../api.ts";
 import { Chip, Empty, Loaded, PageHead, Panel, Tabs } from "../parts/basics.tsx";
-import { ConfirmButton, DialogButton, FormDialog } from "../parts/dialog.tsx";
+import { ChangeDialog, ConfirmButton, DialogButton, FormDialog } from "../parts/dialog.tsx";
 import { Check, Choice, TextField } from "../parts/fields.tsx";
 import { type Column, ColumnTable } from "../parts/table.tsx";
 import { useAnswer } from "../state/answer.ts";
@@ -99,7 +99,8 @@ function Users({ find }: { find: string }) {
       <ConfirmButton
         label="Delete"
         name={`Delete ${name}`}
-        run={() => request("DELETE", path("users", name)).then(users.askAgain)}
+        change={{ method: "DELETE", address: path("users", name) }}
+        onDone={users.askAgain}
       >
         The user cannot log in any more. Their ACLs and quotas stay.
       </ConfirmButton>
@@ -141,19 +142,18 @@ function AclDialog({ onDone, onClose }: DialogProps) {
     useSignal(""),
     useSignal(false),
   ];
-  const add = () =>
-    request("POST", "/acls", {
-      ...filled({ user: user.value, host: host.value }),
-      operations: operations.value.split(","),
-      resources: [resource.value],
-      deny: deny.value,
-    }).then(onDone);
+  const body = {
+    ...filled({ user: user.value, host: host.value }),
+    operations: operations.value.split(","),
+    resources: [resource.value],
+    deny: deny.value,
+  };
   return (
-    <FormDialog
+    <ChangeDialog
       title="Add an ACL"
       action="Add"
-      ready={user.value !== "" && resource.value !== ""}
-      onSubmit={add}
+      change={user.value !== "" && resource.value !== "" ? { method: "POST", address: "/acls", body } : null}
+      onDone={onDone}
       onClose={onClose}
     >
       <TextField label="User" value={user} hint="* is everybody" />
@@ -165,7 +165,7 @@ function AclDialog({ onDone, onClose }: DialogProps) {
       <TextField label="Resource" value={resource} hint={RESOURCE_HINT} />
       <TextField label="Host" value={host} hint="An address or a range; the default is all hosts" />
       <Check label="Deny, even if other ACLs allow it" value={deny} />
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 
@@ -177,7 +177,8 @@ function Acls({ find }: { find: string }) {
       <ConfirmButton
         label="Remove"
         name={`Remove ${permission} ${user} ${operation} ${resource}`}
-        run={() => request("DELETE", `/acls?${query}`).then(acls.askAgain)}
+        change={{ method: "DELETE", address: `/acls?${query}` }}
+        onDone={acls.askAgain}
       >
         This applies at once, also to open connections.
       </ConfirmButton>
@@ -277,10 +278,8 @@ function Quotas({ find }: { find: string }) {
                   <ConfirmButton
                     label="Remove"
                     name={`Remove ${Object.values(filled(which)).join(" ")}`}
-                    run={() =>
-                      request("DELETE", `/quotas?${new URLSearchParams(filled(which))}`).then(
-                        quotas.askAgain,
-                      )}
+                    change={{ method: "DELETE", address: `/quotas?${new URLSearchParams(filled(which))}` }}
+                    onDone={quotas.askAgain}
                   >
                     A default quota applies instead, if there is one.
                   </ConfirmButton>

@@ -6,78 +6,51 @@
 
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import type { PlannedMove } from "../../../../admin/cluster/moves.ts";
-import { sum } from "../../../../core/collections/lists.ts";
-import { path, request } from "../api.ts";
-import { bytes, plural } from "../format.ts";
+import { path } from "../api.ts";
+import { plural, totalBytes } from "../format.ts";
 import { Note, PageHead } from "../parts/basics.tsx";
 import { DialogButton, FormDialog } from "../parts/dialog.tsx";
 import { Check } from "../parts/fields.tsx";
-import { ColumnTable } from "../parts/table.tsx";
 import { session } from "../state/live.ts";
 import { ConfigTable } from "./configs.tsx";
+import { type ChangeRequest, usePlan } from "../parts/plan.tsx";
 
-const MAX_ROWS = 200;
-
-type Moves = { readonly moves: readonly PlannedMove[] };
-
-/**
- * A dialog for replica moves. The first submit previews the plan, and the second starts it. Changing `options` discards
- * the plan.
- */
+/** A dialog for replica moves. The first submit shows the plan, and the second starts it. */
 function MovesDialog(
-  { title, options = "", plan, start, onClose, children }: {
+  { title, change, onClose, children }: {
     title: string;
-    options?: string;
-    plan: () => Promise<Moves>;
-    start: (moves: Moves["moves"]) => Promise<void>;
+    change: ChangeRequest;
     onClose: () => void;
     children: ComponentChildren;
   },
 ) {
-  const planned = useSignal<Moves & { readonly options: string } | null>(null);
+  const { plan, preview, run, view } = usePlan(change);
   const hasStarted = useSignal(false);
-  const moves = planned.value?.options === options ? planned.value.moves : null;
   const isReadOnly = session.value.remote?.isReadOnly === true;
+  const moves = plan?.changes.filter(({ kind }) => kind === "partition");
   const submit = async () => {
-    if (moves === null) planned.value = { ...await plan(), options };
-    else {
-      await start(moves);
-      hasStarted.value = true;
-    }
+    if (plan === null) await preview();
+    else hasStarted.value = await run();
     return "stay" as const;
   };
   return (
     <FormDialog
       title={title}
-      action={moves === null ? "Preview" : "Start"}
+      action={plan === null ? "Preview" : "Start"}
       wide
-      ready={!hasStarted.value && moves?.length !== 0 && !(isReadOnly && moves !== null)}
+      ready={!hasStarted.value && plan?.changes.length !== 0 && !(isReadOnly && plan !== null)}
       closing={hasStarted.value ? "Close" : "Cancel"}
       onSubmit={submit}
       onClose={onClose}
     >
       {children}
-      {moves !== null && (
+      {moves !== undefined && (
         <p role="status">
           {plural(moves.length, "partition")} to change, with{" "}
-          {bytes(sum(moves.map(({ sizeBytes }) => sizeBytes ?? 0)))}.
-          {moves.length > MAX_ROWS && ` The first ${MAX_ROWS}:`}
+          {totalBytes(moves.map(({ sizeBytes = null }) => sizeBytes))}.
         </p>
       )}
-      {moves !== null && moves.length > 0 && (
-        <ColumnTable
-          label="Moves"
-          rows={moves.slice(0, MAX_ROWS)}
-          keyOf={({ topic, partition }) => `${topic}/${partition}`}
-          columns={[
-            { head: "Partition", cell: ({ topic, partition }) => `${topic}-${partition}` },
-            { head: "From", cell: ({ from }) => from.join(", ") },
-            { head: "To", cell: ({ to }) => to.join(", ") },
-            { head: "Size", class: "number", cell: ({ sizeBytes }) => bytes(sizeBytes) },
-          ]}
-        />
-      )}
+      {!hasStarted.value && view}
       {hasStarted.value && (
         <Note tone="good">The moves have begun. The Brokers page shows where the replicas are.</Note>
       )}
@@ -86,25 +59,11 @@ function MovesDialog(
 }
 
 export function BalanceButton() {
-  const start = async (planned: Moves["moves"]) => {
-    const moves = planned.map(({ topic, partition, to }) => ({ topic, partition, to }));
-    const answer = await request<{ moves: { problem?: { detail: string } }[] }>("POST", "/admin/rebalance", {
-      moves,
-    });
-    const refused = answer.moves.filter(({ problem }) => problem !== undefined);
-    if (refused.length > 0) {
-      throw new Error(`${plural(refused.length, "move")} refused: ${refused[0]!.problem!.detail}`);
-    }
-  };
+  const change = { method: "POST", address: "/admin/rebalance", body: { maxMoves: 5_000 } } as const;
   return (
     <DialogButton label="Balance" hasPreview>
       {(close) => (
-        <MovesDialog
-          title="Balance the brokers"
-          plan={() => request("GET", "/admin/assignment-plan?maxMoves=5000")}
-          start={start}
-          onClose={close}
-        >
+        <MovesDialog title="Balance the brokers" change={change} onClose={close}>
           <p>Moves replicas and preferred leaders to spread them evenly across the brokers.</p>
         </MovesDialog>
       )}
@@ -114,16 +73,10 @@ export function BalanceButton() {
 
 function DrainDialog({ id, onClose }: { id: string; onClose: () => void }) {
   const fewerReplicas = useSignal(false);
-  const drain = (dryRun: boolean) =>
-    request<Moves>("POST", path("brokers", id, "drain"), { dryRun, fewerReplicas: fewerReplicas.value });
+  const body = { fewerReplicas: fewerReplicas.value };
+  const change = { method: "POST", address: path("brokers", id, "drain"), body } as const;
   return (
-    <MovesDialog
-      title={`Drain broker ${id}`}
-      options={String(fewerReplicas.value)}
-      plan={() => drain(true)}
-      start={async () => void await drain(false)}
-      onClose={onClose}
-    >
+    <MovesDialog title={`Drain broker ${id}`} change={change} onClose={onClose}>
       <p>
         Moves all replicas to other brokers. This broker gets no new replicas until you reset its config{" "}
         <code>cordoned.log.dirs</code>.

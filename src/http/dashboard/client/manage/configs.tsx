@@ -6,10 +6,10 @@ import type { ComponentChildren } from "preact";
 import type { describeTopicConfigs } from "../../../../admin/configs/operations.ts";
 import type { OutputOf } from "../../../../admin/operation.ts";
 import { visible } from "../../../../core/text/visible.ts";
-import { path, request } from "../api.ts";
+import { path } from "../api.ts";
 import { bytes, duration, UNKNOWN } from "../format.ts";
 import { Chip, Empty, Loaded, Panel } from "../parts/basics.tsx";
-import { DialogButton, FormDialog } from "../parts/dialog.tsx";
+import { ChangeDialog, DialogButton } from "../parts/dialog.tsx";
 import { Check, TextField } from "../parts/fields.tsx";
 import { type Column, ColumnTable } from "../parts/table.tsx";
 import { useAnswer } from "../state/answer.ts";
@@ -58,13 +58,10 @@ function EditConfig(
   const forAll = useSignal(config.source === "cluster");
   const isOfBroker = owner.source === "broker";
   const isForAll = isOfBroker && forAll.value;
-  const change = async () => {
-    const configs = { [config.name]: unset.value ? null : value.value };
-    await request("PATCH", isForAll ? "/cluster/configs" : owner.address, { configs });
-    onDone();
-  };
+  const body = { configs: { [config.name]: unset.value ? null : value.value } };
+  const change = { method: "PATCH", address: isForAll ? "/cluster/configs" : owner.address, body } as const;
   return (
-    <FormDialog title={config.name} action="Set" onSubmit={change} onClose={onClose}>
+    <ChangeDialog title={config.name} action="Set" change={change} onDone={onDone} onClose={onClose}>
       <TextField
         label="Value"
         type={config.isSensitive ? "password" : "text"}
@@ -76,7 +73,7 @@ function EditConfig(
       {config.source === (isForAll ? "cluster" : owner.source) && (
         <Check label="Reset to default" value={unset} />
       )}
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 
@@ -86,15 +83,13 @@ const documentationOf = ({ documentation }: Config) =>
 
 function MorePartitions({ topic, onClose }: { topic: TopicView; onClose: () => void }) {
   const wanted = useSignal(String(topic.partitions.length + 1));
-  const grow = async () => {
-    await request("PATCH", path("topics", topic.name), { partitions: Number(wanted.value) });
-  };
+  const partitions = Number(wanted.value);
+  const change = { method: "PATCH", address: path("topics", topic.name), body: { partitions } } as const;
   return (
-    <FormDialog
+    <ChangeDialog
       title="More partitions"
       action="Add partitions"
-      ready={Number(wanted.value) > topic.partitions.length}
-      onSubmit={grow}
+      change={partitions > topic.partitions.length ? change : null}
       onClose={onClose}
     >
       <p>
@@ -107,7 +102,7 @@ function MorePartitions({ topic, onClose }: { topic: TopicView; onClose: () => v
         min={topic.partitions.length + 1}
         value={wanted}
       />
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 
@@ -151,7 +146,7 @@ export function ConfigTable({ owner, children }: { owner: Owner; children?: Comp
     {
       head: "Documentation",
       class: "wrap documentation quiet small",
-      cell: (config) => <span>{documentationOf(config)}</span>,
+      cell: (config) => <span title={documentationOf(config)}>{documentationOf(config)}</span>,
     },
   ];
   return (

@@ -7,7 +7,7 @@
 import type { OutputOf } from "../../../../admin/operation.ts";
 import type { listPrograms, programLogs } from "../../../../admin/programs.ts";
 import { visible, visibleLines } from "../../../../core/text/visible.ts";
-import { path, request } from "../api.ts";
+import { path } from "../api.ts";
 import { timestamp, UNKNOWN } from "../format.ts";
 import { Chip, Empty, Loaded, PageHead, Panel, type Tone } from "../parts/basics.tsx";
 import { ConfirmButton, DeleteDialog, DialogButton } from "../parts/dialog.tsx";
@@ -101,7 +101,7 @@ export function ProgramPage({ name }: { name: string }) {
   });
   const program = listing.answer?.programs.find((one) => one.name === name);
   const [label, action] = program?.state === "paused" ? ["Resume", "resume"] : ["Pause", "pause"];
-  const change = () => request("POST", path("programs", name, action), {}).then(listing.askAgain);
+  const change = { method: "POST", address: path("programs", name, action), body: {} } as const;
   const lead = program && (
     <span class="row">
       {stateOf(program)} <a href={hrefOf(["groups", name])}>Lag, stores and topology</a>
@@ -112,7 +112,13 @@ export function ProgramPage({ name }: { name: string }) {
       <PageHead title={name} crumb={{ label: "Programs", href: "#/programs" }} lead={lead}>
         {program && (
           <>
-            <ConfirmButton label={label} name={`${label} ${name}`} look="" run={change}>
+            <ConfirmButton
+              label={label}
+              name={`${label} ${name}`}
+              look=""
+              change={change}
+              onDone={listing.askAgain}
+            >
               A paused program keeps its offsets and state, and continues from there.
             </ConfirmButton>
             <DialogButton label="Remove" look="danger">

@@ -9,8 +9,8 @@ import { isLagComplete, totalLag } from "../../../../core/lag.ts";
 import { path, request } from "../api.ts";
 import { lagText, rate, timestamp } from "../format.ts";
 import { Empty, GroupLink, Loaded, Panel } from "../parts/basics.tsx";
-import { FormDialog } from "../parts/dialog.tsx";
-import { Choice, TextField } from "../parts/fields.tsx";
+import { ChangeDialog, FormDialog } from "../parts/dialog.tsx";
+import { Choice, TextField, TimeField } from "../parts/fields.tsx";
 import { ColumnTable } from "../parts/table.tsx";
 import { GroupState } from "../screens/groups/groups.tsx";
 import { useAnswer } from "../state/answer.ts";
@@ -113,30 +113,30 @@ const limits = [["latest", "all records"], ["time", "records before a time"], [
 export function TrimDialog(
   { topic, partitions, onClose }: { topic: string; partitions: number; onClose: () => void },
 ) {
-  const [kind, limit, partition, typed] = [useSignal("latest"), useSignal(""), useSignal(""), useSignal("")];
+  const [kind, limit, partition] = [useSignal("latest"), useSignal(""), useSignal("")];
   const positions: Readonly<Record<string, () => string>> = {
     latest: () => "latest",
     time: () => `@${new Date(limit.value).getTime()}`,
     offset: () => limit.value,
     tail: () => `-${limit.value}`,
   };
-  const trim = async () => {
-    const only = partition.value === "" ? {} : { partitions: [Number(partition.value)] };
-    await request("POST", path("topics", topic, "trim"), { before: positions[kind.value]!(), ...only });
-  };
+  const only = partition.value === "" ? {} : { partitions: [Number(partition.value)] };
+  const body = { before: positions[kind.value]!(), ...only };
+  const change = { method: "POST", address: path("topics", topic, "trim"), body } as const;
   const numbers = Array.from({ length: partitions }, (_, index) => [String(index), String(index)] as const);
   return (
-    <FormDialog
+    <ChangeDialog
       title="Trim this topic"
       action="Delete records"
       danger
-      ready={typed.value === topic && (kind.value === "latest" || limit.value !== "")}
-      onSubmit={trim}
+      showsPlan
+      confirms={topic}
+      change={kind.value === "latest" || limit.value !== "" ? change : null}
       onClose={onClose}
     >
       <p>The records are deleted permanently. The topic is kept, and offsets do not change.</p>
       <Choice label="Delete" value={kind} options={limits} />
-      {kind.value === "time" && <TextField label="Time" type="datetime-local" value={limit} />}
+      {kind.value === "time" && <TimeField label="Time" value={limit} />}
       {(kind.value === "offset" || kind.value === "tail") && (
         <TextField
           label={kind.value === "offset" ? "First offset to keep" : "Records to keep in each partition"}
@@ -146,8 +146,7 @@ export function TrimDialog(
         />
       )}
       <Choice label="Partition" value={partition} options={[["", "all"], ...numbers]} />
-      <TextField label={`Type ${topic} to confirm`} value={typed} />
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 

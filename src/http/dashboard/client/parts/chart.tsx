@@ -5,7 +5,7 @@ import { type Signal, useSignal, useSignalEffect } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
 import { visible } from "../../../../core/text/visible.ts";
-import { clock, duration } from "../format.ts";
+import { clock, duration, zone } from "../format.ts";
 import { beat, history } from "../state/live.ts";
 import type { Sample } from "../../history/history.ts";
 import { noteInAddress, route } from "../state/route.ts";
@@ -46,6 +46,7 @@ export function SpanChoice() {
   const shown = shownMinutes();
   return (
     <div class="spans" role="group" aria-label="Time range of charts">
+      <span class="quiet small zone">UTC{zone()}</span>
       {spans.map(([minutes, label]) => (
         <button
           key={minutes}
@@ -80,7 +81,7 @@ function Legend(
           {visible(label)} <b>{format(at === null ? history.latest(series) : history.series(series)[at])}</b>
         </span>
       ))}
-      {seconds !== undefined && <span>at {clockOf(seconds)}</span>}
+      {seconds !== undefined && <span>at {clockOf(seconds)} UTC{zone(new Date(seconds * 1_000))}</span>}
     </div>
   );
 }

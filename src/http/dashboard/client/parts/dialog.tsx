@@ -10,6 +10,7 @@ import { request } from "../api.ts";
 import { goTo } from "../state/route.ts";
 import { Note } from "./basics.tsx";
 import { TextField } from "./fields.tsx";
+import { type ChangeRequest, usePlan } from "./plan.tsx";
 
 /**
  * A dialog with a form. The dialog is open as long as this component is rendered. The user can close it with the Escape
@@ -76,6 +77,53 @@ export function FormDialog(
   );
 }
 
+/**
+ * A dialog whose form describes one change; `change` is null while the form is incomplete. With `showsPlan`, the plan is
+ * on the screen before the user confirms it. With `confirms`, the user must also type that name.
+ */
+export function ChangeDialog(
+  { change, showsPlan = false, confirms, onDone, children, ...dialog }: {
+    title: string;
+    action: string;
+    danger?: boolean;
+    change: ChangeRequest | null;
+    showsPlan?: boolean;
+    confirms?: string;
+    onDone?: () => void;
+    onClose: () => void;
+    children: ComponentChildren;
+  },
+) {
+  const plan = usePlan(change, { isAutomatic: showsPlan });
+  const typed = useSignal("");
+  const submit = async () => await plan.run() ? onDone?.() : "stay" as const;
+  const isConfirmed = confirms === undefined || typed.value === confirms;
+  return (
+    <FormDialog
+      {...dialog}
+      wide={showsPlan}
+      ready={change !== null && isConfirmed && !(showsPlan && !plan.view)}
+      onSubmit={submit}
+    >
+      {children}
+      {showsPlan && (
+        <div>
+          <button
+            type="button"
+            class="button compact"
+            disabled={change === null}
+            onClick={() => void plan.preview()}
+          >
+            Preview
+          </button>
+        </div>
+      )}
+      {plan.view}
+      {confirms !== undefined && <TextField label={`Type ${confirms} to confirm`} value={typed} />}
+    </FormDialog>
+  );
+}
+
 /** A button that opens a dialog for changing the cluster. A read-only dashboard hides the button. */
 export function DialogButton(
   { label, name, look = "", hasPreview = false, children }: {
@@ -108,20 +156,21 @@ export function DialogButton(
 
 /** A button that asks for confirmation, then sends a request that needs no further input. */
 export function ConfirmButton(
-  { label, name, look = "compact danger", run, children }: {
+  { label, name, look = "compact danger", change, onDone, children }: {
     label: string;
     name: string;
     look?: string;
-    run: () => Promise<void>;
+    change: ChangeRequest;
+    onDone: () => void;
     children: ComponentChildren;
   },
 ) {
   return (
     <DialogButton label={label} name={name} look={look}>
       {(close) => (
-        <FormDialog title={name} action={label} danger onSubmit={run} onClose={close}>
+        <ChangeDialog title={name} action={label} danger change={change} onDone={onDone} onClose={close}>
           <p>{children}</p>
-        </FormDialog>
+        </ChangeDialog>
       )}
     </DialogButton>
   );

@@ -5,10 +5,11 @@ import type { Signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useId } from "preact/hooks";
 import { visible } from "../../../../core/text/visible.ts";
+import { zone } from "../format.ts";
 
 interface FieldProps {
   readonly label: string;
-  readonly value: Signal<string>;
+  readonly value: Pick<Signal<string>, "value">;
   readonly hint?: string | undefined;
   readonly class?: string | undefined;
 }
@@ -55,6 +56,18 @@ export function TextField(
         onInput={(event) => value.value = event.currentTarget.value}
       />
     </Field>
+  );
+}
+
+/** A date and time in the user's time zone, which the field names. */
+export function TimeField(props: FieldProps) {
+  const at = new Date(props.value.value);
+  return (
+    <TextField
+      {...props}
+      type="datetime-local"
+      hint={`UTC${zone(Number.isNaN(at.getTime()) ? new Date() : at)}`}
+    />
   );
 }
 

@@ -10,37 +10,43 @@ import type { RecordJson } from "../../../rest/records/record_json.ts";
 import { count, plural } from "../format.ts";
 import { Note } from "../parts/basics.tsx";
 import { FormDialog } from "../parts/dialog.tsx";
-import { Choice } from "../parts/fields.tsx";
+import { Check, Choice } from "../parts/fields.tsx";
 import { exportFormats } from "./export_text.ts";
 import type { RecordSearch } from "./record_search.ts";
-import { copyOf, sendRecords, TargetFields, useTarget } from "./send_again.tsx";
+import { useTarget } from "./send_again.tsx";
 import { storedRecord } from "./stored_record.ts";
+import { BulkSend, CountedMatches, type Store } from "./bulk_send.ts";
+import { ApiError } from "../api.ts";
+import { type UnreadableRecords, unreadableText } from "../../../../admin/records/unreadable.ts";
 
 /** The maximum size of an export in characters. It is limited because the browser holds the export in memory. */
 const MAX_EXPORT_LENGTH = 1_000_000_000;
-/**
- * The maximum total length of the records in one request, in characters. A request with a single record may be longer.
- */
-const REQUEST_LENGTH = 250_000;
-
 /** Runs a search to its end, or until the dialog closes, and shows its progress. */
 function useAllMatches(search: RecordSearch, isolation: Isolation) {
   const stop = useMemo(() => new AbortController(), []);
   useEffect(() => () => stop.abort(), []);
   const status = useSignal("");
+  const unreadable = useSignal<UnreadableRecords | undefined>(undefined);
   const forEach = async (
-    take: (records: readonly RecordJson[], stop: AbortSignal) => void | Promise<void>,
+    take: (records: readonly RecordJson[]) => void,
   ) => {
     let matches = 0;
     for await (const { records, progress } of search.allMatches(isolation, stop.signal)) {
-      await take(records, stop.signal);
+      take(records);
+      unreadable.value = progress.unreadable;
       matches += records.length;
       status.value = `${plural(matches, "match", "matches")}; read ${count(progress.covered)} of ${
         count(progress.total)
       }`;
     }
   };
-  return { forEach, status: <p class="quiet" role="status">{status.value}</p> };
+  const shown = (
+    <>
+      <p class="quiet" role="status">{status.value}</p>
+      {unreadable.value && <Note tone="warn">{`Left out: ${unreadableText(unreadable.value)}`}</Note>}
+    </>
+  );
+  return { forEach, stop: stop.signal, unreadable, status: shown };
 }
 
 /** Shows the conditions of the search that the dialog will run again. */
@@ -54,7 +60,7 @@ export function ExportDialog(
   { search, columns, onClose }: { search: RecordSearch; columns: readonly string[]; onClose: () => void },
 ) {
   const ending = useSignal("jsonl");
-  const { forEach, status } = useAllMatches(search, "read_uncommitted");
+  const { forEach, status, unreadable } = useAllMatches(search, "read_uncommitted");
   const save = async () => {
     const name = `${search.topic}.${ending.value}`;
     const { mediaType, head, line } = exportFormats[ending.value]!;
@@ -70,6 +76,8 @@ export function ExportDialog(
     const href = URL.createObjectURL(new Blob(parts, { type: mediaType }));
     Object.assign(document.createElement("a"), { href, download: name }).click();
     setTimeout(() => URL.revokeObjectURL(href), 60_000);
+    // The dialog stays to say what the file lacks.
+    return unreadable.value && "stay" as const;
   };
   return (
     <FormDialog
@@ -93,32 +101,61 @@ export function ExportDialog(
   );
 }
 
+/** The sends that have not finished, by search and target. A dialog that is opened again continues them. */
+const unfinished = new Map<string, BulkSend>();
+
+/** Counts the committed matches when the dialog opens. */
+function useCountedMatches(search: RecordSearch) {
+  const { forEach, stop, status } = useAllMatches(search, "read_committed");
+  const [counted, problem] = [useSignal<CountedMatches | null>(null), useSignal<string | null>(null)];
+  useEffect(() => {
+    if (search.isEdited) return;
+    const matches = new CountedMatches();
+    forEach((records) => records.forEach((one) => matches.add(one)))
+      .then(() => counted.value = matches, (error) => problem.value = messageOf(error));
+  }, []);
+  const shown = <>{status}{problem.value !== null && <Note tone="bad">{problem.value}</Note>}</>;
+  return { matches: counted.value, stop, status: shown };
+}
+
 export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClose: () => void }) {
-  const target = useTarget("");
-  const { forEach, status } = useAllMatches(search, "read_committed");
-  const sent = useSignal<number | null>(null);
+  const target = useTarget(search.topic);
+  const { matches, stop, status } = useCountedMatches(search);
+  const repeatsUnknown = useSignal(false);
+  /** Counts the steps of the send, so that each one draws the dialog again. */
+  const steps = useSignal(0);
+  const [finished, isBusy] = [useSignal<BulkSend | null>(null), useSignal(false)];
+  const key = printExact([search.topic, search.conditions, target.address]);
+  const bulk = finished.value ?? unfinished.get(key);
   const send = async () => {
-    const to = { cluster: target.cluster.value, topic: target.topic.value };
-    let stored = 0;
-    await forEach(async (records, stop) => {
-      const copies = records.map(storedRecord).map(copyOf);
-      while (copies.length > 0 && !stop.aborted) {
-        let length = 0;
-        const beyond = copies.findIndex((one) => (length += printExact(one).length) > REQUEST_LENGTH);
-        stored += await sendRecords(to, copies.splice(0, beyond < 0 ? copies.length : Math.max(1, beyond)));
+    const sending = bulk ?? new BulkSend(matches!);
+    const store: Store = (records) =>
+      stop.aborted ? Promise.reject(new ApiError("Cancelled.", 499)) : target.store(records);
+    unfinished.set(key, sending);
+    isBusy.value = true;
+    try {
+      for await (const { records } of search.allMatches("read_committed", stop)) {
+        const goesOn = await sending.send(records.map(storedRecord), store, {
+          repeatsUnknown: repeatsUnknown.value,
+        });
+        steps.value++;
+        if (!goesOn) break;
       }
-    }).catch((error) => {
-      throw new Error(`Stopped after ${plural(stored, "record")}: ${messageOf(error)}`);
-    });
-    sent.value = stored;
+    } finally {
+      isBusy.value = repeatsUnknown.value = false;
+    }
+    if (sending.sent >= sending.matches.count && unfinished.delete(key)) finished.value = sending;
     return "stay" as const;
   };
+  const open = bulk
+    ? bulk.left + bulk.refused.size + (repeatsUnknown.value ? bulk.unknown.size : 0)
+    : matches?.count ?? 0;
   return (
     <FormDialog
       title="Send all matches again"
       action="Send"
-      ready={!search.isEdited && target.topic.value !== "" && sent.value === null}
-      closing={sent.value === null ? "Cancel" : "Close"}
+      ready={!search.isEdited && target.topic !== "" && open > 0}
+      closing={bulk === undefined ? "Cancel" : "Close"}
       onSubmit={send}
       onClose={onClose}
     >
@@ -127,9 +164,35 @@ export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClo
         Every match is sent with its key, value and headers, and a new timestamp. Aborted records are skipped,
         and each partition is read up to its first open transaction.
       </p>
-      <TargetFields target={target} />
+      {target.fields}
       {status}
-      {sent.value !== null && <Note tone="good">Sent {plural(sent.value, "record")}.</Note>}
+      {(bulk ?? matches) && !finished.value && (
+        <p role="status" data-step={steps.value}>
+          <b>{plural(open, "record")} to send.</b>
+        </p>
+      )}
+      {bulk && !isBusy.value && <BulkResult bulk={bulk} />}
+      {bulk && bulk.unknown.size > 0 && (
+        <Check
+          label="Also send those that may be stored; they may then be there twice"
+          value={repeatsUnknown}
+        />
+      )}
     </FormDialog>
+  );
+}
+
+function BulkResult({ bulk: { sent, refused, unknown, left, problem } }: { bulk: BulkSend }) {
+  const [first] = unknown;
+  const rest = [
+    refused.size > 0 && `${count(refused.size)} refused`,
+    unknown.size > 0 && `${count(unknown.size)} may be stored, from partition/offset ${first} on`,
+    left > 0 && `${count(left)} not sent`,
+  ].filter(Boolean);
+  if (rest.length === 0) return <Note tone="good">Sent {plural(sent, "record")}.</Note>;
+  return (
+    <Note tone="bad">
+      {`Sent ${plural(sent, "record")}; ${rest.join("; ")}. ${problem ?? ""} Send continues with the rest.`}
+    </Note>
   );
 }

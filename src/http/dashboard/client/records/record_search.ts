@@ -7,6 +7,7 @@ import type { SearchResult } from "../../../rest/records/browse.ts";
 import { path, request } from "../api.ts";
 import { type StoredRecord, storedRecord } from "./stored_record.ts";
 import { followTopic } from "./tail.ts";
+import { addUnreadable, type UnreadableRecords } from "../../../../admin/records/unreadable.ts";
 
 /** A search pauses after `PAGE` matches. An export fetches `BULK_PAGE` matches per request. */
 const PAGE = 50;
@@ -35,6 +36,8 @@ export interface Progress {
   readonly covered: number;
   readonly total: number;
   readonly isDone: boolean;
+  /** The records that the filter could not test. */
+  readonly unreadable: UnreadableRecords | undefined;
 }
 
 /** Runs one search on the server as a series of paged requests. */
@@ -58,7 +61,14 @@ class SearchSteps {
       stop,
     );
     const { total, scanned } = this.progress ?? { total: step.total, scanned: 0 };
-    this.progress = { scanned: scanned + step.scanned, covered: total - remaining, total, isDone };
+    const unreadable = addUnreadable(this.progress?.unreadable, step.unreadable);
+    this.progress = {
+      scanned: scanned + step.scanned,
+      covered: total - remaining,
+      total,
+      isDone,
+      unreadable,
+    };
     if (continuation !== undefined) this.#query = { ...this.#query, continuation };
     return records;
   }
@@ -103,6 +113,8 @@ export class RecordSearch {
   readonly progress = signal<Progress | null>(null);
   /** The number of matches received while following new records; null in a normal search. */
   readonly arrived = signal<number | null>(null);
+  /** The records that the search or the stream could not test. */
+  readonly unreadable = signal<UnreadableRecords | undefined>(undefined);
   readonly isBusy = signal(false);
   readonly problem = signal<string | null>(null);
   readonly topic: string;
@@ -158,6 +170,7 @@ export class RecordSearch {
       this.found.value = [];
       this.firstDrawn.value = 0;
       this.progress.value = null;
+      this.unreadable.value = undefined;
       this.arrived.value = isFollowing ? 0 : null;
     });
     this.#query = { ...terms, ...this.#range };
@@ -177,6 +190,7 @@ export class RecordSearch {
         missing -= records.length;
         batch(() => {
           this.progress.value = steps.progress;
+          this.unreadable.value = steps.progress?.unreadable;
           if (records.length === 0) return;
           this.found.value = [...this.found.value, ...records.map(storedRecord)].sort((a, b) =>
             sign * byTime(a, b)
@@ -232,8 +246,16 @@ export class RecordSearch {
       stop.addEventListener("abort", resolve);
       const onRecords = (newest: readonly StoredRecord[], count: number) =>
         batch(() => [this.found.value, this.arrived.value] = [newest, count]);
+      const onUnreadable = (more: UnreadableRecords) =>
+        this.unreadable.value = addUnreadable(this.unreadable.value, more);
       followTopic(
-        { topic: this.topic, terms, onRecords, onProblem: (reason) => reject(new Error(reason)) },
+        {
+          topic: this.topic,
+          terms,
+          onRecords,
+          onUnreadable,
+          onProblem: (reason) => reject(new Error(reason)),
+        },
         stop,
       );
     });

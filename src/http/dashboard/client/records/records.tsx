@@ -6,15 +6,16 @@
 
 import { type Signal, useSignal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
-import { count, plural } from "../format.ts";
+import { count, plural, zone } from "../format.ts";
 import { Empty, Note, Panel } from "../parts/basics.tsx";
-import { Choice, TextField } from "../parts/fields.tsx";
+import { Choice, TextField, TimeField } from "../parts/fields.tsx";
 import { hrefOf, noteInAddress, route, useAddress } from "../state/route.ts";
 import type { TopicView } from "../state/view.ts";
 import { ExportDialog, SendAllDialog } from "./bulk.tsx";
 import { ALL, FOLLOW, MAX_DRAWN, RecordSearch } from "./record_search.ts";
 import { RecordTable } from "./record_table.tsx";
 import { columnsIn } from "./stored_record.ts";
+import { unreadableText } from "../../../../admin/records/unreadable.ts";
 
 const beginnings = [
   ["newest", "the newest"],
@@ -52,8 +53,8 @@ function SearchForm(
       {from.value === "offset" && (
         <TextField label="Offset" type="number" min={0} value={search.offset} class="narrow" />
       )}
-      {from.value === "time" && <TextField label="Time" type="datetime-local" value={search.time} />}
-      {from.value === "time" && <TextField label="Until" type="datetime-local" value={search.until} />}
+      {from.value === "time" && <TimeField label="Time" value={search.time} />}
+      {from.value === "time" && <TimeField label="Until" value={search.until} />}
       <TextField label="Key contains" type="search" value={search.key} class="grow" />
       <TextField label="Value contains" type="search" value={search.value} class="grow" />
       <Choice label="Read keys as" value={search.keyAs} options={types} class="narrow" />
@@ -63,6 +64,9 @@ function SearchForm(
         type="search"
         value={search.filter}
         class="widest mono"
+        hint={/timestamp|Date/.test(search.filter.value)
+          ? `A time without a zone is UTC; this page shows UTC${zone()}.`
+          : undefined}
         placeholder='value.total > 100 && key.startsWith("eu-")'
       />
       <TextField label="Columns" value={columns} class="grow mono" placeholder="value.total, headers.trace" />
@@ -82,6 +86,11 @@ function statusOf({ found, progress: { value: progress }, arrived, isBusy }: Rec
   }
   if (progress === null) return isBusy.value ? "Searching" : "";
   const matches = plural(found.value.length, "match", "matches");
+  if (progress.isDone && progress.unreadable !== undefined) {
+    return `${matches}; ${count(progress.unreadable.count)} of ${
+      plural(progress.scanned, "record")
+    } could not be read`;
+  }
   if (progress.isDone) return `${matches}; read all ${plural(progress.scanned, "record")}`;
   return `${isBusy.value ? "Searching: " : ""}${matches}; read ${count(progress.covered)} of ${
     count(progress.total)
@@ -93,6 +102,7 @@ function Nothing({ search: { isBusy, arrived, progress, problem, topic } }: { se
     return <Empty title={arrived.value === null ? "Searching" : "Waiting for the next record"} />;
   }
   if (problem.value !== null || progress.value?.isDone !== true) return <Empty title="No match so far" />;
+  if (progress.value.unreadable !== undefined) return <Empty title="No match among the readable records" />;
   if (progress.value.scanned > 0) {
     return (
       <Empty title="Nothing matches">
@@ -152,6 +162,7 @@ export function Records({ topic }: { topic: TopicView }) {
     <div class="stack">
       <SearchForm search={search} topic={topic} columns={columns} />
       {search.problem.value !== null && <Note tone="bad">{search.problem.value}</Note>}
+      {search.unreadable.value && <Note tone="warn">{unreadableText(search.unreadable.value)}</Note>}
       {dialog.value === "export" && (
         <ExportDialog search={search} columns={columnsIn(columns.value)} onClose={close} />
       )}

@@ -1,34 +1,46 @@
 /** @jsxImportSource preact */
 /** Sends a stored record again, edited or not, to any topic of any cluster. */
 
-import { type Signal, useSignal } from "@preact/signals";
+import { useSignal } from "@preact/signals";
 import type { OutputOf } from "../../../../admin/operation.ts";
 import type { listTopics } from "../../../../admin/topics/describe.ts";
 import { path, request } from "../api.ts";
 import { Note } from "../parts/basics.tsx";
 import { FormDialog } from "../parts/dialog.tsx";
-import { Choice, TextArea } from "../parts/fields.tsx";
+import { Check, Choice, TextArea } from "../parts/fields.tsx";
 import { HeaderFields, jsonOf } from "../screens/topics/produce.tsx";
 import { useAnswer } from "../state/answer.ts";
 import { session } from "../state/live.ts";
 import { decodedOf, type Header, type StoredRecord } from "./stored_record.ts";
+import { topicShapes } from "../state/view.ts";
+import { withLineEnds } from "./line_ends.ts";
+import { type Failure } from "./bulk_send.ts";
 
-interface Target {
-  /** The URL path of the target cluster, relative to this page. Empty if the target is the current cluster. */
-  readonly cluster: Signal<string>;
-  readonly topic: Signal<string>;
-}
-
-export function useTarget(topic: string): Target {
-  return { cluster: useSignal(""), topic: useSignal(topic) };
-}
-
-export function TargetFields({ target: { cluster, topic } }: { target: Target }) {
+/**
+ * The form that chooses where copies of records of `source` go. A copy keeps its partition where the target has as many
+ * as the source, because the producer of the original may have hashed its key in another way.
+ */
+export function useTarget(source: string, { first = "", isKeyEdited = false } = {}) {
+  /** `cluster` is the path of the target cluster, relative to this page; empty for the current cluster. */
+  const [cluster, topic, chosen] = [useSignal(""), useSignal(first), useSignal("")];
   const { answer, problem } = useAnswer<OutputOf<typeof listTopics>>(`/${cluster.value}topics`);
   const names = answer?.topics.map(({ name }) => name);
   if (names !== undefined && topic.value !== "" && !names.includes(topic.value)) topic.value = "";
   const { cluster: own, clusters = [] } = session.value.remote ?? {};
-  return (
+  const from = topicShapes.value.find(({ name }) => name === source)?.partitions.length ?? Infinity;
+  const isSource = cluster.value === "" && topic.value === source;
+  const to = isSource ? from : answer?.topics.find(({ name }) => name === topic.value)?.partitions ?? 0;
+  const keepsPartition = to >= from &&
+    (chosen.value === "" ? to === from && !isKeyEdited : chosen.value === "same");
+  const partition = {
+    get value() {
+      return keepsPartition ? "same" : "key";
+    },
+    set value(text) {
+      chosen.value = text;
+    },
+  };
+  const fields = (
     <>
       {clusters.length > 1 && (
         <Choice
@@ -45,30 +57,26 @@ export function TargetFields({ target: { cluster, topic } }: { target: Target })
         value={topic}
         options={[["", "choose one"], ...(names ?? [topic.value]).map((name) => [name, name] as const)]}
       />
+      <Choice
+        label="To partition"
+        value={partition}
+        options={[...to >= from ? [["same", "that of the original"] as const] : [], ["key", "by the key"]]}
+      />
       {problem !== null && <Note tone="bad">{problem}</Note>}
     </>
   );
-}
-
-/** Returns the stored key, value and headers of a record, in the format of a REST produce request. */
-export function copyOf({ key, keyBase64, value, valueBase64, headers }: StoredRecord) {
-  return { key, keyBase64, value, valueBase64, headers };
-}
-
-/** Produces records through the REST API, and resolves with their number. Throws if any record is rejected. */
-export async function sendRecords(
-  to: { cluster: string; topic: string },
-  records: readonly object[],
-): Promise<number> {
-  const address = `/${to.cluster}${path("topics", to.topic, "produce").slice(1)}`;
-  const answer = await request<{ records: readonly { problem?: { detail: string } }[] }>("POST", address, {
-    records,
-  });
-  const refused = answer.records.filter(({ problem }) => problem !== undefined);
-  if (refused.length === 0) return records.length;
-  throw new Error(
-    `${refused.length} of ${records.length} records were refused: ${refused[0]!.problem!.detail}`,
-  );
+  const address = `/${cluster.value}${path("topics", topic.value, "produce").slice(1)}`;
+  /** Stores copies of records, with the fields in `edits` replaced. */
+  const store = async (records: readonly StoredRecord[], edits: object = {}) => {
+    const copies = records.map(({ key, keyBase64, value, valueBase64, headers, partition }) => (
+      { key, keyBase64, value, valueBase64, headers, ...keepsPartition && { partition }, ...edits }
+    ));
+    const answer = await request<{ records: readonly { problem?: Failure }[] }>("POST", address, {
+      records: copies,
+    });
+    return answer.records.map(({ problem }) => problem ?? null);
+  };
+  return { topic: topic.value, address, fields, store };
 }
 
 /**
@@ -80,9 +88,11 @@ function usePart(record: StoredRecord, part: "key" | "value") {
   const base64 = record[`${part}Base64`];
   const original = (schema && decodedOf(record, part)) ?? base64 ?? record[part] ?? "";
   const text = useSignal(original);
-  const isEdited = text.value !== original;
+  const edited = withLineEnds(text.value, original);
+  const isEdited = edited !== original;
   return {
     text,
+    isEdited,
     hint: schema ? `JSON, written with schema ${schema.id}` : base64 === undefined ? undefined : "Base64",
     /**
      * The name of the schema id header that must be dropped from the record, or null. The header is outdated when the
@@ -91,7 +101,7 @@ function usePart(record: StoredRecord, part: "key" | "value") {
     staleHeader: isEdited && schema ? `__${part}_schema_id` : null,
     changes() {
       if (!isEdited) return {};
-      if (!schema) return { [base64 === undefined ? part : `${part}Base64`]: text.value };
+      if (!schema) return { [base64 === undefined ? part : `${part}Base64`]: edited };
       return {
         [part]: jsonOf(text.value),
         [`${part}Base64`]: undefined,
@@ -102,27 +112,44 @@ function usePart(record: StoredRecord, part: "key" | "value") {
 }
 
 export function SendAgainDialog({ record, onClose }: { record: StoredRecord; onClose: () => void }) {
-  const target = useTarget(record.topic);
   const [key, value] = [usePart(record, "key"), usePart(record, "value")];
+  const target = useTarget(record.topic, { first: record.topic, isKeyEdited: key.isEdited });
   const headers = useSignal<readonly Header[]>(record.headers);
+  const wasTombstone = record.value === null;
+  const [isTombstone, commits] = [useSignal(wasTombstone), useSignal(false)];
   const sentTo = useSignal<string | null>(null);
   const send = async () => {
-    const kept = headers.value.filter((one) => one.key !== key.staleHeader && one.key !== value.staleHeader);
-    const to = { cluster: target.cluster.value, topic: target.topic.value };
-    await sendRecords(to, [{ ...copyOf(record), ...key.changes(), ...value.changes(), headers: kept }]);
-    sentTo.value = to.topic;
+    const sendsNull = isTombstone.value && !(wasTombstone && value.isEdited);
+    const stale = [key.staleHeader, sendsNull && !wasTombstone ? "__value_schema_id" : value.staleHeader];
+    await target.store([record], {
+      ...key.changes(),
+      ...sendsNull
+        ? { value: null, valueBase64: undefined }
+        : { ...wasTombstone && { value: "" }, ...value.changes() },
+      headers: headers.value.filter((one) => !stale.includes(one.key)),
+    });
+    sentTo.value = target.topic;
     return "stay" as const;
   };
   return (
     <FormDialog
       title="Send this record again"
       action="Send"
-      ready={target.topic.value !== ""}
+      ready={target.topic !== "" && (record.transaction === undefined || commits.value)}
       closing={sentTo.value === null ? "Cancel" : "Close"}
       onSubmit={send}
       onClose={onClose}
     >
-      <TargetFields target={target} />
+      {record.transaction !== undefined && (
+        <>
+          <Note tone="warn">
+            This record is{" "}
+            {record.transaction}, so consumers with read_committed have not seen it. They will see a copy.
+          </Note>
+          <Check label="Send a committed copy anyway" value={commits} />
+        </>
+      )}
+      {target.fields}
       <TextArea
         label="Key"
         value={key.text}
@@ -130,12 +157,15 @@ export function SendAgainDialog({ record, onClose }: { record: StoredRecord; onC
         class="short"
         placeholder={record.key === null ? "null" : ""}
       />
-      <TextArea
-        label="Value"
-        value={value.text}
-        hint={value.hint}
-        placeholder={record.value === null ? "null" : ""}
-      />
+      {(wasTombstone || !isTombstone.value) && (
+        <TextArea
+          label="Value"
+          value={value.text}
+          hint={value.hint}
+          placeholder={isTombstone.value ? "null" : ""}
+        />
+      )}
+      {!(wasTombstone && value.isEdited) && <Check label="Send as a tombstone" value={isTombstone} />}
       <HeaderFields headers={headers} />
       {sentTo.value !== null && <Note tone="good">Sent to {sentTo.value}.</Note>}
     </FormDialog>

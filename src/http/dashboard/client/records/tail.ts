@@ -4,6 +4,7 @@ import { parseExact } from "../../../../core/text/exact_json.ts";
 import type { RecordJson } from "../../../rest/records/record_json.ts";
 import { here, path } from "../api.ts";
 import { type StoredRecord, storedRecord } from "./stored_record.ts";
+import { type UnreadableRecords } from "../../../../admin/records/unreadable.ts";
 
 /** The maximum number of newest records kept while following a topic. */
 const MAX_KEPT = 200;
@@ -18,12 +19,16 @@ export interface TailOptions {
   /** The search terms, as query parameters of the REST API. */
   readonly terms: Readonly<Record<string, string>>;
   onRecords(newest: readonly StoredRecord[], count: number): void;
+  onUnreadable(records: UnreadableRecords): void;
   /** Called with the reason when the stream ends unexpectedly. */
   onProblem(reason: string): void;
 }
 
 /** Follows the topic until `stop` aborts. */
-export function followTopic({ topic, terms, onRecords, onProblem }: TailOptions, stop: AbortSignal): void {
+export function followTopic(
+  { topic, terms, onRecords, onUnreadable, onProblem }: TailOptions,
+  stop: AbortSignal,
+): void {
   const source = new EventSource(here(`${path("topics", topic)}/stream?${new URLSearchParams(terms)}`));
   const newest: StoredRecord[] = [];
   let count = 0;
@@ -41,6 +46,10 @@ export function followTopic({ topic, terms, onRecords, onProblem }: TailOptions,
       onRecords([...newest], count);
     }, UPDATE_INTERVAL_MS);
   });
+  source.addEventListener(
+    "unreadable",
+    (event) => onUnreadable(JSON.parse((event as MessageEvent<string>).data)),
+  );
   source.addEventListener("problem", (event) => {
     source.close();
     onProblem((JSON.parse((event as MessageEvent<string>).data) as { detail: string }).detail);

@@ -4,7 +4,7 @@
 import { Chart, type ChartProps, SpanChoice } from "../parts/chart.tsx";
 import { Chip, Empty, Figures, GroupLink, PageHead, Panel } from "../parts/basics.tsx";
 import { ColumnTable } from "../parts/table.tsx";
-import { byteRate, bytes, compact, count, duration, lagText, rate, UNKNOWN } from "../format.ts";
+import { byteRate, compact, count, duration, lagText, rate, totalBytes, UNKNOWN } from "../format.ts";
 import { beat, latestRate, layout, pulse } from "../state/live.ts";
 import { brokerViews, groupViews, topicShapes, topicViews, troubles, withInternal } from "../state/view.ts";
 import { FirstRecord } from "./first_record.tsx";
@@ -40,7 +40,6 @@ function Totals() {
   const topics = topicViews.value;
   const serving = brokerViews.value.filter(({ isFenced }) => !isFenced).length;
   const brokers = brokerViews.value.length;
-  const stored = topics.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   const lag = groupViews.value.reduce((sum, group) => sum + group.lag, 0);
   const isLagComplete = groupViews.value.every((group) => group.isLagComplete);
   return (
@@ -55,7 +54,10 @@ function Totals() {
         { label: "Records in", value: rate(latestRate("in")) },
         { label: "Records to groups", value: rate(latestRate("out")) },
         { label: "Lag of all groups", value: lagText({ lag, isLagComplete }, compact) },
-        { label: "Stored, one copy", value: bytes(stored) },
+        {
+          label: "Stored, one copy",
+          value: totalBytes(topics.flatMap(({ partitions }) => partitions.map(({ sizeBytes }) => sizeBytes))),
+        },
         ...now?.local ? [{ label: "Clients here", value: count(now.local.totals.connections) }] : [],
       ]}
     />

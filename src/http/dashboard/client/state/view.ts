@@ -52,6 +52,7 @@ export interface TopicView {
   readonly name: string;
   readonly isInternal: boolean;
   readonly replication: number;
+  /** The number of records and their size; -1 if that of a partition is unknown. */
   readonly records: number;
   readonly sizeBytes: number;
   readonly partitions: readonly PartitionView[];
@@ -118,12 +119,12 @@ function topicsOf(
 
 function viewOf({ name, isInternal }: TopicLayout, partitions: readonly PartitionView[]): TopicView {
   const sum = (value: (one: PartitionView) => number) =>
-    partitions.reduce((total, one) => total + Math.max(0, value(one)), 0);
+    partitions.some((one) => value(one) < 0) ? -1 : partitions.reduce((total, one) => total + value(one), 0);
   return {
     name,
     isInternal,
     replication: Math.max(0, ...partitions.map(({ replicas }) => replicas.length)),
-    records: sum(({ start, end }) => end - Math.max(0, start)),
+    records: sum(({ start, end }) => end < 0 || start < 0 ? -1 : Math.max(0, end - start)),
     sizeBytes: sum(({ sizeBytes }) => sizeBytes),
     partitions,
   };

@@ -11,11 +11,15 @@ import { ColumnTable } from "../../parts/table.tsx";
 import { beat, groups as known, history, latestRate } from "../../state/live.ts";
 import { hrefOf, route } from "../../state/route.ts";
 import { type GroupView, groupViews } from "../../state/view.ts";
-import { DeleteGroup, RedriveGroup, ResetGroup } from "./group_reset.tsx";
+import { DeleteGroup, DeleteOffsets, RedriveGroup, ResetGroup } from "./group_reset.tsx";
 import { GroupStores } from "./group_stores.tsx";
 import { GroupTopology } from "./group_topology.tsx";
 import { GroupState } from "./groups.tsx";
 import { Programs } from "../../manage/programs.tsx";
+import { path } from "../../api.ts";
+import { useAnswer } from "../../state/answer.ts";
+import { type OutputOf } from "../../../../../admin/operation.ts";
+import { type describeGroup } from "../../../../../admin/groups/describe.ts";
 
 function ownerOf(group: GroupView, topic: string, partition: number): string {
   const owners = group.members.filter(({ assigned }) =>
@@ -24,7 +28,13 @@ function ownerOf(group: GroupView, topic: string, partition: number): string {
   return owners.length > 1 ? plural(owners.length, "member") : owners[0]?.clientId ?? UNKNOWN;
 }
 
-function Positions({ group }: { group: GroupView }) {
+/** How often the ages of the next records are read, in milliseconds. */
+const AGES_MS = 10_000;
+
+function Offsets({ group }: { group: GroupView }) {
+  const address = group.lag > 0 ? `${path("consumer-groups", group.groupId)}?times=true` : null;
+  const { answer, problem } = useAnswer<OutputOf<typeof describeGroup>>(address, { everyMs: AGES_MS });
+  const ages = new Map(answer?.partitions.map((one) => [`${one.topic}/${one.partition}`, one.lagMs]));
   const rows = group.committed
     .map((place, index) => ({ ...place, end: group.ends[index] ?? null, lag: group.lags[index] ?? null }))
     .sort((a, b) => a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1);
@@ -37,7 +47,7 @@ function Positions({ group }: { group: GroupView }) {
   }
   return (
     <ColumnTable
-      label="Positions"
+      label="Offsets"
       rows={rows}
       keyOf={({ topic, partition }) => `${topic}/${partition}`}
       columns={[
@@ -49,12 +59,13 @@ function Positions({ group }: { group: GroupView }) {
           class: "number",
           cell: ({ topic, partition, offset, lag }) => {
             if (lag === 0) return "";
-            const ageMs = history.ageOf(topic, partition, offset);
-            return ageMs === null ? "unknown; the record is older than the charts" : duration(ageMs);
+            const ageMs = history.ageOf(topic, partition, offset) ?? ages.get(`${topic}/${partition}`) ??
+              null;
+            return ageMs !== null ? duration(ageMs) : (answer ?? problem) === null ? UNKNOWN : "unknown";
           },
         },
         {
-          head: group.type === "share" ? "Start offset" : "Position",
+          head: group.type === "share" ? "Start offset" : "Committed offset",
           class: "number",
           cell: ({ offset }) => count(offset),
         },
@@ -126,8 +137,8 @@ function GroupBody({ group }: { group: GroupView }) {
       <Programs only={groupId} />
       <GroupStores groupId={groupId} />
       <GroupTopology group={group} />
-      <Panel title="Positions" flush>
-        <Positions group={group} />
+      <Panel title="Offsets" flush>
+        <Offsets group={group} />
       </Panel>
       <Panel title="Members" flush>
         <Members group={group} />
@@ -179,8 +190,13 @@ export function Group() {
           </DialogButton>
         )}
         <button type="button" class="button changes" disabled={isBusy} onClick={() => dialog.value = "reset"}>
-          Move positions
+          Reset offsets
         </button>
+        {group.topics.length > 0 && (
+          <DialogButton label="Remove offsets of a topic">
+            {(close) => <DeleteOffsets group={group} onClose={close} />}
+          </DialogButton>
+        )}
         <button
           type="button"
           class="button changes danger"

@@ -1,151 +1,121 @@
 /** @jsxImportSource preact */
-/** Dialogs that reset the offsets of an empty group, delete a group, or send a group's dead letters back. */
+/** Dialogs that reset or delete the offsets of a group, delete a group, or send a group's dead letters back. */
 
-import { type Signal, useSignal } from "@preact/signals";
+import { useSignal } from "@preact/signals";
 import type { redriveGroup } from "../../../../../admin/groups/redrive.ts";
 import type { OutputOf } from "../../../../../admin/operation.ts";
-import { messageOf } from "../../../../../core/errors.ts";
 import { path, request } from "../../api.ts";
 import { count, plural } from "../../format.ts";
 import { Note } from "../../parts/basics.tsx";
-import { DeleteDialog, FormDialog } from "../../parts/dialog.tsx";
-import { Choice, TextField } from "../../parts/fields.tsx";
-import { ColumnTable } from "../../parts/table.tsx";
+import { ChangeDialog, DeleteDialog, FormDialog } from "../../parts/dialog.tsx";
+import { Choice, TextField, TimeField } from "../../parts/fields.tsx";
 import type { GroupView } from "../../state/view.ts";
 
 const ALL = "";
 
-interface Move {
-  readonly topic: string;
-  readonly partition: number;
-  /** The committed offset before the reset; null if the group had none. */
-  readonly before: number | null;
-  readonly after: number;
-}
-
-/** Shows a table with each partition's committed offset before and after the reset. */
-function Moves({ moves }: { moves: readonly Move[] }) {
-  if (moves.length === 0) return <Note>No offset would change.</Note>;
-  return (
-    <ColumnTable
-      label="Changes"
-      rows={moves}
-      keyOf={({ topic, partition }) => `${topic}/${partition}`}
-      columns={[
-        { head: "Partition", cell: ({ topic, partition }) => `${topic}-${partition}` },
-        { head: "Now", class: "number", cell: ({ before }) => count(before) },
-        { head: "Then", class: "number", cell: ({ after }) => count(after) },
-        { head: "Means", cell: meaningOf },
-      ]}
-    />
-  );
-}
-
-function meaningOf({ before, after }: Move): string {
-  if (before === null) return "first committed offset";
-  if (after === before) return "no change";
-  return after < before ? `${count(before - after)} read again` : `${count(after - before)} skipped`;
-}
-
-/** The target of the reset, as entered in the form. */
-interface Target {
-  readonly to: Signal<string>;
-  readonly offset: Signal<string>;
-  readonly time: Signal<string>;
-  readonly topic: Signal<string>;
-}
-
-const beginnings = [
+const targets = [
   ["earliest", "the oldest record"],
   ["latest", "the end"],
   ["offset", "an offset"],
   ["time", "a time"],
+  ["shift", "a shift by a number"],
 ] as const;
 
-function TargetFields({ target: { to, offset, time, topic }, topics }: {
-  target: Target;
-  topics: readonly string[];
-}) {
-  const places = [[ALL, `all ${plural(topics.length, "topic")}`], ...topics.map((one) => [one, one])];
-  return (
+/** The fields that choose one topic of a group, and one of its partitions. */
+function usePlaces({ topics, committed }: GroupView, { offersAll }: { readonly offersAll: boolean }) {
+  const [topic, partition] = [useSignal(offersAll ? ALL : topics[0] ?? ""), useSignal(ALL)];
+  // With one topic, its partitions can be chosen at once.
+  const named = topic.value === ALL && topics.length === 1 ? topics[0]! : topic.value;
+  const numbers = committed.filter((one) => one.topic === named).map((one) => String(one.partition))
+    .sort((a, b) => Number(a) - Number(b));
+  const partitions = numbers.includes(partition.value) ? [Number(partition.value)] : undefined;
+  const options = (
+    all: string | null,
+    names: readonly string[],
+  ) => [...all === null ? [] : [[ALL, all] as const], ...names.map((one) => [one, one] as const)];
+  const fields = (
     <>
-      <Choice label="To" value={to} class="grow" options={beginnings} />
-      {to.value === "offset" && (
-        <TextField
-          label="Offset"
-          type="number"
-          min={0}
-          value={offset}
-          class="grow"
-        />
+      <Choice
+        label="Topic"
+        value={topic}
+        class="grow"
+        options={options(offersAll ? `all ${plural(topics.length, "topic")}` : null, topics)}
+      />
+      {named !== ALL && (
+        <Choice label="Partition" value={partition} class="narrow" options={options("all", numbers)} />
       )}
-      {to.value === "time" && <TextField label="Time" type="datetime-local" value={time} class="grow" />}
-      <Choice label="Topic" value={topic} class="grow" options={places as [string, string][]} />
     </>
   );
+  return { topic: named, partitions, fields };
 }
 
-function positionOf({ to, offset, time }: Target): string {
-  if (to.value === "offset") return offset.value;
-  return to.value === "time" ? `@${new Date(time.value).getTime()}` : to.value;
-}
-
-/** Resets a group's offsets and returns the changes. With `dryRun`, only returns them. */
-async function move(groupId: string, target: Target, dryRun: boolean): Promise<readonly Move[]> {
-  const { value: topic } = target.topic;
-  const answer = await request<{ moves: readonly Move[] }>(
-    "POST",
-    `${path("consumer-groups", groupId)}/reset`,
-    { to: positionOf(target), dryRun, ...(topic === ALL ? {} : { topics: [{ topic }] }) },
-  );
-  return answer.moves;
-}
-
-export function ResetGroup(
-  { group: { groupId, topics }, onClose }: { group: GroupView; onClose: () => void },
-) {
-  const target: Target = {
-    to: useSignal("earliest"),
-    offset: useSignal("0"),
-    time: useSignal(""),
-    topic: useSignal(ALL),
+export function ResetGroup({ group, onClose }: { group: GroupView; onClose: () => void }) {
+  const { groupId } = group;
+  const [to, offset, time, shift] = [useSignal("earliest"), useSignal("0"), useSignal(""), useSignal("")];
+  const { topic, partitions, fields } = usePlaces(group, { offersAll: true });
+  const entered: Readonly<Record<string, object | false>> = {
+    offset: offset.value !== "" && { to: offset.value },
+    time: time.value !== "" && { to: `@${new Date(time.value).getTime()}` },
+    shift: shift.value !== "" && { shift: Number(shift.value) },
   };
-  const typed = useSignal("");
-  const moves = useSignal<readonly Move[] | null>(null);
-  const problem = useSignal<string | null>(null);
-  const isWhole = target.to.value !== "time" || target.time.value !== "";
-  const preview = async () => {
-    problem.value = moves.value = null;
-    try {
-      moves.value = await move(groupId, target, true);
-    } catch (error) {
-      problem.value = messageOf(error);
-    }
-  };
+  const target = entered[to.value] ?? { to: to.value };
+  const body = { ...target, ...topic !== ALL && { topics: [{ topic, partitions }] } };
   return (
-    <FormDialog
-      title={`Move the positions of ${groupId}`}
-      action="Move"
+    <ChangeDialog
+      title={`Reset the offsets of ${groupId}`}
+      action="Reset"
       danger
-      wide
-      ready={typed.value === groupId && isWhole}
-      onSubmit={async () => void await move(groupId, target, false)}
+      showsPlan
+      confirms={groupId}
+      change={target === false
+        ? null
+        : { method: "POST", address: path("consumer-groups", groupId, "reset"), body }}
       onClose={onClose}
     >
       <p>
-        The next member starts at the position that you choose. It skips earlier records and reads all later
+        The next member starts at the offset that you choose. It skips earlier records and reads all later
         records, even if the group has read them before.
       </p>
-      <div class="row end">
-        <TargetFields target={target} topics={topics} />
-        <button type="button" class="button" disabled={!isWhole} onClick={() => void preview()}>
-          Show what would move
-        </button>
+      <div class="row">
+        <Choice label="To" value={to} class="grow" options={targets} />
+        {to.value === "offset" && (
+          <TextField label="Offset" type="number" min={0} value={offset} class="grow" />
+        )}
+        {to.value === "time" && <TimeField label="Time" value={time} class="grow" />}
+        {to.value === "shift" && (
+          <TextField
+            label="Shift by"
+            type="number"
+            value={shift}
+            hint="A negative number goes back"
+            class="grow"
+          />
+        )}
+        {fields}
       </div>
-      {problem.value !== null && <Note tone="bad">{problem.value}</Note>}
-      {moves.value !== null && <Moves moves={moves.value} />}
-      <TextField label={`Type ${groupId} to confirm`} value={typed} />
-    </FormDialog>
+    </ChangeDialog>
+  );
+}
+
+export function DeleteOffsets({ group, onClose }: { group: GroupView; onClose: () => void }) {
+  const { topic, partitions, fields } = usePlaces(group, { offersAll: false });
+  const address = path("consumer-groups", group.groupId, "topics", topic) +
+    (partitions ? `?partitions=${partitions}` : "");
+  return (
+    <ChangeDialog
+      title={`Remove offsets of ${group.groupId}`}
+      action="Remove offsets"
+      danger
+      showsPlan
+      confirms={group.groupId}
+      change={topic === "" ? null : { method: "DELETE", address }}
+      onClose={onClose}
+    >
+      <p>
+        The group forgets where it was in a topic that none of its members reads. It keeps its other offsets.
+      </p>
+      <div class="row">{fields}</div>
+    </ChangeDialog>
   );
 }
 

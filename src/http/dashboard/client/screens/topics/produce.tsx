@@ -83,6 +83,7 @@ export function ProduceDialog({ topic, onClose }: { topic: TopicView; onClose: (
   );
   const hasSchema = subjects?.includes(subject) === true;
   const usesSchema = useSignal(true);
+  const isTombstone = useSignal(false);
   const key = useSignal("");
   const value = useSignal("");
   const partition = useSignal("");
@@ -91,7 +92,9 @@ export function ProduceDialog({ topic, onClose }: { topic: TopicView; onClose: (
   const send = async () => {
     stored.value = await request<Stored>("POST", `${path("topics", topic.name)}/produce`, {
       ...(key.value === "" ? {} : { key: key.value }),
-      ...(hasSchema && usesSchema.value
+      ...(isTombstone.value
+        ? { value: null }
+        : hasSchema && usesSchema.value
         ? { value: jsonOf(value.value), valueSchema: { subject } }
         : { value: value.value }),
       headers: headers.value.filter((one) => one.key !== "" || one.value !== ""),
@@ -103,8 +106,17 @@ export function ProduceDialog({ topic, onClose }: { topic: TopicView; onClose: (
   return (
     <FormDialog title={`Send a record to ${topic.name}`} action="Send" onSubmit={send} onClose={onClose}>
       <TextField label="Key" value={key} hint="Decides the partition; optional" />
-      <TextArea label="Value" value={value} placeholder='{"id": 7, "state": "paid"}' />
-      {hasSchema && <Check label={`Write the value with the schema ${subject}`} value={usesSchema} />}
+      {!isTombstone.value && (
+        <TextArea
+          label="Value"
+          value={value}
+          placeholder='{"id": 7, "state": "paid"}'
+        />
+      )}
+      {hasSchema && !isTombstone.value && (
+        <Check label={`Write the value with the schema ${subject}`} value={usesSchema} />
+      )}
+      <Check label="Send as a tombstone" value={isTombstone} />
       <HeaderFields headers={headers} />
       <Choice
         label="Partition"

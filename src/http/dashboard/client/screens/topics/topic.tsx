@@ -61,9 +61,9 @@ function DeleteTopic(
       list="topics"
       onClose={onClose}
     >
-      All {count(records)}{" "}
-      records ({bytes(sizeBytes)}) are permanently deleted from every broker. A running producer may create
-      the topic again.
+      All{" "}
+      {records < 0 ? "" : `${count(records)} `}records ({sizeBytes < 0 ? "size unknown" : bytes(sizeBytes)})
+      are permanently deleted from every broker. A running producer may create the topic again.
     </DeleteDialog>
   );
 }

@@ -1,0 +1,38 @@
+/** The schemas of plans and their changes. They have a file of their own, because the dashboard's bundle needs none. */
+
+import { anyJson, integer, list, named, oneOf, optional, string, struct } from "./schema.ts";
+
+const changeFields = {
+  action: oneOf(["create", "change", "delete"]),
+  kind: string({ description: "The kind of resource, such as `topic` or `acl`." }),
+  name: string(),
+  details: list(string(), { description: "Old and new values. They never contain a secret." }),
+  sizeBytes: optional(integer({ description: "The size of a partition that moves, if it is known." })),
+  risk: optional(oneOf(["data", "access"], {
+    description: "Set if the change destroys or skips data, or may lock people out.",
+  })),
+  warning: optional(string({ description: "A consequence that the user may not expect." })),
+};
+
+export const changeResult = named(
+  "Change",
+  struct({
+    ...changeFields,
+    outcome: oneOf(["planned", "done", "refused", "unknown", "skipped"], {
+      description:
+        "`unknown`: the change may have been made. `skipped`: not tried, after an earlier failure.",
+    }),
+    reason: optional(string({ description: "Why the change is refused, or its outcome unknown." })),
+  }),
+);
+
+export const shownPlanSchema = named(
+  "Plan",
+  struct({
+    id: string({ description: "Pass it as `ifPlan` to make these changes and no others." }),
+    changes: list(changeResult),
+    input: optional(anyJson({
+      description: "If present, send it with `ifPlan` in place of the first input; it has fixed offsets.",
+    })),
+  }),
+);

@@ -1,0 +1,142 @@
+/** @jsxImportSource preact */
+/** Shows the plan of a change in a dialog, and runs exactly that plan. */
+
+import { useSignal } from "@preact/signals";
+import { useEffect, useRef } from "preact/hooks";
+import { type ChangeResult, RISK_TEXTS, type ShownPlan } from "../../../../admin/change.ts";
+import { messageOf } from "../../../../core/errors.ts";
+import { printExact } from "../../../../core/text/exact_json.ts";
+import { visible } from "../../../../core/text/visible.ts";
+import { ApiError, request } from "../api.ts";
+import { count, plural } from "../format.ts";
+import { Chip, Note, type Tone } from "./basics.tsx";
+import { ColumnTable } from "./table.tsx";
+
+/** The request of an operation that changes the cluster. */
+export interface ChangeRequest {
+  readonly method: "POST" | "PATCH" | "DELETE";
+  readonly address: string;
+  readonly body?: unknown;
+}
+
+const MAX_ROWS = 200;
+/** How long the form must rest before its plan is made, in milliseconds. */
+const TYPING_MS = 200;
+const TONES: Readonly<Record<string, Tone>> = { done: "good", refused: "bad", unknown: "warn" };
+
+interface Shown {
+  /** The request that this belongs to. A form that has changed since shows nothing of it. */
+  readonly key: string;
+  readonly plan?: ShownPlan;
+  /** The results of a run that has failed in part. */
+  readonly results?: readonly ChangeResult[];
+  readonly problem?: string;
+}
+
+const withQuery = (address: string, query: string) =>
+  `${address}${address.includes("?") ? "&" : "?"}${query}`;
+
+/**
+ * Plans and runs a change; `change` is null while the form is incomplete. With `isAutomatic`, the plan is shown as soon
+ * as the form is complete. Otherwise a run first shows a plan that has a warning.
+ */
+export function usePlan(change: ChangeRequest | null, { isAutomatic = false } = {}) {
+  const key = printExact(change);
+  const last = useSignal<Shown | null>(null);
+  const latest = useRef(key);
+  latest.current = key;
+  const shown = last.value?.key === key ? last.value : null;
+  const planned = ({ method, address, body }: ChangeRequest) =>
+    request<ShownPlan>(method, withQuery(address, "plan=true"), body);
+  const preview = async () => {
+    const made = await planned(change!).then(
+      (plan) => ({ plan }),
+      (error) => ({ problem: messageOf(error) }),
+    );
+    if (latest.current === key) last.value = { key, ...made };
+  };
+  useEffect(() => {
+    if (!isAutomatic || change === null) return;
+    const timer = setTimeout(() => void preview(), TYPING_MS);
+    return () => clearTimeout(timer);
+  }, [key]);
+  /** Resolves with whether the change was made; if not, the dialog shows why. */
+  const run = async (): Promise<boolean> => {
+    const plan = shown?.plan ?? await planned(change!);
+    if (
+      shown?.plan === undefined && (isAutomatic || plan.changes.some(({ warning }) => warning !== undefined))
+    ) {
+      last.value = { key, plan };
+      return false;
+    }
+    const { method, address, body } = change!;
+    try {
+      const answer = await request<Answer>(
+        method,
+        withQuery(address, `ifPlan=${plan.id}`),
+        plan.input ?? body,
+      );
+      const refused = answer?.moves?.flatMap(({ problem }) => problem?.detail ?? []) ?? [];
+      if (refused.length === 0) return true;
+      last.value = {
+        key,
+        problem: `${count(refused.length)} of ${plural(plan.changes.length, "move")} refused: ${refused[0]}`,
+      };
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      const { plan: newer, changes = [] } = error.problem;
+      // A second try runs the same offsets: a shift must not move those that are done again.
+      const rest = newer ??
+        await planned({ method, address, body: plan.input ?? body }).catch(() => undefined);
+      const problem = error.status === 0
+        ? `${error.message} It is unknown whether the change was made.`
+        : error.message;
+      last.value = { key, problem, ...rest && { plan: rest }, ...changes.length > 1 && { results: changes } };
+    }
+    return false;
+  };
+  return { plan: shown?.plan ?? null, preview, run, view: shown && <PlanView shown={shown} /> };
+}
+
+/** A rebalance reports refused moves in its response. */
+type Answer = { readonly moves?: readonly { readonly problem?: { readonly detail: string } }[] } | null;
+
+function PlanView({ shown: { plan, results, problem } }: { shown: Shown }) {
+  const changes = results ?? plan?.changes;
+  const warnings = new Set(changes?.flatMap(({ warning }) => warning ?? []));
+  return (
+    <>
+      {problem !== undefined && <Note tone="bad">{problem}</Note>}
+      {[...warnings].map((text) => <Note key={text} tone="warn">{`Warning: ${text}.`}</Note>)}
+      {changes?.length === 0 && <p role="status">Nothing would change.</p>}
+      {changes !== undefined && changes.length > MAX_ROWS && (
+        <p role="status">The first {MAX_ROWS} of {plural(changes.length, "change")}:</p>
+      )}
+      {changes !== undefined && changes.length > 0 && (
+        <ColumnTable
+          label="Changes"
+          rows={changes.slice(0, MAX_ROWS)}
+          keyOf={({ kind, name, details }) => `${kind} ${name} ${details}`}
+          columns={[
+            {
+              head: "Change",
+              class: "wrap",
+              cell: ({ action, kind, name }) => visible(`${action} ${kind} ${name}`),
+            },
+            { head: "Details", class: "wrap", cell: ({ details }) => visible(details.join(", ")) },
+            { head: "Note", class: "wrap", cell: NoteOfChange },
+          ]}
+        />
+      )}
+    </>
+  );
+}
+
+function NoteOfChange({ outcome, risk, reason = "" }: ChangeResult) {
+  if (outcome === "planned") return risk ? <Chip tone="warn">{RISK_TEXTS[risk]}</Chip> : "";
+  return (
+    <>
+      <Chip tone={TONES[outcome] ?? "plain"}>{outcome}</Chip> {visible(reason)}
+    </>
+  );
+}

@@ -1,0 +1,98 @@
+/** Sends the matches of a search again. It remembers the result of each record, so that a second try sends only the rest. */
+
+import { messageOf } from "../../../../core/errors.ts";
+import { printExact } from "../../../../core/text/exact_json.ts";
+import type { StoredRecord } from "./stored_record.ts";
+
+/** The maximum total length of the records in one request, in characters. A single record may be longer. */
+const REQUEST_LENGTH = 250_000;
+
+/** Why a record was not stored, or may not have been. `status` is that of HTTP; 0 without a response. */
+export interface Failure {
+  readonly status: number;
+  readonly detail: string;
+}
+
+/** Stores records, and resolves with a failure or null for each. Rejects with a `status` if none is known to be stored. */
+export type Store = (records: readonly StoredRecord[]) => Promise<readonly (Failure | null)[]>;
+
+/** The matches that the user has seen counted. Records that arrive later, such as the copies, are not among them. */
+export class CountedMatches {
+  count = 0;
+  readonly #last = new Map<number, number>();
+
+  add({ partition, offset }: Pick<StoredRecord, "partition" | "offset">): void {
+    this.count++;
+    this.#last.set(partition, offset);
+  }
+
+  has({ partition, offset }: StoredRecord): boolean {
+    return offset <= (this.#last.get(partition) ?? -1);
+  }
+}
+
+const placeOf = ({ partition, offset }: StoredRecord) => `${partition}/${offset}`;
+const isRefusal = ({ status }: Failure) => status >= 400 && status < 500;
+
+export class BulkSend {
+  sent = 0;
+  /** The records that were not stored, and those that may have been, each as `partition/offset`. */
+  readonly refused = new Set<string>();
+  readonly unknown = new Set<string>();
+  /** The reason of the last failure. */
+  problem: string | null = null;
+  readonly matches: CountedMatches;
+  /** The last offset of each partition that was tried. */
+  readonly #tried = new Map<number, number>();
+
+  constructor(matches: CountedMatches) {
+    this.matches = matches;
+  }
+
+  /** The number of matches that were not tried. */
+  get left(): number {
+    return this.matches.count - this.sent - this.refused.size - this.unknown.size;
+  }
+
+  /**
+   * Sends those of `records` that are not stored yet; with `repeatsUnknown`, also those that may be. The records of a
+   * partition must come in order. Resolves with false after a failure that later records would meet too.
+   */
+  async send(
+    records: readonly StoredRecord[],
+    store: Store,
+    { repeatsUnknown = false } = {},
+  ): Promise<boolean> {
+    const open = records.filter((one) =>
+      this.matches.has(one) &&
+      (one.offset > (this.#tried.get(one.partition) ?? -1) || this.refused.has(placeOf(one)) ||
+        (repeatsUnknown && this.unknown.has(placeOf(one))))
+    );
+    while (open.length > 0) {
+      let length = 0;
+      const beyond = open.findIndex((one) => (length += printExact(one).length) > REQUEST_LENGTH);
+      const some = open.splice(0, beyond < 0 ? open.length : Math.max(1, beyond));
+      const failures = await store(some).catch((error) =>
+        some.map(() => ({ status: Number(error.status ?? 0), detail: messageOf(error) }))
+      );
+      for (const [index, record] of some.entries()) this.#note(record, failures[index] ?? null);
+      // Only a record's size and content concern that record alone.
+      if (failures.some((one) => one !== null && one.status !== 413 && one.status !== 422)) return false;
+    }
+    return true;
+  }
+
+  #note(record: StoredRecord, failure: Failure | null): void {
+    const { partition, offset } = record;
+    const place = placeOf(record);
+    this.#tried.set(partition, Math.max(offset, this.#tried.get(partition) ?? -1));
+    this.refused.delete(place);
+    if (failure === null) {
+      this.sent++;
+      this.unknown.delete(place);
+      return;
+    }
+    this.problem = failure.detail;
+    (isRefusal(failure) && !this.unknown.has(place) ? this.refused : this.unknown).add(place);
+  }
+}

@@ -1,0 +1,18 @@
+/** Gives edited text the line ends of its original, because a browser's text area turns them all into LF. */
+
+/** Lines that the user has kept get their own ends back; new lines get the most frequent one. */
+export function withLineEnds(edited: string, original: string): string {
+  const ends = original.match(/\r\n?|\n/g) ?? [];
+  const [before, after] = [original, edited].map((text) => text.split(/\r\n?|\n/)) as [string[], string[]];
+  const usual = [...Map.groupBy(ends, (end) => end).values()].sort((a, b) => b.length - a.length)[0]?.[0] ??
+    "\n";
+  const shorter = Math.min(before.length, after.length);
+  let [head, tail] = [0, 0];
+  while (head < shorter && before[head] === after[head]) head++;
+  while (head + tail < shorter && before.at(-1 - tail) === after.at(-1 - tail)) tail++;
+  const added = after.length - before.length;
+  const endOf = (line: number) =>
+    (added === 0 || line < head ? ends[line] : line >= after.length - tail ? ends[line - added] : usual) ??
+      usual;
+  return after.map((text, line) => line === after.length - 1 ? text : text + endOf(line)).join("");
+}

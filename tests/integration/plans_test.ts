@@ -1,0 +1,178 @@
+/** What a plan shows is what it does, on every way in: commands, REST and `kafka.admin`. */
+
+import assert from "node:assert/strict";
+import { connect } from "../../src/package/client/client.ts";
+import { bootstrapOf } from "../harness/broker.ts";
+import { runCommand } from "../harness/command.ts";
+import { checkPlansOfFiles, checkResultsOfFailures } from "../harness/plan_properties.ts";
+import { type RestNode, startRestNode } from "../harness/rest.ts";
+import { freePort } from "../../scripts/testing/free_ports.ts";
+
+let node: RestNode;
+Deno.test.beforeAll(async () => {
+  node = await startRestNode({
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "super.users": "User:ANONYMOUS",
+    "offsets.topic.num.partitions": 1,
+    "transaction.state.log.num.partitions": 1,
+  });
+});
+Deno.test.afterAll(async () => await node[Symbol.asyncDispose]());
+
+const sluice = (line: string, input = "") =>
+  runCommand([...line.split(" "), "-b", bootstrapOf(node.address)], { input });
+
+async function done(line: string, input = "") {
+  const result = await sluice(line, input);
+  assert.equal(result.code, 0, result.stderr);
+  return result;
+}
+
+const offsetsOf = async (group: string) =>
+  (await node.rest.done("GET", `/consumer-groups/${group}`)).partitions
+    .map((one: Record<string, unknown>) => `${one["topic"]}-${one["partition"]}@${one["committedOffset"]}`);
+
+Deno.test("the plan of a random file is exactly what changes in a random cluster", () =>
+  checkPlansOfFiles(node.address, 8));
+
+Deno.test("a failure after any request leaves a result that is true", () =>
+  checkResultsOfFailures(node.address, 12));
+
+Deno.test("the topics with the cluster's own state are guarded on every way in", async () => {
+  await done("produce guarded", "one\n");
+  await done("group reset guard --topic guarded --to 1");
+  await node.rest.done("POST", "/subjects/guarded-value/versions", { schema: '"int"' });
+  await using kafka = await connect(bootstrapOf(node.address));
+  for (const topic of ["__consumer_offsets", "_schemas"]) {
+    for (
+      const line of [
+        `topic delete ${topic}`,
+        `topic trim ${topic} --before end`,
+        `topic alter ${topic} --partitions 9`,
+        `config set cleanup.policy=delete --topic ${topic}`,
+      ]
+    ) {
+      const { code, stderr } = await sluice(line);
+      assert.deepEqual([code, /it is internal[^]*--force/.test(stderr)], [1, true], `${line}: ${stderr}`);
+    }
+    const file = `topics: { ${topic}: { configs: { cleanup.policy: delete } } }`;
+    assert.match((await sluice("apply -", file)).stderr, /it is internal/);
+    await node.rest.refused(403, "DELETE", `/topics/${topic}`);
+    await assert.rejects(kafka.admin.deleteTopic({ topic }), /it is internal/);
+  }
+  assert.match((await done("topic delete _sch* --yes")).stderr, /_schemas is left out/);
+  assert.match((await done("topic delete _schemas --force --dry-run")).stdout, /^delete\ttopic\t_schemas/);
+  assert.deepEqual([await offsetsOf("guard"), await node.rest.done("GET", "/subjects")], [["guarded-0@1"], [
+    "guarded-value",
+  ]]);
+});
+
+Deno.test("a lower retention is made, with a warning and a mark in the plan", async () => {
+  await done("topic create kept");
+  const file = "topics: { kept: { configs: { retention.ms: 7 } } }";
+  const warning =
+    /^warning: topic kept: retention.ms is lowered from 7d to 7 ms, which deletes older records/;
+  assert.equal(JSON.parse((await done("apply - --plan -o json", file)).stdout)[0].risk, "data");
+  for (const line of ["apply - --plan", "config set retention.ms=7 --topic kept --dry-run", "apply -"]) {
+    assert.match((await done(line, file)).stderr, warning);
+  }
+  assert.equal((await done("config set retention.ms=30d --topic kept")).stderr, "");
+  assert.match((await done("config set retention.ms --topic kept")).stderr, /lowered from 30d to 7d/);
+  assert.equal((await done("config set log.retention.ms=8d --all-brokers --dry-run")).stderr, "");
+  assert.match(
+    (await done("config set log.retention.ms=6d --all-brokers --dry-run")).stderr,
+    /lowered from 7d to 6d/,
+  );
+  assert.match((await done("topic alter kept -c cleanup.policy=compact")).stderr, /gains compact/);
+});
+
+Deno.test("a password that looks like a variable, and an ACL that can never match, are warned of", async () => {
+  for (const text of ["$DAVE", "$(cat secret)", "'%DAVE%'", "'{{ dave }}'"]) {
+    const { stderr } = await done("apply - --plan", `users:\n  dave:\n    password: ${text}\n`);
+    assert.match(stderr, /users.dave.password: the text looks like a variable/);
+  }
+  for (const [operation, resource] of [["write", "group:g"], ["read", "topic:a*b"], ["read", "topic:a b"]]) {
+    const file = `acls: [{ user: dave, operations: ${operation}, resources: "${resource}" }]`;
+    assert.match((await done("apply - --plan", file)).stderr, /this ACL can never match/);
+  }
+});
+
+Deno.test("a difference that apply leaves is named, and --prune resets a subject's compatibility", async () => {
+  const file = `configs: { log.cleaner.backoff.ms: 2000 }\nschemas: { drifted: { schema: '"int"' } }`;
+  assert.equal((await done("apply -", file)).stderr, "");
+  await node.rest.done("POST", "/subjects/drifted/versions", { schema: '"long"' });
+  await node.rest.done("PUT", "/config/drifted", { compatibility: "NONE" });
+  await done("config set log.cleaner.backoff.ms=3000 --broker 1");
+  const { stdout, stderr } = await done("apply - --plan --prune --scope drifted", file);
+  assert.equal(stdout, "change\tschema\tdrifted\tcompatibility: NONE -> default\n");
+  assert.match(stderr, /broker 1 has a value of its own[^]*the registry has version 2, which is newer/);
+});
+
+Deno.test("a preview in a pipe names what loses data or may lock people out", async () => {
+  await done("topic create doomed");
+  assert.equal((await done("topic delete doomed --dry-run")).stderr, "warning: loses data: topic doomed\n");
+  for (const line of ["acl add * all cluster --deny", "config set max.connections=1 --all-brokers"]) {
+    assert.match((await done(`${line} --dry-run`)).stderr, /^warning: may lock out: /m);
+  }
+});
+
+Deno.test("a plan whose ground has changed is shown again, and not run", async () => {
+  await done("produce stale", "a\nb\nc\nd\n");
+  await done("group reset staler --topic stale --to 1");
+  const [path, body] = ["/consumer-groups/staler/reset", { to: "latest" }];
+  const plan = await node.rest.done("POST", `${path}?plan=true`, body);
+  assert.deepEqual(plan.changes, [{
+    ...{ action: "change", kind: "offset", name: "staler stale-0" },
+    ...{ details: ["1 -> 4", "3 skipped"], risk: "data", outcome: "planned" },
+  }]);
+  await done("produce stale", "e\n");
+  const { plan: newer } = await node.rest.refused(409, "POST", `${path}?ifPlan=${plan.id}`, { body });
+  assert.deepEqual([newer.changes[0].details[0], await offsetsOf("staler")], ["1 -> 5", ["stale-0@1"]]);
+  await node.rest.done("POST", `${path}?ifPlan=${plan.id}`, plan.input);
+  assert.deepEqual(await offsetsOf("staler"), ["stale-0@4"]);
+
+  await using kafka = await connect(bootstrapOf(node.address));
+  const { id } = await kafka.admin.plan("deleteTopic", { topic: "stale" });
+  await done("topic delete stale");
+  await done("topic create stale");
+  await assert.rejects(kafka.admin.deleteTopic({ topic: "stale" }, { ifPlan: id }), /has changed since/);
+  await node.rest.done("GET", "/topics/stale");
+});
+
+Deno.test("a change that is made in part says what was done, and the log has its old and new value", async () => {
+  await done("topic create halved -p 2 -c retention.ms=1000");
+  const body = { partitions: 1, configs: { "retention.ms": 2000 } };
+  const { body: problem } = await node.rest.ask("PATCH", "/topics/halved", { body });
+  assert.match(problem.detail, /of 2 changes, 1 was made/);
+  assert.deepEqual(problem.changes.map(({ outcome }: { outcome: string }) => outcome), ["done", "refused"]);
+  assert.ok(node.log.some((line) => line.includes('"change topic halved retention.ms: 1000 -> 2000"')));
+});
+
+Deno.test("a group loses its offsets of one topic, and shows its lag as a time", async () => {
+  const timestamp = Date.now() - 7_200_000;
+  for (const topic of ["first", "second"]) {
+    await node.rest.done("POST", `/topics/${topic}`, { partitions: 1 });
+    await node.rest.done("POST", `/topics/${topic}/produce`, { value: "old", timestamp });
+    await done(`group reset both --topic ${topic} --to start`);
+  }
+  assert.equal(
+    (await done("group delete both --topic first --dry-run")).stdout,
+    "delete\toffset\tboth first-0\t0\n",
+  );
+  await done("group delete both --topic first");
+  assert.deepEqual(await offsetsOf("both"), ["second-0@0"]);
+  const [{ lagMs }] = (await node.rest.done("GET", "/consumer-groups/both?times=true")).partitions;
+  assert.ok(lagMs >= 7_200_000 && lagMs <= Date.now() - timestamp + 1, `${lagMs}`);
+});
+
+Deno.test("a dry run of an import shows its plan, and without a cluster still checks the input", async () => {
+  await done("topic create imported");
+  const input = '{"group":"importer","topic":"imported","partition":0,"offset":0}\n';
+  assert.equal(
+    (await done("group import --dry-run", input)).stdout,
+    "create\toffset\timporter imported-0\t0\n",
+  );
+  const words = ["group", "import", "--dry-run", "-b", `127.0.0.1:${freePort()}`, "--timeout", "10ms"];
+  const { code, stderr } = await runCommand(words, { input });
+  assert.deepEqual([code, /only the input was checked/.test(stderr)], [0, true], stderr);
+});

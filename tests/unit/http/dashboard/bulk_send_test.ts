@@ -1,0 +1,56 @@
+/** Sending records again from the dashboard: each is stored once, and keeps what the user has not changed. */
+
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import {
+  BulkSend,
+  CountedMatches,
+  type Store,
+} from "../../../../src/http/dashboard/client/records/bulk_send.ts";
+import { withLineEnds } from "../../../../src/http/dashboard/client/records/line_ends.ts";
+import type { StoredRecord } from "../../../../src/http/dashboard/client/records/stored_record.ts";
+
+const recordAt = (offset: number) =>
+  ({
+    topic: "t",
+    partition: offset % 2,
+    offset,
+    value: "x".repeat(100_000),
+    headers: [],
+  }) as unknown as StoredRecord;
+
+Deno.test("whatever fails, trying again stores no record twice, and the counts are true", async () => {
+  const fates = fc.array(fc.constantFrom("stored", "refused", "forbidden", "lost", "stored unseen"), {
+    maxLength: 20,
+  });
+  await fc.assert(
+    fc.asyncProperty(fates, async (planned) => {
+      const records = Array.from({ length: 10 }, (_, offset) => recordAt(offset));
+      const matches = new CountedMatches();
+      for (const one of records.slice(0, 8)) matches.add(one);
+      const [left, stored] = [[...planned], [] as number[]];
+      const store: Store = (some) =>
+        Promise.resolve(some.map(({ offset }) => {
+          const fate = left.shift() ?? "stored";
+          if (fate.startsWith("stored")) stored.push(offset);
+          const status = fate === "refused" ? 422 : fate === "forbidden" ? 403 : 504;
+          return fate === "stored" ? null : { status, detail: fate };
+        }));
+      const bulk = new BulkSend(matches);
+      while (bulk.left + bulk.refused.size > 0) await bulk.send(records, store);
+      const sure = stored.filter((offset) => !bulk.unknown.has(`${offset % 2}/${offset}`));
+      assert.equal(new Set(stored).size, stored.length);
+      assert.deepEqual([sure.length, bulk.sent + bulk.unknown.size], [bulk.sent, 8]);
+      assert.ok(stored.every((offset) => offset < 8), "a record that came after the count is not sent");
+    }),
+    { numRuns: 30 },
+  );
+});
+
+Deno.test("the lines that an edit keeps also keep their ends", () => {
+  const original = "a\r\nb\nc\r\nd\r";
+  assert.equal(withLineEnds("a\nb\nc\nd\n", original), original);
+  assert.equal(withLineEnds("a\nB\nc\nd\n", original), "a\r\nB\nc\r\nd\r");
+  assert.equal(withLineEnds("a\nb\nnew\nc\nd\n", original), "a\r\nb\nnew\r\nc\r\nd\r");
+  assert.equal(withLineEnds("a\nd\n", original), "a\r\nd\r");
+});
