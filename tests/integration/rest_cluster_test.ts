@@ -117,11 +117,14 @@ restTest(
         const { partitions } = await rest(1).done("GET", "/topics/crowded");
         assert.ok(partitions.every((one: { replicas: number[] }) => one.replicas.join() === String(target)));
       });
-      const plans = [];
-      for (const id of nodes.ids) plans.push((await rest(id).done("GET", "/admin/assignment-plan")).moves);
-      assert.ok(plans[0].length > 0);
-      assert.deepEqual(plans[1], plans[0], "whichever node is asked");
-      assert.deepEqual(plans[2], plans[0]);
+      // The other nodes may learn later that the moves have ended.
+      await eventually(async () => {
+        const plans = [];
+        for (const id of nodes.ids) plans.push((await rest(id).done("GET", "/admin/assignment-plan")).moves);
+        assert.ok(plans[0].length > 0);
+        assert.deepEqual(plans[1], plans[0], "whichever node is asked");
+        assert.deepEqual(plans[2], plans[0]);
+      });
       await rest(2).done("POST", "/admin/rebalance", {});
       await eventually(async () =>
         assert.deepEqual(await rest(1).done("GET", "/admin/assignment-plan"), { moves: [] })
