@@ -9,6 +9,7 @@ import { messageOf } from "../core/errors.ts";
 import type { Long } from "../core/bytes/long.ts";
 import { decodeUtf8, encodeUtf8, textOf } from "../core/bytes/utf8.ts";
 import { visible } from "../core/text/visible.ts";
+import { fitsNumber } from "./decimal.ts";
 import { Path } from "./path.ts";
 import { MAX_JSON_BYTES, type Schema, SchemaError } from "./schema.ts";
 
@@ -23,6 +24,12 @@ export interface Remark {
   readonly isBreach: boolean;
 }
 
+/** A difference between data and the value of their JSON. */
+export interface Loss {
+  readonly kind: "digits" | "number" | "field";
+  readonly text: string;
+}
+
 export class JsonOutput extends ByteWriter {
   readonly path = new Path();
   /**
@@ -32,13 +39,15 @@ export class JsonOutput extends ByteWriter {
   purpose: "text" | "value" | "check" = "text";
   /** The size limit for the JSON of one key or value, in bytes. */
   maxBytes = MAX_JSON_BYTES;
+  /** For the purpose "value": the first thing that the JavaScript value does not have as the data do. */
+  loss: Loss | null = null;
   #limit = 0;
   #remark: Remark | null = null;
 
   /** Appends the JSON of `data`, and returns the most serious remark. Throws {@link SchemaError}. */
   append(schema: Schema, data: ByteReader): Remark | null {
     this.#limit = this.position + this.maxBytes;
-    this.#remark = null;
+    this.#remark = this.loss = null;
     this.path.clear();
     try {
       schema.writeJson(data, this);
@@ -65,6 +74,16 @@ export class JsonOutput extends ByteWriter {
   remark(reason: string, { isBreach } = { isBreach: true }): void {
     if (this.#remark !== null && (this.#remark.isBreach || !isBreach)) return;
     this.#remark = { text: this.path.describe(reason), isBreach };
+  }
+
+  lose(kind: Loss["kind"], reason: string): void {
+    if (this.purpose === "value") this.loss ??= { kind, text: this.path.describe(reason) };
+  }
+
+  /** Notes a loss if parsing would round the JSON number in `text`. */
+  checkDigits(text: string): void {
+    if (this.purpose !== "value" || fitsNumber(text)) return;
+    this.lose("digits", `the number ${text.slice(0, 60)} is rounded to ${Number(text)}`);
   }
 
   /** Writes JSON text without line breaks. */
@@ -103,6 +122,7 @@ export class JsonOutput extends ByteWriter {
    * written as -0.0, because JavaScript would drop its sign.
    */
   float(value: number): void {
+    if (!Number.isFinite(value)) this.lose("number", `the number ${value} is read as the text "${value}"`);
     this.json(!Number.isFinite(value) ? `"${value}"` : Object.is(value, -0) ? "-0.0" : `${value}`);
   }
 
@@ -125,9 +145,25 @@ export function decodeText(schema: Schema, data: Uint8Array, output = new JsonOu
   return output.textFrom(0);
 }
 
+function valueText(schema: Schema, data: Uint8Array, onLoss?: (loss: Loss) => void): string {
+  const output = Object.assign(new JsonOutput(), { purpose: "value" as const });
+  const text = decodeText(schema, data, output);
+  if (output.loss !== null) onLoss?.(output.loss);
+  return text;
+}
+
+/** Like {@link decodeText}, but 64-bit integers are JSON numbers in all formats, as programs get them. */
+export function decodeNumbers(schema: Schema, data: Uint8Array): string {
+  const text = valueText(schema, data);
+  return schema.type === "JSON" ? text : withoutMarks(text);
+}
+
+/** Turns the marked bigints of a JSON text into plain numbers. */
+export const withoutMarks = (json: string): string => json.replace(/"\\ud800(-?\d+)"/g, "$1");
+
 /** Like {@link decodeText}, but returns a value. A 64-bit integer becomes a bigint if a number would be inexact. */
-export function decodeValue(schema: Schema, data: Uint8Array): unknown {
-  const text = decodeText(schema, data, Object.assign(new JsonOutput(), { purpose: "value" as const }));
+export function decodeValue(schema: Schema, data: Uint8Array, onLoss?: (loss: Loss) => void): unknown {
+  const text = valueText(schema, data, onLoss);
   if (schema.type === "JSON" || !text.includes('"\\ud800')) return JSON.parse(text);
   const isMarked = (one: unknown): one is string => typeof one === "string" && /^\ud800-?\d+$/.test(one);
   return JSON.parse(text, (_, one) => isMarked(one) ? BigInt(one.slice(1)) : one);

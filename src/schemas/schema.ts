@@ -76,6 +76,16 @@ export interface Schema<Model = unknown> {
    * Throws {@link SchemaError} if the schema has no such message.
    */
   encoderOf?(message: string): (json: string) => Uint8Array;
+  /** Decodes record data to a typed value, which loses nothing. Throws if the data violate the schema. */
+  readTyped(data: Uint8Array): unknown;
+  /** Returns the inverse of {@link readTyped}. JSON Schema has none, because its typed values are written as JSON. */
+  typedEncoderOf?(message?: string): (value: unknown) => Uint8Array;
+  /** For Avro: like {@link encode}, for a parsed JSON value among whose parts may be bytes, dates and the like. */
+  encodeMixed?(value: unknown): Uint8Array;
+  /** Returns a function that rewrites data of `writer`, a schema of the same type, as data of this schema. */
+  converterFrom(writer: Schema<Model>): (data: Uint8Array) => Uint8Array;
+  /** A sentence about a field whose JSON has another name or type than the schema says; null if there is none. */
+  readonly jsonSurprise?: string | null;
 }
 
 /**

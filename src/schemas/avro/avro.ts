@@ -1,13 +1,17 @@
 /** Implements the `Schema` interface of src/schemas/schema.ts for Avro. */
 
+import { reachable } from "../../core/collections/reachable.ts";
 import type { Schema } from "../schema.ts";
 import { findIncompatibilities } from "./compatibility.ts";
 import { decoderOf } from "./data/decode.ts";
-import { encode } from "./data/encode.ts";
+import { encode, encodeValue } from "./data/encode.ts";
+import { readableBytes } from "./data/logical.ts";
+import { resolve } from "./data/resolve.ts";
+import { readTyped } from "./data/typed.ts";
 import { Parser } from "./parse.ts";
 import { printNormalized, printType } from "./print.ts";
 import { editTags } from "./tags.ts";
-import { type AvroType, isNamed, nameOf } from "./types.ts";
+import { type AvroType, isNamed, nameOf, partsOf } from "./types.ts";
 
 export function parseAvro(text: string, references: ReadonlyMap<string, string>): Schema<AvroType> {
   const parser = new Parser();
@@ -34,5 +38,14 @@ export function parseAvro(text: string, references: ReadonlyMap<string, string>)
     incompatibilitiesWith: (writer) => findIncompatibilities(root, writer.model),
     writeJson: decoderOf(root),
     encode: (json) => encode(root, json),
+    encodeMixed: (value) => encodeValue(root, value, "json"),
+    readTyped: (data) => readTyped(root, data),
+    typedEncoderOf: () => (value) => encodeValue(root, value, "typed"),
+    converterFrom: (writer) => (data) => resolve(root, writer.model, data),
+    get jsonSurprise() {
+      const hasBytes = [...reachable([root], partsOf)]
+        .some((type) => (type.kind === "bytes" || type.kind === "fixed") && readableBytes(type) === null);
+      return hasBytes ? "Avro's bytes are read as text with one character for each byte" : null;
+    },
   };
 }

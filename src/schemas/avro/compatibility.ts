@@ -23,6 +23,16 @@ const PROMOTIONS: Readonly<Record<string, readonly string[]>> = {
   string: ["bytes"],
 };
 
+export function isPromoted(reader: AvroType, writer: AvroType): boolean {
+  return PROMOTIONS[reader.kind]?.includes(writer.kind) ?? false;
+}
+
+/** Whether the simple names are equal, or the reader has the writer's full name as an alias. */
+export function hasName(reader: NamedType, writer: NamedType): boolean {
+  return simpleNameOf(reader.fullName) === simpleNameOf(writer.fullName) ||
+    reader.aliases.includes(writer.fullName);
+}
+
 /** The reasons why `reader` cannot read data of `writer`. */
 export function findIncompatibilities(reader: AvroType, writer: AvroType): readonly Incompatibility[] {
   const comparison = new Comparison();
@@ -98,16 +108,14 @@ class Comparison {
       const sizes = `expected: ${writer.size}, found: ${reader.size}`;
       return this.#report("FIXED_SIZE_MISMATCH", below(path, "size"), sizes);
     }
-    if (reader.kind === writer.kind || PROMOTIONS[reader.kind]?.includes(writer.kind)) return true;
+    if (reader.kind === writer.kind || isPromoted(reader, writer)) return true;
     const kinds = [reader.kind, writer.kind].map((kind) => kind.toUpperCase());
     const info = `reader type: ${kinds[0]} not compatible with writer type: ${kinds[1]}`;
     return this.#report("TYPE_MISMATCH", path, info);
   }
 
-  /** Whether the simple names are equal, or the reader has the writer's full name as an alias. */
   #hasName(reader: NamedType, writer: NamedType, path: string | null): boolean {
-    return simpleNameOf(reader.fullName) === simpleNameOf(writer.fullName) ||
-      reader.aliases.includes(writer.fullName) ||
+    return hasName(reader, writer) ||
       this.#report("NAME_MISMATCH", below(path, "name"), `expected: ${writer.fullName}`);
   }
 

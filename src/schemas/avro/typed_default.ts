@@ -1,7 +1,7 @@
 /** Converts the numbers in default values to their declared types. For a double, 0 and 0.0 are the same default. */
 
 import { isFields, plainNumber, WrittenNumber } from "../../core/text/exact_json.ts";
-import { shortestFloat } from "./data/scalars.ts";
+import { shortestFloat } from "../floats.ts";
 import type { AvroType } from "./types.ts";
 
 /** Converts floats and doubles to floating-point notation, because Avro's Java library prints them that way. */

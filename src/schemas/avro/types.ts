@@ -94,3 +94,10 @@ export function namespaceOf(fullName: string): string {
 export function simpleNameOf(fullName: string): string {
   return fullName.slice(fullName.lastIndexOf(".") + 1);
 }
+
+/** Returns the types that a value of `type` has as its direct parts. */
+export function partsOf(type: AvroType): readonly AvroType[] {
+  if (type.kind === "record") return type.fields.map((field) => field.type);
+  if (type.kind === "union") return type.branches;
+  return type.kind === "array" ? [type.items] : type.kind === "map" ? [type.values] : [];
+}

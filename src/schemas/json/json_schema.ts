@@ -1,9 +1,10 @@
 /** Implements the `Schema` interface of src/schemas/schema.ts for JSON Schema. */
 
-import { checkNesting, parseExact } from "../../core/text/exact_json.ts";
+import { checkNesting, parseExact, printExact } from "../../core/text/exact_json.ts";
 import { messageOf } from "../../core/errors.ts";
 import { placeOfError } from "../../core/text/json_syntax.ts";
 import { encodeUtf8, textOf } from "../../core/bytes/utf8.ts";
+import { decodeText } from "../json_output.ts";
 import { type Schema, SchemaError } from "../schema.ts";
 import { type Check, checkerOf } from "./check.ts";
 import { findIncompatibilities } from "./compare/compare.ts";
@@ -11,6 +12,7 @@ import { largeNumbersIn, lostFractionIn, standInsFor } from "./numbers.ts";
 import { editTags } from "./tags.ts";
 import { compactJson, sortedJson } from "./text.ts";
 import { type Definitions, unify } from "./unify.ts";
+import { eachLongNumber, inShapeOf, typedValueOf } from "./values.ts";
 
 export function parseJsonSchema(text: string, references: ReadonlyMap<string, string>): Schema<Definitions> {
   const unified = (rewrite = (json: string) => json) =>
@@ -50,7 +52,13 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
       const json = textOf(data.readView(data.remaining)) ?? output.path.fail("the data is not UTF-8");
       const problem = problemOf(json);
       if (problem !== null) output.remark(problem);
+      if (output.purpose === "value") eachLongNumber(json, (number) => output.checkDigits(number));
       output.json(compactJson(json));
+    },
+    readTyped: (data) => typedValueOf(decodeText(schema, data)),
+    converterFrom(writer) {
+      const root = parseExact(text);
+      return (data) => encodeUtf8(printExact(inShapeOf(root, parseExact(decodeText(writer, data)))));
     },
     encode(json) {
       const problem = problemOf(json);

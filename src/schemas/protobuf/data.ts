@@ -4,16 +4,26 @@
  * single 0 means the first type.
  */
 
-import { type DescFile, type DescMessage, fromJson, type Registry, toBinary } from "@bufbuild/protobuf";
+import {
+  type DescFile,
+  type DescMessage,
+  fromJson,
+  type Registry,
+  ScalarType,
+  toBinary,
+} from "@bufbuild/protobuf";
 import { nestedTypes } from "@bufbuild/protobuf/reflect";
 import type { DescriptorProto } from "@bufbuild/protobuf/wkt";
 
-import type { ByteReader } from "../../core/bytes/byte_reader.ts";
+import { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { ByteWriter } from "../../core/bytes/byte_writer.ts";
+import { reachable } from "../../core/collections/reachable.ts";
 import { messageOf } from "../../core/errors.ts";
 import { parseExact } from "../../core/text/exact_json.ts";
 import { SchemaError } from "../schema.ts";
 import { preparedJson } from "./json_input.ts";
+import { TypedReader } from "./typed_reader.ts";
+import { TypedWriter } from "./typed_writer.ts";
 
 /** The maximum number of message type names listed in an error. */
 const MAX_NAMED = 20;
@@ -31,13 +41,19 @@ export function findMessage(file: DescFile, name?: string): DescMessage {
   throw new SchemaError(`the schema has no message "${name}"; expected one of ${names}`);
 }
 
-/** Encodes a JSON text as a message of `type`, prefixed with the message indexes. Throws {@link SchemaError}. */
-export function encodeData(type: DescMessage, types: Registry, json: string): Uint8Array {
+/** Returns a writer that begins with the message indexes of `type`. */
+function writerFor(type: DescMessage): ByteWriter {
   const writer = new ByteWriter();
   const path = pathOf(type);
   for (const number of path.length === 1 && path[0] === 0 ? path : [path.length, ...path]) {
     writer.writeVarint(number);
   }
+  return writer;
+}
+
+/** Encodes a JSON text as a message of `type`, prefixed with the message indexes. Throws {@link SchemaError}. */
+export function encodeData(type: DescMessage, types: Registry, json: string): Uint8Array {
+  const writer = writerFor(type);
   try {
     const value = preparedJson(parseExact(json), type, types);
     writer.writeRaw(toBinary(type, fromJson(type, value, { registry: types })));
@@ -46,6 +62,48 @@ export function encodeData(type: DescMessage, types: Registry, json: string): Ui
   }
   return writer.toBytes();
 }
+
+/** Like {@link encodeData}, for a typed value. */
+export function encodeTyped(type: DescMessage, value: unknown): Uint8Array {
+  const [writer, typed] = [writerFor(type), new TypedWriter()];
+  typed.message(type, value);
+  writer.writeRaw(typed.writer.finish());
+  return writer.toBytes();
+}
+
+export function readTyped(file: DescFile, data: Uint8Array): unknown {
+  const reader = new ByteReader(data);
+  const type = readType(file, reader);
+  return new TypedReader(data, { keepsUnknown: true }).message(type, [{
+    from: reader.position,
+    to: data.length,
+  }]);
+}
+
+/** Returns data of `writer` as the message of the same name in `file`, without the fields that this one lacks. */
+export function convertData(file: DescFile, writer: DescFile, data: Uint8Array): Uint8Array {
+  const reader = new ByteReader(data);
+  const { typeName } = readType(writer, reader);
+  const type = findMessage(file, typeName.slice(writer.proto.package.length).replace(/^\./, ""));
+  const ranges = [{ from: reader.position, to: data.length }];
+  return encodeTyped(type, new TypedReader(data, { keepsUnknown: false }).message(type, ranges));
+}
+
+/** Describes a field of the file's messages whose JSON has another name or type than the file says. */
+export function jsonSurpriseOf(file: DescFile): string | null {
+  const isOwn = ({ typeName }: DescMessage) => !typeName.startsWith("google.protobuf.");
+  const all = [...nestedTypes(file)].filter((type) => type.kind === "message");
+  const fields = [...reachable(all, (type) => partsOf(type).filter(isOwn))].flatMap(({ fields }) => fields);
+  const renamed = fields.filter(({ name, jsonName }) => name !== jsonName).slice(0, MAX_NAMED)
+    .map(({ name, jsonName }) => `${name} as ${jsonName}`);
+  const bytes = fields.find(({ scalar }) => scalar === ScalarType.BYTES);
+  const changes = [...renamed, ...bytes ? [`the bytes of ${bytes.name} as Base64 text`] : []];
+  return changes.length === 0 ? null : `Protobuf's fields are read in their JSON form: ${changes.join(", ")}`;
+}
+
+/** The message types of the fields of `type`. */
+export const partsOf = (type: DescMessage): DescMessage[] =>
+  type.fields.flatMap(({ message }) => message ?? []);
 
 function pathOf({ parent, file, proto }: DescMessage): number[] {
   if (parent === undefined) return [file.proto.messageType.indexOf(proto)];

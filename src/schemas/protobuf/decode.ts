@@ -5,14 +5,13 @@
  */
 
 import {
-  type DescField,
   type DescMessage,
   fromBinary,
   type Registry,
   ScalarType as Scalar,
   toJson,
 } from "@bufbuild/protobuf";
-import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
+import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { AnySchema, FeatureSet_FieldPresence as Presence, isWrapperDesc } from "@bufbuild/protobuf/wkt";
 
 import { toBase64 } from "../../core/bytes/base64.ts";
@@ -20,63 +19,24 @@ import type { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { concatenate } from "../../core/bytes/byte_writer.ts";
 import { messageOf } from "../../core/errors.ts";
 import { decodeUtf8 } from "../../core/bytes/utf8.ts";
+import { shortestFloat } from "../floats.ts";
 import type { JsonOutput } from "../json_output.ts";
+import {
+  eachItem,
+  EMPTY,
+  type Field,
+  fieldOf,
+  findFields,
+  type Layout,
+  layoutOf,
+  type Range,
+  type Ranges,
+  type Scan,
+} from "./wire.ts";
 
 /** Well-known types with a JSON form of their own. */
 const SPECIAL = /^google\.protobuf\.(?:Timestamp|Duration|FieldMask|Struct|Value|ListValue)$/;
 const VALID = { isBreach: false };
-
-/** The byte range of one occurrence of a field in the data. */
-type Range = Readonly<Record<"from" | "to", number>>;
-type Ranges = readonly Range[];
-
-const EMPTY: Range = { from: 0, to: 0 };
-
-/** The precomputed information for decoding a field, or the key or value of a map. */
-interface Field extends Pick<DescField, "number" | "oneof" | "message" | "enum" | "fieldKind" | "presence"> {
-  readonly jsonName: string;
-  readonly isStrictText: boolean;
-  /** The scalar type of the field: int32 for an enum, and undefined for a message or map. */
-  readonly scalar: Scalar | undefined;
-  /** The name of the `BinaryReader` method that reads a numeric or boolean value of this field. */
-  readonly read: "double" | "int64" | "bool";
-  readonly wireType: WireType;
-  /** The JSON text that precedes the field's value: a comma, the quoted name and a colon. */
-  readonly label: string;
-  /** For a map field, the layout of an entry (key and value); otherwise null. */
-  readonly entry: Layout | null;
-}
-
-interface Layout {
-  /** The fields, sorted by field number. */
-  readonly fields: readonly Field[];
-  readonly indexByNumber: ReadonlyMap<number, number>;
-}
-
-function layoutOf(fields: Field[]): Layout {
-  fields.sort((a, b) => a.number - b.number);
-  return { fields, indexByNumber: new Map(fields.map(({ number }, index) => [number, index])) };
-}
-
-function fieldOf(declared: DescField, part: Partial<Field> = {}): Field {
-  const { number, oneof, message, enum: symbols, fieldKind, scalar: own } = { ...declared, ...part };
-  const scalar = fieldKind === "map" ? undefined : symbols === undefined ? own : Scalar.INT32;
-  const read = Scalar[scalar ?? Scalar.BYTES].toLowerCase() as Field["read"];
-  const entry = declared.fieldKind !== "map" || fieldKind !== "map" ? null : layoutOf([
-    fieldOf(declared, { number: 1, fieldKind: "scalar", scalar: declared.mapKey, enum: undefined }),
-    fieldOf(declared, { number: 2, fieldKind: declared.mapKind }),
-  ]);
-  const { presence, jsonName, utf8Validation: isStrictText } = declared;
-  const label = `,${JSON.stringify(jsonName)}:`;
-  const written = { jsonName, label, read, wireType: wireTypeOf(read), entry };
-  return { number, oneof, message, enum: symbols, fieldKind, presence, scalar, isStrictText, ...written };
-}
-
-function wireTypeOf(scalar: string): WireType {
-  if (/string|bytes/.test(scalar)) return WireType.LengthDelimited;
-  if (/double|fixed64/.test(scalar)) return WireType.Bit64;
-  return /float|fixed32/.test(scalar) ? WireType.Bit32 : WireType.Varint;
-}
 
 function formOf(type: DescMessage): "any" | "library" | "wrapper" | "fields" {
   if (type.typeName === AnySchema.typeName) return "any";
@@ -91,6 +51,20 @@ let bytes: Uint8Array = new Uint8Array(0);
 let reader = new BinaryReader(bytes);
 let output: JsonOutput;
 let types: Registry;
+
+const scan: Scan = {
+  get reader() {
+    return reader;
+  },
+  get path() {
+    return output.path;
+  },
+  onUnknown(number) {
+    output.remark(`field ${number} is not in the schema and is skipped`, VALID);
+    output.lose("field", `field ${number} is not in the schema and is dropped`);
+  },
+  onBreach: (reason) => output.remark(reason),
+};
 
 /** Decodes a message and writes its JSON to `to`. `registry` has the types that a `google.protobuf.Any` may contain. */
 export function decodeMessage(type: DescMessage, registry: Registry, data: ByteReader, to: JsonOutput): void {
@@ -107,62 +81,10 @@ function writeMessage(type: DescMessage, ranges: Ranges): void {
     layouts.set(type, layout = { ...layoutOf(type.fields.map((one) => fieldOf(one))), form: formOf(type) });
   }
   if (layout.form === "library" && writeByLibrary(type, ranges)) return;
-  const found = findFields(layout, ranges);
+  const found = findFields(layout, ranges, scan);
   if (layout.form === "any") writeAny(found[0]?.at(-1), found[1]?.at(-1));
   else if (layout.form === "wrapper") writeValue(layout.fields[0]!, found[0]);
   else writeFields(layout.fields, found);
-}
-
-/** Returns the byte ranges of each field, by field index. For a oneof, keeps only the field that came last. */
-function findFields({ fields, indexByNumber }: Layout, ranges: Ranges): readonly (Ranges | undefined)[] {
-  const found = new Array<Range[] | undefined>(fields.length);
-  for (const { from, to } of ranges) {
-    for (reader.pos = from; reader.pos < to;) {
-      const tag = reader.uint32();
-      const number = tag >>> 3 || output.path.fail("a field has the number 0");
-      const wireType = tag & 7;
-      const range = skipValue(wireType);
-      if (reader.pos > to) {
-        output.path.fail(`field ${number} ends ${reader.pos - to} bytes after its message`);
-      }
-      const index = indexByNumber.get(number);
-      if (index === undefined) {
-        output.remark(`field ${number} is not in the schema and is skipped`, VALID);
-        continue;
-      }
-      const field = fields[index]!;
-      const isPacked = wireType === WireType.LengthDelimited && field.fieldKind === "list";
-      const isGroup = wireType === WireType.StartGroup && field.scalar === undefined;
-      if (wireType !== field.wireType && !isPacked && !isGroup) {
-        output.remark(`field ${number} has wire type ${wireType}; expected ${field.wireType}`);
-        continue;
-      }
-      field.oneof?.fields.forEach((other) => {
-        if (other.number !== number) found[indexByNumber.get(other.number)!] = undefined;
-      });
-      if (found[index]?.push(range) === undefined) found[index] = [range];
-    }
-  }
-  return found;
-}
-
-/** Skips a value and returns its byte range, excluding the length prefix or the end tag of a group. */
-function skipValue(wireType: WireType): Range {
-  const from = reader.pos;
-  if (wireType === WireType.LengthDelimited) {
-    const length = reader.uint32();
-    return { from: reader.pos, to: reader.pos += length };
-  }
-  while (wireType === WireType.StartGroup) {
-    const [end, [number, inner]] = [reader.pos, reader.tag()];
-    if (inner === WireType.EndGroup) return { from, to: end };
-    reader.skip(inner, number);
-  }
-  if (wireType === WireType.Varint) reader.uint32();
-  else if (wireType === WireType.Bit64) reader.pos += 8;
-  else if (wireType === WireType.Bit32) reader.pos += 4;
-  else output.path.fail(`wire type ${wireType} is invalid here`);
-  return { from, to: reader.pos };
 }
 
 function writeFields(fields: readonly Field[], found: readonly (Ranges | undefined)[]): void {
@@ -193,7 +115,6 @@ function enclose(start: number, brackets: "{}" | "[]"): void {
 
 function writeList(field: Field, ranges: Ranges = []): void {
   const start = output.position;
-  const isSized = field.wireType === WireType.LengthDelimited;
   let index = 0;
   const writeItem = (range: Range) => {
     output.json(",");
@@ -201,12 +122,7 @@ function writeList(field: Field, ranges: Ranges = []): void {
     writeValue(field, [range]);
     output.path.leave();
   };
-  for (const { from, to } of ranges) {
-    if (isSized) writeItem({ from, to });
-    // Numeric values are packed, so one range can contain many values.
-    else for (reader.pos = from; reader.pos < to;) writeItem({ from: reader.pos, to });
-    if (!isSized && reader.pos > to) output.path.fail("the last packed number is incomplete");
-  }
+  eachItem(field, ranges, scan, writeItem);
   enclose(start, "[]");
 }
 
@@ -216,7 +132,7 @@ function writeMap(entry: Layout, ranges: Ranges = []): void {
   const values = new Map<string, Ranges | undefined>();
   const start = output.position;
   for (const range of ranges) {
-    const [key, value] = findFields(entry, [range]);
+    const [key, value] = findFields(entry, [range], scan);
     writeValue(keyField, key);
     const text = output.textFrom(start);
     values.set(keyField.scalar === Scalar.STRING ? text : `"${text.replace(/"|\\ud800/g, "")}"`, value);
@@ -246,7 +162,7 @@ function writeValue(
   else if (symbols !== undefined) {
     output.json(JSON.stringify(symbols.value[Number(value)]?.jsonName ?? value));
   } else if (scalar === Scalar.BOOL) output.json(value ? "true" : "false");
-  else if (typeof value === "number") output.float(value);
+  else if (typeof value === "number") output.float(scalar === Scalar.FLOAT ? shortestFloat(value) : value);
   else if (output.purpose === "value") {
     output.long(Number.isSafeInteger(Number(value)) ? Number(value) : value as bigint);
   } else output.json(`"${value}"`);

@@ -7,7 +7,15 @@ import { toBase64 } from "../../core/bytes/base64.ts";
 import { ByteReader } from "../../core/bytes/byte_reader.ts";
 import type { Schema } from "../schema.ts";
 import { incompatibilities } from "./compatibility.ts";
-import { encodeData, findMessage, readType } from "./data.ts";
+import {
+  convertData,
+  encodeData,
+  encodeTyped,
+  findMessage,
+  jsonSurpriseOf,
+  readType,
+  readTyped,
+} from "./data.ts";
 import { decodeMessage } from "./decode.ts";
 import { linkFile, typesOf } from "./files.ts";
 import { normalize, withoutExtensions } from "./text/normalize.ts";
@@ -43,6 +51,15 @@ export function parseProtobuf(text: string, references: ReadonlyMap<string, stri
     encoderOf(message) {
       const type = findMessage(file, message);
       return (json) => encodeData(type, allTypes(), json);
+    },
+    readTyped: (data) => readTyped(file, data),
+    typedEncoderOf(message) {
+      const type = findMessage(file, message);
+      return (value) => encodeTyped(type, value);
+    },
+    converterFrom: (writer) => (data) => convertData(file, writer.model, data),
+    get jsonSurprise() {
+      return jsonSurpriseOf(file);
     },
   };
 }

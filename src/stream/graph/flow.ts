@@ -1,14 +1,8 @@
 /** Follows records through a topology: from operator to operator, and through the topics that the program writes. */
 
+import { reachable } from "../../core/collections/reachable.ts";
 import type { Node } from "./node.ts";
 import { readersOf, type Subtopology, topicOf, type Topology } from "./topology.ts";
-
-/** Returns `first` and everything that `nextOf` leads to from there. */
-function reachable<T>(first: Iterable<T>, nextOf: (one: T) => Iterable<T>): Set<T> {
-  const found = new Set(first);
-  for (const one of found) for (const next of nextOf(one)) found.add(next);
-  return found;
-}
 
 /** Returns `nodes` and the operators after them in their subtopology. */
 export const nodesFrom = (nodes: Iterable<Node>): Node[] => [...reachable(nodes, (node) => node.children)];

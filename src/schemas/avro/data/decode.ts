@@ -4,12 +4,22 @@
  */
 
 import type { ByteReader } from "../../../core/bytes/byte_reader.ts";
-import { parseExact, printExact } from "../../../core/text/exact_json.ts";
+import { parseExact, printExact, WrittenNumber } from "../../../core/text/exact_json.ts";
 import { latin1Of } from "../../../core/text/text_file.ts";
 import { decodeUtf8 } from "../../../core/bytes/utf8.ts";
-import type { JsonOutput } from "../../json_output.ts";
+import { shortestFloat } from "../../floats.ts";
+import { type JsonOutput, withoutMarks } from "../../json_output.ts";
+import {
+  choose,
+  readBlockCount,
+  readBoolean,
+  readContent,
+  readDouble,
+  readFloat,
+  readInteger,
+  readLength,
+} from "./binary.ts";
 import { readableBytes, readableNumber } from "./logical.ts";
-import { shortestFloat } from "./scalars.ts";
 import {
   type AvroType,
   type FixedType,
@@ -23,7 +33,8 @@ import { isAlwaysPlain, isPlain } from "./unions.ts";
 /** Reads one value and writes its JSON. */
 type Copy = (reader: ByteReader, output: JsonOutput) => void;
 
-const scratch = new DataView(new ArrayBuffer(8));
+/** Each record type is compiled once, however many paths lead to it. */
+const recordCopiers = new WeakMap<RecordType, Copy>();
 
 export function decoderOf(type: AvroType): Copy {
   let copy: Copy | undefined;
@@ -38,26 +49,14 @@ function copierOf(type: AvroType): Copy {
     case "null":
       return (_, output) => output.json("null");
     case "boolean":
-      return (reader, output) => {
-        const byte = reader.readUint8();
-        output.json(
-          byte < 2 ? `${byte === 1}` : output.path.fail(`invalid boolean ${byte}; expected 0 or 1`),
-        );
-      };
+      return (reader, output) => output.json(readBoolean(reader, output.path) ? "true" : "false");
     case "int":
     case "long":
       return integerCopier(type);
     case "float":
-      return (reader, output) => {
-        scratch.setInt32(0, reader.readInt32());
-        output.float(shortestFloat(scratch.getFloat32(0, true)));
-      };
+      return (reader, output) => output.float(shortestFloat(readFloat(reader)));
     case "double":
-      return (reader, output) => {
-        scratch.setInt32(0, reader.readInt32());
-        scratch.setInt32(4, reader.readInt32());
-        output.float(scratch.getFloat64(0, true));
-      };
+      return (reader, output) => output.float(readDouble(reader));
     case "bytes":
     case "fixed":
       return bytesCopier(type);
@@ -65,17 +64,18 @@ function copierOf(type: AvroType): Copy {
       return (reader, output) => void copyString(reader, output);
     case "enum": {
       const symbols = type.symbols.map((symbol) => JSON.stringify(symbol));
-      return (reader, output) => output.json(choose(symbols, "symbol", reader, output));
+      return (reader, output) => output.json(choose(symbols, "symbol", reader, output.path));
     }
     case "array":
       return itemsCopier(copierOf(type.items), { isMap: false });
     case "map":
       return itemsCopier(copierOf(type.values), { isMap: true });
     case "record":
-      return recordCopier(type);
+      if (!recordCopiers.has(type)) recordCopiers.set(type, recordCopier(type));
+      return recordCopiers.get(type)!;
     case "union": {
       const branches = type.branches.map((_, index) => branchCopier(type, index));
-      return (reader, output) => choose(branches, "branch", reader, output)(reader, output);
+      return (reader, output) => choose(branches, "branch", reader, output.path)(reader, output);
     }
   }
 }
@@ -83,10 +83,7 @@ function copierOf(type: AvroType): Copy {
 function integerCopier(type: PrimitiveType): Copy {
   const readable = readableNumber(type);
   return (reader, output) => {
-    const value = reader.readVarlong();
-    if (type.kind === "int" && value !== (Number(value) | 0)) {
-      output.path.fail(`${value} is out of range for an int`);
-    }
+    const value = readInteger(type, reader, output.path);
     const shown = readable?.show(value) ?? null;
     if (shown === null) output.long(value);
     else output.json(`"${shown}"`);
@@ -97,29 +94,27 @@ function integerCopier(type: PrimitiveType): Copy {
 function bytesCopier(type: PrimitiveType | FixedType): Copy {
   const readable = readableBytes(type);
   return (reader, output) => {
-    const bytes = reader.readView(type.kind === "fixed" ? type.size : readLength(reader, output));
-    output.json(printExact(readable?.show(bytes, (reason) => output.remark(reason)) ?? latin1Of(bytes)));
+    const bytes = readContent(type, reader, output.path);
+    const shown = readable?.show(bytes, (reason) => output.remark(reason)) ?? latin1Of(bytes);
+    if (shown instanceof WrittenNumber) output.checkDigits(shown.text);
+    output.json(printExact(shown));
   };
 }
 
 /** Copies a string to the output, and returns the start position of its bytes in the input. */
 function copyString(reader: ByteReader, output: JsonOutput): number {
-  const from = reader.take(readLength(reader, output));
+  const from = reader.take(readLength(reader, output.path));
   output.string(reader.bytes, from, reader.position);
   return from;
 }
 
-/**
- * Returns the decoder for an array or map, which Avro encodes in blocks. If a block's item count is negative, the
- * block's size in bytes follows. This decoder ignores that size.
- */
+/** Returns the decoder for an array or map. */
 function itemsCopier(copy: Copy, { isMap }: { readonly isMap: boolean }): Copy {
   return (reader, output) => {
     output.json(isMap ? "{" : "[");
     let index = 0;
-    for (let count = reader.readVarlong(); count !== 0; count = reader.readVarlong()) {
-      if (count < 0) readLength(reader, output);
-      for (let left = Math.abs(Number(count)); left > 0; left--, index++) {
+    for (let left; (left = readBlockCount(reader, output.path)) > 0;) {
+      for (; left > 0; left--, index++) {
         if (index > 0) output.json(",");
         output.enter(isMap ? decodeUtf8(reader.bytes, copyString(reader, output), reader.position) : index);
         if (isMap) output.json(":");
@@ -159,18 +154,8 @@ function branchCopier(union: UnionType, index: number): Copy {
     const start = output.position;
     copy(reader, output);
     const text = output.textFrom(start);
-    if (isPlain(union, index, parseExact(text.replace(/^"\\ud800(.*)"$/, "$1")))) return;
+    if (isPlain(union, index, parseExact(withoutMarks(text)))) return;
     output.position = start;
     output.json(`{${JSON.stringify(nameOf(union.branches[index]!))}:${text}}`);
   };
-}
-
-function choose<T>(choices: readonly T[], what: string, reader: ByteReader, output: JsonOutput): T {
-  const index = reader.readVarlong();
-  return choices[Number(index)] ?? output.path.fail(`unknown ${what} ${index}`);
-}
-
-function readLength(reader: ByteReader, output: JsonOutput): number {
-  const length = reader.readVarlong();
-  return length >= 0 ? Number(length) : output.path.fail(`invalid length ${length}`);
 }

@@ -1,16 +1,17 @@
-/** Converts JSON to Avro's binary encoding (specification 1.12, "Binary Encoding"). */
+/** Converts JSON and typed values to Avro's binary encoding (specification 1.12, "Binary Encoding"). */
 
 import { ByteWriter } from "../../../core/bytes/byte_writer.ts";
 import { messageOf } from "../../../core/errors.ts";
-import { isFields, parseExact } from "../../../core/text/exact_json.ts";
+import { parseExact } from "../../../core/text/exact_json.ts";
 import type { Long } from "../../../core/bytes/long.ts";
 import { encodeUtf8 } from "../../../core/bytes/utf8.ts";
 import { quoted } from "../../json/text.ts";
 import { Path } from "../../path.ts";
 import { SchemaError } from "../../schema.ts";
+import { entriesOf, isRecord } from "../../typed.ts";
 import { bothReadings, describe, type ScalarType, storedOf } from "./scalars.ts";
 import { type AvroType, nameOf, type RecordType, type UnionType } from "../types.ts";
-import { choicesOf, closestChoice, defaultChoice, givenFields } from "./unions.ts";
+import { choicesOf, closestChoice, defaultChoice, givenFields, typedChoice } from "./unions.ts";
 
 /** The maximum length of a list of names in an error message, in characters. */
 const MAX_SHOWN = 100;
@@ -23,14 +24,27 @@ export function encode(type: AvroType, json: string): Uint8Array {
   } catch (error) {
     throw new SchemaError(`The value is not JSON: ${messageOf(error)}`);
   }
-  const encoder = new Encoder();
-  encoder.value(type, value, false);
+  return encodeValue(type, value, "json");
+}
+
+/**
+ * Encodes a value. Any form may have bytes, dates and decimals among its parts. In the form "typed", the class of a
+ * value also chooses its union branch. "default" is for the default of a field.
+ */
+export function encodeValue(type: AvroType, value: unknown, form: "json" | "typed" | "default"): Uint8Array {
+  const encoder = new Encoder(form === "typed");
+  encoder.value(type, value, form === "default");
   return encoder.writer.toBytes();
 }
 
 class Encoder {
   readonly writer = new ByteWriter();
   readonly #path = new Path();
+  readonly #isTyped: boolean;
+
+  constructor(isTyped: boolean) {
+    this.#isTyped = isTyped;
+  }
 
   /**
    * Encodes one value. `isDefault` is true for a default value from the schema. Defaults have a simpler syntax: no type
@@ -40,12 +54,16 @@ class Encoder {
     if (type.kind === "record") return this.#record(type, value, isDefault);
     if (type.kind === "union") return this.#union(type, value, isDefault);
     if (type.kind !== "array" && type.kind !== "map") return this.#scalar(type, value, isDefault);
-    if (!(type.kind === "array" ? Array.isArray(value) : isFields(value))) return this.#refuse(type, value);
-    const entries = Array.isArray(value) ? [...value.entries()] : Object.entries(value as object);
+    const entries = type.kind === "map"
+      ? entriesOf(value)
+      : Array.isArray(value)
+      ? [...value.entries()]
+      : null;
+    if (entries === null) return this.#refuse(type, value);
     if (entries.length > 0) this.writer.writeVarlong(entries.length);
     for (const [key, item] of entries) {
-      this.#path.enter(key);
-      if (typeof key === "string") this.#bytes(encodeUtf8(key));
+      this.#path.enter(type.kind === "map" ? String(key) : key as number);
+      if (type.kind === "map") this.#bytes(encodeUtf8(String(key)));
       this.value(type.kind === "array" ? type.items : type.values, item, isDefault);
       this.#path.leave();
     }
@@ -53,7 +71,7 @@ class Encoder {
   }
 
   #record(type: RecordType, value: unknown, isDefault: boolean): void {
-    if (!isFields(value)) return this.#refuse(type, value);
+    if (!isRecord(value)) return this.#refuse(type, value);
     for (const field of type.fields) {
       this.#path.enter(field.name);
       if (Object.hasOwn(value, field.name)) this.value(field.type, value[field.name], isDefault);
@@ -68,9 +86,12 @@ class Encoder {
   }
 
   #union(type: UnionType, value: unknown, isDefault: boolean): void {
-    const [choice = closestChoice(type, value), second] = isDefault
-      ? [defaultChoice(type, value)]
-      : choicesOf(type, value);
+    const known = isDefault
+      ? defaultChoice(type, value)
+      : this.#isTyped || value instanceof Date || ArrayBuffer.isView(value)
+      ? typedChoice(type, value)
+      : undefined;
+    const [choice = closestChoice(type, value), second] = known ? [known] : choicesOf(type, value);
     if (choice === undefined) return this.#refuse(type, value);
     if (second !== undefined) {
       const names = [choice, second].map(({ index }) => `{"${nameOf(type.branches[index]!)}": ...}`);
@@ -83,7 +104,7 @@ class Encoder {
   #scalar(type: ScalarType, value: unknown, isDefault: boolean): void {
     const stored = storedOf(type, value, isDefault);
     if (stored === undefined) return this.#refuse(type, value);
-    const both = isDefault ? null : bothReadings(type, value);
+    const both = isDefault || this.#isTyped ? null : bothReadings(type, value);
     if (both !== null) {
       const readings = `it is ${both[0]} as digits, and ${both[1]} as bytes in Avro's JSON encoding`;
       this.#path.fail(`${quoted(value)} is ambiguous: ${readings}; write the number without quotes`);

@@ -6,6 +6,7 @@ import { toHex } from "../../../core/bytes/hex.ts";
 import { type Long, toLong } from "../../../core/bytes/long.ts";
 import { parseMoment } from "../../../core/text/moment.ts";
 import { javaUuid } from "../../../core/bytes/uuid.ts";
+import { decimalText } from "../../decimal.ts";
 import type { FixedType, PrimitiveType } from "../types.ts";
 
 /** Converts between the stored value of a logical type and its human-readable JSON form, such as a date string. */
@@ -26,6 +27,12 @@ const MAX_DIGITS = 1000;
 /** Returns the converter for an `int` or `long` that holds a date or time. Returns null for a plain number. */
 export function readableNumber(type: PrimitiveType): Readable<Long> | null {
   return NUMBERS.get(`${type.kind} ${type.attributes.get("logicalType")}`) ?? null;
+}
+
+/** For a type whose typed value is a `Date`, returns the milliseconds of its unit; otherwise null. */
+export function dateUnitOf(type: PrimitiveType): number | null {
+  const name = `${type.kind} ${type.attributes.get("logicalType")}`;
+  return name === "int date" ? DAY_MS : name === "long timestamp-millis" ? 1 : null;
 }
 
 /** Returns the converter for a `bytes` or `fixed` type that holds a uuid or decimal; null for plain bytes. */
@@ -125,14 +132,11 @@ function decimal(precision: number, scale: number, size: number | null): Readabl
         return null;
       }
       const value = BigInt.asIntN(bytes.length * 8, BigInt(`0x${toHex(bytes)}`));
-      const unsigned = String(value < 0n ? -value : value);
-      if (unsigned.length > precision) {
-        onInvalid?.(`the decimal's precision is ${precision} digits, but the value has ${unsigned.length}`);
+      const { length } = String(value < 0n ? -value : value);
+      if (length > precision) {
+        onInvalid?.(`the decimal's precision is ${precision} digits, but the value has ${length}`);
       }
-      const digits = unsigned.padStart(scale + 1, "0");
-      const point = digits.length - scale;
-      const text = scale === 0 ? digits : `${digits.slice(0, point)}.${digits.slice(point)}`;
-      return new WrittenNumber(value < 0n ? `-${text}` : text);
+      return new WrittenNumber(decimalText(value, scale));
     },
     read(value) {
       if (Array.isArray(value)) return null;

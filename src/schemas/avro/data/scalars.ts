@@ -1,12 +1,17 @@
 /** Converts single values of the primitive, enum and fixed types of Avro between their stored form and JSON. */
 
 import { Buffer } from "node:buffer";
+import { toBase64 } from "../../../core/bytes/base64.ts";
+import type { Long } from "../../../core/bytes/long.ts";
 import { longOf, plainNumber, printExact, WrittenNumber } from "../../../core/text/exact_json.ts";
 import { isNotFinite } from "../defaults.ts";
-import { readableBytes, readableNumber } from "./logical.ts";
+import { typeOf } from "../../typed.ts";
+import { dateUnitOf, readableBytes, readableNumber } from "./logical.ts";
 import { type AvroType, type EnumType, type FixedType, nameOf, type PrimitiveType } from "../types.ts";
 
 export type ScalarType = PrimitiveType | EnumType | FixedType;
+
+type Stored = null | boolean | Long | string | Uint8Array | undefined;
 
 /** Describes a type for an error message. */
 export function describe(type: AvroType): string {
@@ -24,7 +29,11 @@ export function describe(type: AvroType): string {
  * Converts a JSON value to the value that Avro stores; undefined if it does not match `type`. A field default
  * (`isDefault`) must give a logical type in its stored form: a date must be a number, for example, and not a text.
  */
-export function storedOf(type: ScalarType, value: unknown, isDefault = false) {
+export function storedOf(type: ScalarType, value: unknown, isDefault = false): Stored {
+  if (typeof value === "bigint") return storedOf(type, new WrittenNumber(String(value)));
+  if (typeof value === "object" && value !== null && !(value instanceof WrittenNumber)) {
+    return storedOfObject(type, value);
+  }
   switch (type.kind) {
     case "null":
       return value === null ? null : undefined;
@@ -60,6 +69,25 @@ export function storedOf(type: ScalarType, value: unknown, isDefault = false) {
   }
 }
 
+/** Like {@link storedOf}, for the objects among typed values. A `string` takes dates and bytes as JSON has them. */
+function storedOfObject(type: ScalarType, value: object): Stored {
+  switch (typeOf(value)) {
+    case "SluiceDecimal":
+      return storedOf(type, new WrittenNumber(String(value)));
+    case "Date": {
+      const unitMs = type.kind === "int" || type.kind === "long" ? dateUnitOf(type) : null;
+      if (Number.isNaN(Number(value))) return undefined;
+      return storedOf(type, unitMs === null ? (value as Date).toISOString() : Number(value) / unitMs);
+    }
+    case "Uint8Array": {
+      const bytes = value as Uint8Array;
+      if (type.kind === "bytes" || (type.kind === "fixed" && type.size === bytes.length)) return bytes;
+      return type.kind === "string" ? toBase64(bytes) : undefined;
+    }
+  }
+  return undefined;
+}
+
 /**
  * Detects an ambiguous decimal. Its JSON string can mean digits, or one byte per character (Avro's JSON encoding).
  * Returns both values if both are valid and they differ; otherwise null.
@@ -71,15 +99,4 @@ export function bothReadings(type: ScalarType, value: unknown): readonly [string
   let isValid = true;
   const [digits, bytes] = forms.map((one) => one && printExact(readable?.show(one, () => isValid = false)));
   return digits && bytes && isValid && digits !== bytes ? [digits, bytes] : null;
-}
-
-/** Returns the number with the fewest digits that rounds to the same 32-bit float. */
-export function shortestFloat(float: number): number {
-  if (float === 0) return float;
-  // Trying fewer than 6 digits is normally needless: `Number` drops trailing zeros, so 1.50000 becomes 1.5.
-  for (let digits = Math.abs(float) < 2 ** -126 ? 1 : 6; digits < 9; digits++) {
-    const short = Number(float.toPrecision(digits));
-    if (Math.fround(short) === float) return short;
-  }
-  return float;
 }

@@ -3,8 +3,9 @@
  * often omit the name, so the input may have either form. The output omits the name if the value identifies the branch.
  */
 
-import { isFields } from "../../../core/text/exact_json.ts";
+import { entriesOf, isRecord, typeOf } from "../../typed.ts";
 import { isValidDefault } from "../defaults.ts";
+import { dateUnitOf, readableBytes } from "./logical.ts";
 import { storedOf } from "./scalars.ts";
 import { type AvroType, type Field, nameOf, type RecordType, type UnionType } from "../types.ts";
 
@@ -17,8 +18,8 @@ export interface Choice {
 
 /** The branches that a JSON value matches: one, several, or none. */
 export function choicesOf(union: UnionType, value: unknown): readonly Choice[] {
-  const names = isFields(value) ? Object.keys(value) : [];
-  if (names.length === 1 && isFields(value)) {
+  const names = isRecord(value) ? Object.keys(value) : [];
+  if (names.length === 1 && isRecord(value)) {
     const index = union.branches.findIndex((branch) => nameOf(branch) === names[0]);
     const inner = value[names[0]!];
     if (index >= 0 && mayBe(union.branches[index]!, inner)) return [{ index, value: inner }];
@@ -28,7 +29,7 @@ export function choicesOf(union: UnionType, value: unknown): readonly Choice[] {
 
 /** Guesses the intended branch of a value that matches no branch, so that the error can name the invalid field. */
 export function closestChoice(union: UnionType, value: unknown): Choice | undefined {
-  if (!isFields(value)) return undefined;
+  if (!isRecord(value)) return undefined;
   const names = Object.keys(value);
   const named = names.length === 1 ? union.branches.findIndex((branch) => nameOf(branch) === names[0]) : -1;
   if (named >= 0) return { index: named, value: value[names[0]!] };
@@ -70,9 +71,9 @@ function mayBe(type: AvroType, value: unknown): boolean {
     case "array":
       return Array.isArray(value);
     case "map":
-      return isFields(value);
+      return entriesOf(value) !== null;
     case "record":
-      return isFields(value) && givenFields(type, value).length === Object.keys(value).length &&
+      return isRecord(value) && givenFields(type, value).length === Object.keys(value).length &&
         type.fields.every((field) => field.default !== undefined || Object.hasOwn(value, field.name));
     case "union":
       return false;
@@ -83,4 +84,53 @@ function mayBe(type: AvroType, value: unknown): boolean {
 
 export function givenFields(type: RecordType, value: object): readonly Field[] {
   return type.fields.filter(({ name }) => Object.hasOwn(value, name));
+}
+
+/** The class of the typed values of a branch, as {@link typeOf} names it. */
+function classOf(type: AvroType): string {
+  switch (type.kind) {
+    case "int":
+    case "long":
+      return dateUnitOf(type) !== null ? "Date" : type.kind === "int" ? "Number" : "BigInt";
+    case "bytes":
+    case "fixed":
+      if (readableBytes(type) === null) return "Uint8Array";
+      return type.attributes.get("logicalType") === "uuid" ? "String" : "SluiceDecimal";
+    default:
+      return CLASSES[type.kind];
+  }
+}
+
+const CLASSES = {
+  ...{
+    null: "Null",
+    boolean: "Boolean",
+    float: "Number",
+    double: "Number",
+    string: "String",
+    enum: "String",
+  },
+  ...{ array: "Array", map: "Map", record: "Object", union: "" },
+};
+
+const bareClasses = new WeakMap<UnionType, readonly (string | null)[]>();
+
+/**
+ * Returns for each branch the class by which its typed values are recognized. It is null if several branches have the
+ * class, so that a value is wrapped in the name of its branch. A record is then wrapped, too: it could look like a wrapper.
+ */
+export function bareClassesOf(union: UnionType): readonly (string | null)[] {
+  if (!bareClasses.has(union)) {
+    const all = union.branches.map(classOf);
+    const isShared = (name: string) => all.indexOf(name) !== all.lastIndexOf(name);
+    const isWrapped = (name: string) => isShared(name) || (name === "Object" && all.some(isShared));
+    bareClasses.set(union, all.map((name) => isWrapped(name) ? null : name));
+  }
+  return bareClasses.get(union)!;
+}
+
+/** Chooses the branch that the class of a typed value identifies. */
+export function typedChoice(union: UnionType, value: unknown): Choice | undefined {
+  const index = bareClassesOf(union).indexOf(typeOf(value));
+  return index >= 0 && mayBe(union.branches[index]!, value) ? { index, value } : undefined;
 }

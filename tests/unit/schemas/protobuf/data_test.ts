@@ -156,11 +156,15 @@ Deno.test("whatever the library decodes has the same JSON here", () => {
       tagged(40, 2, fc.nat(127).map((seconds) => sized([8, seconds]))),
     ));
   });
+  // The library shows a float with the digits of a double.
+  const asFloat = (one: unknown) => typeof one === "number" ? Math.fround(one) : one;
+  const withFloats = (name: string, one: unknown) =>
+    name === "f1" ? asFloat(one) : name === "r1" ? (one as unknown[]).map(asFloat) : one;
   fc.assert(
     fc.property(messages(3), (bytes) => {
       const wanted = toJson(type, fromBinary(type, Uint8Array.from(bytes)), { alwaysEmitImplicit: true });
       assert.deepEqual(
-        JSON.parse(decodeText(schema, Uint8Array.from([0, ...bytes]))),
+        JSON.parse(decodeText(schema, Uint8Array.from([0, ...bytes])), withFloats),
         JSON.parse(JSON.stringify(wanted)),
       );
     }),

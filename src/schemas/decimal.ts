@@ -1,0 +1,92 @@
+/** Decimal numbers that keep all their digits. */
+
+import { SchemaError } from "./schema.ts";
+
+/** The limit of digits and of the exponent. Arithmetic with a huge decimal would take minutes. */
+const MAX_DIGITS = 10_000;
+const NUMBER = /^(-?\d+)(?:\.(\d+))?(?:e([+-]?\d+))?$/i;
+
+type Operand = Decimal | string | number | bigint;
+
+/** An exact decimal number: `unscaled` divided by 10 to the power of `scale`. */
+export class Decimal {
+  readonly unscaled: bigint;
+  /** The number of digits after the point. */
+  readonly scale: number;
+
+  /** Takes a number or its text, such as `"10.50"`. Throws {@link SchemaError} for anything else. */
+  constructor(value: Operand) {
+    const text = String(value);
+    const [, whole, fraction = "", exponent = 0] = NUMBER.exec(text) ?? [];
+    if (whole === undefined || text.length + Math.abs(Number(exponent)) > MAX_DIGITS) {
+      throw new SchemaError(`invalid decimal "${text.slice(0, 40)}"; expected up to ${MAX_DIGITS} digits`);
+    }
+    const scale = fraction.length - Number(exponent);
+    this.unscaled = BigInt(whole + fraction) * 10n ** BigInt(Math.max(0, -scale));
+    this.scale = Math.max(0, scale);
+  }
+
+  plus(other: Operand): Decimal {
+    const [one, two, scale] = aligned(this, other);
+    return new Decimal(`${one + two}e-${scale}`);
+  }
+
+  minus(other: Operand): Decimal {
+    return this.plus(new Decimal(other).times(-1));
+  }
+
+  times(other: Operand): Decimal {
+    const { unscaled, scale } = new Decimal(other);
+    return new Decimal(`${this.unscaled * unscaled}e-${this.scale + scale}`);
+  }
+
+  /** Rounds to `scale` digits after the point. A half goes away from zero. */
+  round(scale: number): Decimal {
+    const { unscaled } = this.plus(`${this.unscaled < 0n ? "-" : ""}5e-${scale + 1}`);
+    return new Decimal(`${unscaled / 10n ** BigInt(Math.max(1, this.scale - scale))}e-${scale}`);
+  }
+
+  /** Returns -1, 0 or 1 if this number is less than `other`, equal to it, or greater. */
+  compare(other: Operand): number {
+    const [one, two] = aligned(this, other);
+    return one < two ? -1 : one > two ? 1 : 0;
+  }
+
+  toString(): string {
+    return decimalText(this.unscaled, this.scale);
+  }
+
+  toJSON(): string {
+    return this.toString();
+  }
+
+  /** `Number(decimal)` is the nearest number. The operator + throws, because it would join the digits as text. */
+  [Symbol.toPrimitive](hint: string): string | number {
+    if (hint === "default") throw new TypeError("a Decimal has no + and ==; use plus() and compare()");
+    return hint === "number" ? Number(this.toString()) : this.toString();
+  }
+
+  /** Identifies decimals across copies of this class, as those of `sluice/client` and `sluice/stream`. */
+  get [Symbol.toStringTag](): string {
+    return "SluiceDecimal";
+  }
+}
+
+export function decimalText(unscaled: bigint, scale: number): string {
+  const digits = String(unscaled < 0n ? -unscaled : unscaled).padStart(scale + 1, "0");
+  const text = scale === 0 ? digits : `${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+  return unscaled < 0n ? `-${text}` : text;
+}
+
+function aligned(one: Decimal, operand: Operand): [bigint, bigint, scale: number] {
+  const other = new Decimal(operand);
+  const scale = Math.max(one.scale, other.scale);
+  const scaled = (decimal: Decimal) => decimal.unscaled * 10n ** BigInt(scale - decimal.scale);
+  return [scaled(one), scaled(other), scale];
+}
+
+/** Whether the nearest JavaScript number is printed with the same value as the number in `text`. */
+export function fitsNumber(text: string): boolean {
+  if (text.length < 16 && !/e/i.test(text)) return true;
+  return Number.isFinite(Number(text)) && new Decimal(text).compare(Number(text)) === 0;
+}

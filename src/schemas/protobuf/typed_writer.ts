@@ -1,0 +1,125 @@
+/** Converts typed values to Protobuf's binary encoding, with the fields in the order of their numbers. */
+
+import { type DescField, type DescMessage, ScalarType as Scalar } from "@bufbuild/protobuf";
+import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
+import { FeatureSet_FieldPresence as Presence } from "@bufbuild/protobuf/wkt";
+
+import { messageOf } from "../../core/errors.ts";
+import { quoted } from "../json/text.ts";
+import { Path } from "../path.ts";
+import { entriesOf, isRecord, typeOf } from "../typed.ts";
+import { UNKNOWN } from "./typed_reader.ts";
+import { type Field, fieldOf } from "./wire.ts";
+
+type Declared = readonly [declared: DescField, field: Field];
+
+const fieldLists = new WeakMap<DescMessage, readonly Declared[]>();
+
+/** The classes that a scalar takes, by the name of its type. All others take a number. */
+const CLASSES: Readonly<Record<string, string>> = { string: "String", bytes: "Uint8Array", bool: "Boolean" };
+
+export class TypedWriter {
+  readonly writer = new BinaryWriter();
+  readonly #path = new Path();
+
+  message(type: DescMessage, value: unknown): void {
+    if (!isRecord(value)) return this.#refuse(type.typeName, value);
+    if (!fieldLists.has(type)) {
+      fieldLists.set(
+        type,
+        type.fields.toSorted((a, b) => a.number - b.number).map((one) => [one, fieldOf(one)]),
+      );
+    }
+    const fields = fieldLists.get(type)!;
+    const valueOf = (name: string) => Object.hasOwn(value, name) ? value[name] : null;
+    const unknown = Object.keys(value).find((name) =>
+      name !== UNKNOWN && !fields.some(([one]) => one.name === name)
+    );
+    if (unknown !== undefined) this.#path.fail(`${type.typeName} has no field ${unknown.slice(0, 100)}`);
+    for (const oneof of type.oneofs) {
+      const names = oneof.fields.map(({ name }) => name).filter((name) => valueOf(name) !== null);
+      if (names.length > 1) {
+        this.#path.fail(`${names.join(" and ")} are set, but ${oneof.name} takes only one`);
+      }
+    }
+    for (const one of fields) {
+      const { name, presence } = one[1];
+      this.#path.enter(name);
+      if (valueOf(name) !== null) this.#field(one, value[name]);
+      else if (presence === Presence.LEGACY_REQUIRED) this.#path.fail("the required field is missing");
+      this.#path.leave();
+    }
+    const rest = valueOf(UNKNOWN);
+    if (rest === null) return;
+    if (typeOf(rest) !== "Uint8Array") this.#refuse(`bytes in ${UNKNOWN}`, rest);
+    this.writer.raw(rest as Uint8Array);
+  }
+
+  #field([declared, field]: Declared, value: unknown): void {
+    const { writer } = this;
+    if (field.entry !== null) {
+      const [keyField, valueField] = field.entry.fields as [Field, Field];
+      for (const [key, item] of entriesOf(value) ?? this.#refuse("a Map", value)) {
+        writer.tag(field.number, WireType.LengthDelimited).fork();
+        this.#tagged(keyField, key);
+        this.#tagged(valueField, item);
+        writer.join();
+      }
+      return;
+    }
+    const isGroup = "delimitedEncoding" in declared && declared.delimitedEncoding;
+    if (declared.fieldKind !== "list") {
+      if (field.presence === Presence.IMPLICIT && isZero(this.#scalarOf(field, value))) return;
+      return this.#tagged(field, value, isGroup);
+    }
+    if (!Array.isArray(value)) return this.#refuse("an array", value);
+    if (!declared.packed || value.length === 0) {
+      return value.forEach((item) => this.#tagged(field, item, isGroup));
+    }
+    writer.tag(field.number, WireType.LengthDelimited).fork();
+    for (const item of value) this.#scalar(field, item);
+    writer.join();
+  }
+
+  #tagged(field: Field, value: unknown, isGroup = false): void {
+    const { writer } = this;
+    writer.tag(field.number, isGroup ? WireType.StartGroup : field.wireType);
+    if (field.scalar !== undefined) return this.#scalar(field, value);
+    if (!isGroup) writer.fork();
+    this.message(field.message!, value);
+    if (isGroup) writer.tag(field.number, WireType.EndGroup);
+    else writer.join();
+  }
+
+  #scalar(field: Field, value: unknown): void {
+    const scalar = this.#scalarOf(field, value);
+    try {
+      this.writer[field.read](scalar as never);
+    } catch (error) {
+      this.#path.fail(messageOf(error));
+    }
+  }
+
+  /** Returns the value to write. The library would convert a value of another class instead of refusing it. */
+  #scalarOf({ enum: symbols, read, scalar }: Field, value: unknown): unknown {
+    if (symbols !== undefined && typeof value === "string") {
+      return symbols.values.find(({ name }) => name === value)?.number ??
+        this.#refuse(symbols.typeName, value);
+    }
+    const fits = read.endsWith("64")
+      ? typeof value === "bigint" || Number.isSafeInteger(value)
+      : typeOf(value) === (CLASSES[read] ?? "Number");
+    return fits && (scalar !== Scalar.STRING || (value as string).isWellFormed())
+      ? value
+      : this.#refuse(read, value);
+  }
+
+  #refuse(wanted: string, value: unknown): never {
+    return this.#path.fail(`expected ${wanted}, not ${quoted(value)}`);
+  }
+}
+
+function isZero(value: unknown): boolean {
+  return Object.is(value, 0) || value === 0n || value === false ||
+    (value as Uint8Array | string).length === 0;
+}

@@ -1,0 +1,17 @@
+/** What the typed values of all formats share. The manual's page on schemas in programs has their table. */
+
+import { WrittenNumber } from "../core/text/exact_json.ts";
+
+/** Returns the name of a value's built-in type. Also works for objects from another JavaScript realm, as in Jest. */
+export const typeOf = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1);
+
+/** Whether a value has named fields, unlike arrays, maps, dates, bytes and numbers of any kind. */
+export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeOf(value) === "Object" && !(value instanceof WrittenNumber);
+}
+
+/** Returns the entries of a `Map` or of an object; null for any other value. */
+export function entriesOf(value: unknown): (readonly [unknown, unknown])[] | null {
+  if (isRecord(value)) return Object.entries(value);
+  return typeOf(value) === "Map" ? [...value as Map<unknown, unknown>] : null;
+}
