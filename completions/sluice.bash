@@ -1359,6 +1359,7 @@ __sluice_words() {
         --advance) : ;;
         --idle-timeout) : ;;
         --registry) : ;;
+        --schema) : ;;
         --format) : ;;
         --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
@@ -1370,7 +1371,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="-i --input --topic --advance --idle-timeout --registry --format --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="-i --input --topic --advance --idle-timeout --registry --schema --format --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -1627,7 +1628,7 @@ __sluice_words() {
       case $prev in
         *) case $cur in
           -*) words="-h --help" ;;
-          *) words="broker controller topic produce consume work group schema config apply export user transaction acl quota cluster certificate log stream dashboard bench doctor context demo help completions clients typescript scripting console searching consumer-groups queues workers retention cluster-file testing running clustering sizing remote-storage buckets security monitoring damage backup upgrading troubleshooting migrating exactly-once streams stream-reference rest schema-registry limits configs metrics" ;;
+          *) words="broker controller topic produce consume work group schema config apply export user transaction acl quota cluster certificate log stream dashboard bench doctor context demo help completions clients typescript scripting console searching consumer-groups queues workers retention cluster-file testing running clustering sizing remote-storage buckets security monitoring damage backup upgrading troubleshooting migrating exactly-once streams schema-values stream-reference rest schema-registry limits configs metrics" ;;
         esac ;;
       esac ;;
     "completions "*)

@@ -143,6 +143,11 @@ export const manualPages: readonly ManualPage[] = [
     load: () => import("./streams.md", { with: { type: "text" } }),
   },
   {
+    name: "schema-values",
+    brief: "Typed values, older records and keys with schemas in programs",
+    load: () => import("./schema-values.md", { with: { type: "text" } }),
+  },
+  {
     name: "stream-reference",
     brief: "Operators, stores, time and configs of stream programs",
     load: () => import("./stream-reference.md", { with: { type: "text" } }),

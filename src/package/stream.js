@@ -6,6 +6,7 @@
 import { load } from "./entry.cjs";
 
 export const {
+  Decimal,
   globalTable,
   hopping,
   schema,

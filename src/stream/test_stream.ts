@@ -7,7 +7,8 @@ import { type Duration, msOf } from "./dsl/groups/windows.ts";
 import { LocalRun } from "./local_run.ts";
 import { declared } from "./graph/program.ts";
 import type { Header, SinkRecord } from "./records.ts";
-import type { Serdes } from "./serdes/serde.ts";
+import { givenSchemas } from "./serdes/given_schemas.ts";
+import type { SchemaText, Serdes } from "./serdes/serde.ts";
 import { topologyOf } from "./graph/subtopologies.ts";
 import { serdesOfSource } from "./graph/topology.ts";
 
@@ -36,6 +37,11 @@ export interface TestOptions {
   readonly startMs?: number;
   /** After this time without a record, stream time follows the test's clock, as with `--idle-timeout`. */
   readonly idleTimeout?: Duration;
+  /**
+   * The schema of each subject, such as `orders-value`. Keys and values are then encoded and decoded as in a run. JSON
+   * stands for those whose subject is missing here.
+   */
+  readonly schemas?: Readonly<Record<string, SchemaText>>;
 }
 
 export interface StreamTest {
@@ -56,20 +62,23 @@ export interface StreamTest {
  * => import("./app.ts")`.
  */
 export async function testStream(declare: () => unknown, options: TestOptions = {}): Promise<StreamTest> {
-  const { applicationId = "test", idleTimeout } = checked("testStream", options, [
+  const { applicationId = "test", idleTimeout, schemas = {} } = checked("testStream", options, [
     "applicationId",
     "startMs",
     "idleTimeout",
+    "schemas",
   ]);
   const program = await declared(declare);
   const topology = topologyOf(program, applicationId);
   let lateCount = 0;
   const warnings: string[] = [];
+  const warn = (text: string) => void (warnings.includes(text) || warnings.push(text));
+  Object.assign(topology.schemas, { registry: await givenSchemas(schemas, null), isTest: true, warn });
   const written = new Map<string, SinkRecord[]>();
   const run = new LocalRun(topology, {
     idleTimeoutMs: idleTimeout === undefined ? null : msOf(idleTimeout, "idleTimeout"),
     late: () => void lateCount++,
-    warn: ({ problem }) => void (warnings.includes(problem) || warnings.push(problem)),
+    warn: ({ problem }) => warn(problem),
     wallMs: options.startMs ?? 0,
     written: (topic, record) => addTo(written, topic, record),
     failed: ({ error }) => {
@@ -93,6 +102,8 @@ export async function testStream(declare: () => unknown, options: TestOptions = 
         "headers",
       ]);
       const { keySerde, valueSerde } = serdesOf(topic, serdesOfSource(topology, topic));
+      if (key !== null) await keySerde.beforeWriting?.(topic);
+      if (value !== null) await valueSerde.beforeWriting?.(topic);
       await run.process(topic, {
         key: key === null ? null : keySerde.serialize(key, topic),
         value: value === null ? null : valueSerde.serialize(value, topic),

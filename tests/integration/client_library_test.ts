@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { GroupConsumer } from "../../src/client/group/member/group_consumer.ts";
 import { connect } from "../../src/package/client/client.ts";
-import type { ConnectOptions, KafkaError, Worker } from "../../src/package/client/index.d.cts";
+import type { ConnectOptions, Decimal, KafkaError, Worker } from "../../src/package/client/index.d.cts";
 import { freePort } from "../../scripts/testing/free_ports.ts";
 import { bootstrapOf, sharedBroker, startBroker, temporaryDirectory } from "../harness/broker.ts";
 import { clientOf } from "../harness/client.ts";
@@ -163,6 +163,21 @@ Deno.test("client: values are written and read with the schemas of the cluster",
   assert.deepEqual(records.map(({ value }) => value), [{ id: 0 }, { id: 1 }, { id: 2 }]);
   const [, raw] = await firstRecords(kafka.consume<Uint8Array>("avro", { value: "bytes" }), 2);
   assert.deepEqual([raw!.value.length, raw!.value[0], raw!.value[5]], [6, 0, 2]);
+});
+
+Deno.test("client: typed values keep their digits, and values as JSON warn when they lose some", async () => {
+  await using other = await startRestNode();
+  const schema = JSON.stringify({ type: "bytes", logicalType: "decimal", precision: 30, scale: 2 });
+  await other.rest.done("POST", "/subjects/sums-value/versions", { schema });
+  const registry = `http://${bootstrapOf(other.node.httpAddress!)}`;
+  await using kafka = await clientAt({ ...target(), options: { registry } });
+  const digits = "12345678901234567890.10";
+  await kafka.send("sums", { value: digits }, { value: { typed: true } });
+  const [typed] = await firstRecords(kafka.consume<Decimal>("sums", { value: { typed: true } }), 1);
+  assert.equal(String(typed!.value), digits);
+  const [plain] = await firstRecords(kafka.consume("sums", { value: "schema" }), 1);
+  assert.equal(plain!.value, Number(digits));
+  assert.match(kafka.warnings.join(), /"sums": the number 12345678901234567890.10 is rounded/);
 });
 
 Deno.test("client: invalid arguments are refused by name, without secrets", async () => {

@@ -166,6 +166,7 @@ export async function withInstance<T>(
       stateBytes: others.stateBytes ?? DEFAULT_LIMIT_BYTES,
     }, context);
     const registry = topology.schemas.registry = registryOf(cluster, options, context);
+    topology.schemas.warn = (text) => cluster.options.logger.warn(text);
     const instanceName = `${context.process.hostName()}/${context.process.pid}`;
     try {
       return await run(

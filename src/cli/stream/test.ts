@@ -24,16 +24,18 @@ import {
   argument,
   duration,
   message,
+  multiple,
   option,
   optional,
+  pair,
   string,
   withDefault,
 } from "../shared/values/options.ts";
 import { withoutMark } from "../shared/records/byte_order_mark.ts";
 import { jsonRecord, type WithSchemas } from "../shared/records/json_record.ts";
 import { callsIn, loadProgram, placed } from "./load_program.ts";
-import { PrintedValues } from "./printed_values.ts";
 import { idleTimeoutFlag, programFlags } from "./run_command.ts";
+import { TestSchemas } from "./test_schemas.ts";
 
 const flags = {
   file: argument(string({ metavar: "FILE" })),
@@ -51,6 +53,9 @@ const flags = {
   ),
   idleTimeout: idleTimeoutFlag,
   registry: programFlags.registry,
+  schemas: multiple(option("--schema", pair, {
+    description: message`The schema file of a subject, as in orders-value=order.avsc. May be repeated.`,
+  })),
   format: withDefault(
     option("--format", template, {
       description: message`The output format, as for sluice consume: json, or a template such as %k: %v.`,
@@ -65,7 +70,7 @@ export const testCommand = defineCommand({
   options: flags,
   sharedOptions: connectionFlags,
   description:
-    message`Runs a program over records, one JSON object per line as sluice consume --format json prints them, and prints what it writes to topics. No broker is needed, except for the schemas of printed Protobuf records. The clock follows the timestamp of the newest record. Exits with 1 when the program fails on a record.`,
+    message`Runs a program over records, one JSON object per line as sluice consume --format json prints them, and prints what it writes to topics. No broker is needed. Schemas come from --schema, or from the cluster or registry that you name. The clock follows the timestamp of the newest record. Exits with 1 when the program fails on a record.`,
   examples: [
     ["sluice stream test app.ts --input orders.jsonl", "Run the program on records from a file"],
     [
@@ -74,10 +79,15 @@ export const testCommand = defineCommand({
     ],
   ],
   run: async (options, context) => {
+    let schemas: TestSchemas | undefined;
     try {
-      return await run(options, context);
+      const topology = topologyOf(await loadProgram(options.file, context), "test");
+      schemas = await TestSchemas.open(topology, options, context);
+      return await run({ topology, schemas }, options, context);
     } catch (error) {
       throw placed(error);
+    } finally {
+      await schemas?.close();
     }
   },
 });
@@ -131,15 +141,18 @@ function schemasOf(topic: string, topology: Topology): WithSchemas {
   return { key: hasSchema(serdes?.keySerde), value: hasSchema(serdes?.valueSerde) };
 }
 
-async function run(options: Options, context: CliContext): Promise<number> {
-  const topology = topologyOf(await loadProgram(options.file, context), "test");
+async function run(
+  { topology, schemas }: { readonly topology: Topology; readonly schemas: TestSchemas },
+  options: Options,
+  context: CliContext,
+): Promise<number> {
   const internal = internalTopics(topology);
   const topicOf = topicFinder(topology, options.topic);
   const printRecord = recordPrinter({ format: options.format, nullMarker: "" });
   const output = new ByteWriter();
   const problems: unknown[] = [];
   const warnings: string[] = [];
-  const printed = new PrintedValues(options, context);
+  topology.schemas.warn = (text) => void warnings.push(text);
   const offsets = new Map<string, number>();
   const program = new LocalRun(topology, {
     wallMs: 0,
@@ -147,7 +160,7 @@ async function run(options: Options, context: CliContext): Promise<number> {
       if (internal.has(topic)) return;
       const offset = offsets.get(topic) ?? 0;
       offsets.set(topic, offset + 1);
-      printRecord(output, { offset, ...record }, { topic, partition: 0 });
+      printRecord(output, { offset, ...schemas.shown(record) }, { topic, partition: 0 });
     },
     failed: ({ error }) => void problems.push(error),
     late: (record) => void warnings.push(`the record is ${lateReason(record)}`),
@@ -179,9 +192,10 @@ async function run(options: Options, context: CliContext): Promise<number> {
         schemasOf(topic, topology),
       );
       if (timestamp > program.wallMs) await program.tick(Number(timestamp));
+      const { keySerde, valueSerde } = serdesOfSource(topology, topic)!;
       await program.process(topic, {
-        key: await printed.bytesOf(key, { line, topic, part: "key" }),
-        value: await printed.bytesOf(value, { line, topic, part: "value" }),
+        key: await schemas.bytesOf(key, { line, topic, part: "key", serde: keySerde }),
+        value: await schemas.bytesOf(value, { line, topic, part: "value", serde: valueSerde }),
         headers,
         timestamp,
       });

@@ -14,7 +14,7 @@ import { GroupConsumer } from "../../client/group/member/group_consumer.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { UsageError } from "../../core/errors.ts";
 import type { Serdes } from "../../stream/serdes/serde.ts";
-import { typeOf } from "../../stream/serdes/values.ts";
+import { typeOf } from "../../schemas/typed.ts";
 import {
   ANY,
   BOOLEAN,

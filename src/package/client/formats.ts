@@ -11,7 +11,7 @@ import { lazily } from "../../core/work/lazily.ts";
 import { textOf } from "../../core/bytes/utf8.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { RecordPart } from "../../schemas/wire_format.ts";
-import { type SchemaRegistry, serdeAt } from "../../stream/serdes/schemas.ts";
+import { type ProgramSchemas, type SchemaRegistry, serdeAt } from "../../stream/serdes/schemas.ts";
 import {
   type AnySerde,
   missingFor,
@@ -58,7 +58,7 @@ function guessedValue(bytes: Uint8Array): unknown {
 
 /** The serdes of one client. They cache the schemas that they have fetched. */
 export class ClientFormats {
-  readonly #registry: SchemaRegistry;
+  readonly #schemas: ProgramSchemas;
   readonly #withSchemas = new Map<string, AnySerde>();
   #closeRegistry = () => {};
 
@@ -69,10 +69,11 @@ export class ClientFormats {
       this.#closeRegistry = registry.close;
       return registry;
     });
-    this.#registry = {
+    const registry: SchemaRegistry = {
       find: async (name, topic) => await (await open()).find(name, topic),
       newest: async (subject) => await (await open()).newest(subject),
     };
+    this.#schemas = { registry, isTest: false, warn: (text) => cluster.logger.warn(text) };
   }
 
   /** Returns the serdes for the given key and value formats. Throws {@link UsageError} for an invalid format. */
@@ -98,7 +99,7 @@ export class ClientFormats {
     if (serde.schema === undefined || serde.serialize !== serdeOf("schema").serialize) return serde;
     const name = JSON.stringify([part, serde.schema]);
     const known = this.#withSchemas.get(name) ??
-      serdeAt({ schemas: { registry: this.#registry }, part, topic: null }, serde);
+      serdeAt({ schemas: this.#schemas, part, topic: null }, serde);
     this.#withSchemas.set(name, known);
     return known;
   }

@@ -77,10 +77,36 @@ export type Format<T> =
   | "double"
   /** Avro, JSON Schema or Protobuf. Writing uses the newest version of `TOPIC-value` or `TOPIC-key`. */
   | "schema"
-  /** Like "schema", but selects the subject, or a Protobuf message type other than the first in the schema. */
-  | { readonly subject?: string; readonly message?: string }
+  | SchemaFormat
   | { serialize(value: T, topic: string): Uint8Array }
   | { deserialize(bytes: Uint8Array, topic: string): T };
+
+/** Like the format "schema", with options. */
+export interface SchemaFormat {
+  /** The subject whose newest version is used for writing. */
+  readonly subject?: string;
+  /** The Protobuf message type to write; by default the first in the schema. */
+  readonly message?: string;
+  /** Whether values have `bigint`, `Decimal`, `Date`, `Uint8Array` and `Map`, and the field names of the schema. */
+  readonly typed?: boolean;
+  /** The schema that the program was written for, as text or as its id. Older and newer records get its shape. */
+  readonly reader?: { readonly type: "AVRO" | "JSON" | "PROTOBUF"; readonly schema: string } | number;
+}
+
+/** An exact decimal number in a typed value. To write a new one, give its text, such as `"10.50"`. */
+export interface Decimal {
+  readonly unscaled: bigint;
+  /** The number of digits after the point. */
+  readonly scale: number;
+  plus(other: Decimal | string | number | bigint): Decimal;
+  minus(other: Decimal | string | number | bigint): Decimal;
+  times(other: Decimal | string | number | bigint): Decimal;
+  /** Rounds to `scale` digits after the point. A half goes away from zero. */
+  round(scale: number): Decimal;
+  /** Returns -1, 0 or 1 if this number is less than `other`, equal to it, or greater. */
+  compare(other: Decimal | string | number | bigint): number;
+  toString(): string;
+}
 
 export interface Formats<V, K> {
   readonly key?: Format<K> | undefined;

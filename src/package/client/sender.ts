@@ -13,7 +13,7 @@ import type { RecordHeader } from "../../records/record.ts";
 import { msOf } from "../../stream/dsl/groups/windows.ts";
 import { type AnySerde, isBytes, type Serdes } from "../../stream/serdes/serde.ts";
 import { bytesOfText } from "../../stream/serdes/small_bytes.ts";
-import { typeOf } from "../../stream/serdes/values.ts";
+import { typeOf } from "../../schemas/typed.ts";
 import {
   ANY,
   checkOptions,

@@ -23,7 +23,11 @@ export function repartition(former: StreamParts, options: RepartitionOptions): S
   const { program } = former;
   const name = program.nameOf(options.name, `${former.label}-${options.purpose}`);
   const { partitions = null, partitioner } = options;
-  const topic: TopicName = { name, repartition: { partitions, ...partitioner && { hasPartitioner: true } } };
+  const topic: TopicName = {
+    name,
+    repartition: { partitions, ...partitioner && { hasPartitioner: true } },
+    keySchemaId: options.keySerde.writerId,
+  };
   const serdes = {
     keySerde: innerKeyOf(options.keySerde),
     valueSerde: innerOf(options.valueSerde),

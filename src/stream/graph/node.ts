@@ -33,6 +33,8 @@ export interface TopicName {
   readonly name: string;
   /** Set for a repartition topic; its full name contains the application id. */
   readonly repartition?: { readonly partitions: number | null; readonly hasPartitioner?: true };
+  /** Set for a repartition topic whose keys are placed as if they had a schema. Resolves with the id of that schema. */
+  readonly keySchemaId?: (() => Promise<number | undefined>) | undefined;
   /** Set if the source reads all topics that match this pattern. `name` is then the text of the pattern. */
   readonly pattern?: RegExp;
 }

@@ -11,7 +11,7 @@ export class Program {
   /** Groups of topics that are joined and therefore need the same number of partitions. */
   readonly copartitioned: (readonly TopicName[])[] = [];
   readonly globals: GlobalTable[] = [];
-  readonly schemas: ProgramSchemas = { registry: null };
+  readonly schemas: ProgramSchemas = { registry: null, isTest: false, warn() {} };
   /** The generated names, each paired with its base name (the name without the number). */
   readonly families: (readonly [name: string, family: string])[] = [];
   readonly #counts = new Map<string, number>();

@@ -26,6 +26,7 @@ import { withOrderedVariants } from "./order/assignors.ts";
 import { OrderPlan } from "./order/plan.ts";
 import { WaitingTasks } from "./order/waiting_tasks.ts";
 import { Outbox } from "./output/outbox.ts";
+import { KeySchemas } from "./topics/key_schemas.ts";
 import { Partitioners } from "./topics/partitioners.ts";
 import type { RunningTask, Stall } from "./running_task.ts";
 import { Standbys } from "./state/standbys.ts";
@@ -96,6 +97,7 @@ export class Session {
   readonly #waiting: WaitingTasks;
   #writesOrder = false;
   readonly #partitioners: Partitioners;
+  readonly #keySchemas: KeySchemas;
   #timeTimer: Timer | null = null;
   #hasGlobals = false;
   #globalsDatabase: Database | null = null;
@@ -150,6 +152,7 @@ export class Session {
       onWatermarks: () => void this.#workOnAll().catch((error) => this.#fail(error)),
     });
     this.#partitioners = new Partitioners(clusters.writes, topology);
+    this.#keySchemas = new KeySchemas(clusters.writes, topology);
     this.#globals = new GlobalTables(topology, memory);
     this.#standbys = options.standbyReplicas === 0 ? null : new Standbys({
       ...state,
@@ -243,6 +246,7 @@ export class Session {
   /** Resolves after {@link close}. Throws the error that ended the session. */
   async run(): Promise<void> {
     try {
+      await this.#keySchemas.checkAtStart();
       await this.#readGlobals();
       this.#hasGlobals = true;
       this.#setTimer();
@@ -336,6 +340,7 @@ export class Session {
   async #take(fetched: FetchedRecords): Promise<void> {
     const running = this.#tasks.of(fetched);
     if (running === undefined) return;
+    this.#keySchemas.check(fetched);
     this.#partitioners.examine(fetched);
     running.add(fetched);
     // Records can arrive for a task that is still restoring its stores. A fetch may have been in flight when the task's

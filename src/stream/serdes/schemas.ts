@@ -1,19 +1,24 @@
 /** Keys and values that are written with a schema of the registry: Avro, JSON Schema or Protobuf. */
 
-import { decodeUtf8 } from "../../core/bytes/bytes.ts";
+import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
+import { typedValueOf } from "../../schemas/json/values.ts";
 import { decodeValue } from "../../schemas/json_output.ts";
+import { parserOf } from "../../schemas/parse.ts";
 import type { Schema } from "../../schemas/schema.ts";
 import {
+  dataEncoderOf,
   type Encode,
   encoderOf,
   type RecordPart,
   schemaDataOf,
   type SchemaName,
+  withId,
 } from "../../schemas/wire_format.ts";
+import type { Header } from "../records.ts";
 import { TaskError } from "../task/task_error.ts";
-import { type AnySerde, jsonSerde, type SchemaChoice } from "./serde.ts";
-import { exactValueOf, jsonOf } from "./values.ts";
+import { type AnySerde, jsonSerde, type SchemaChoice, type SchemaText } from "./serde.ts";
+import { exactValueOf, forSchema, isJson, jsonOf } from "./values.ts";
 
 /** Thrown when the schema registry does not respond. The instance retries from its last commit after a back-off. */
 export class RegistryOutage extends TaskError {
@@ -28,12 +33,13 @@ export interface SchemaRegistry {
   newest(subject: string): Promise<{ readonly id: number; readonly parsed: Schema } | null>;
 }
 
-/**
- * Holds the schema registry of a program. The code that runs the program sets it. While the registry is null, schema
- * serdes read and write plain JSON.
- */
+/** Connects the serdes of a program with the code that runs it, which sets these fields. */
 export interface ProgramSchemas {
   registry: SchemaRegistry | null;
+  /** True in a test. Plain JSON then stands for the keys and values whose subject has no schema. */
+  isTest: boolean;
+  /** Gets each warning once. */
+  warn(text: string): void;
 }
 
 interface Place {
@@ -48,7 +54,7 @@ interface Place {
  * Any other serde is returned unchanged.
  */
 export function serdeAt(place: Place, serde: AnySerde): AnySerde {
-  return serde.schema === undefined ? serde : schemaSerde(place, serde.schema);
+  return serde.schema === undefined ? serde : new SchemaSerde(place, serde.schema).serde;
 }
 
 /**
@@ -59,63 +65,161 @@ function blameRegistry(error: unknown): never {
   throw error instanceof TaskError ? error : new TaskError(`schema registry: ${messageOf(error)}`);
 }
 
-function schemaSerde({ schemas, part, topic }: Place, choice: SchemaChoice): AnySerde {
-  const readers = new Map<SchemaName, Schema>();
-  const writers = new Map<string, Encode>();
-  const subjectFor = (other: string) => choice.subject ?? `${topic ?? other}-${part}`;
+/** Returns the schema id with which the bytes of a key begin; null if they have none, or if it is in a header. */
+export function idInKey(key: Uint8Array, headers: readonly Header[]): SchemaName | null {
+  const named = schemaDataOf("key", key, headers);
+  return named === null || named.isInHeader ? null : named.schema;
+}
 
-  async function loadReader(registry: SchemaRegistry, name: SchemaName, from: string): Promise<void> {
-    const found = await registry.find(name, from).catch(blameRegistry);
-    if (found === null) {
-      throw new UsageError(`the registry has no schema ${name}, which the ${part} refers to`);
-    }
-    readers.set(name, found.parsed);
+export async function parsedText({ type, schema }: SchemaText): Promise<Schema> {
+  return (await parserOf(type))(schema, new Map());
+}
+
+/** Returns the function that encodes a program's value as data of `schema`. */
+function valueEncoderOf(
+  schema: Schema,
+  { typed = false, message }: SchemaChoice,
+): (value: unknown) => Uint8Array {
+  const ofJson = dataEncoderOf(schema, message);
+  const ofTyped = typed ? schema.typedEncoderOf?.(message) : undefined;
+  if (ofTyped !== undefined) return (value) => ofTyped(forSchema(value, true));
+  return (value) =>
+    schema.encodeMixed && !isJson(value)
+      ? schema.encodeMixed(forSchema(value, false))
+      : ofJson(jsonOf(value));
+}
+
+const TYPED_HINT = "choose { typed: true } to get exact values with the names and types of the schema";
+
+interface Writer {
+  readonly ofValue: (value: unknown) => Uint8Array;
+  readonly ofJson: Encode;
+}
+
+class SchemaSerde {
+  readonly #place: Place;
+  readonly #choice: SchemaChoice;
+  readonly #readers = new Map<SchemaName, (data: Uint8Array) => unknown>();
+  /** By subject. A test has null for a subject without a schema. */
+  readonly #writers = new Map<string, Writer | null>();
+  readonly #warned = new Set<string>();
+
+  constructor(place: Place, choice: SchemaChoice) {
+    this.#place = place;
+    this.#choice = choice;
   }
-  async function loadWriter(registry: SchemaRegistry, subject: string): Promise<void> {
-    const newest = await registry.newest(subject).catch(blameRegistry);
+
+  get serde(): AnySerde {
+    const { schemas, part, topic } = this.#place;
+    return {
+      inner: jsonSerde,
+      writerId: async () => topic === null ? undefined : (await this.#newest(this.#subjectFor(topic)))?.id,
+      beforeReading: (bytes, from, headers) => {
+        const name = schemaDataOf(part, bytes, headers)?.schema;
+        return name === undefined || this.#readers.has(name) ? null : this.#loadReader(name, from);
+      },
+      deserialize: (bytes, _, headers = []) => {
+        const found = schemaDataOf(part, bytes, headers);
+        if (found !== null) return this.#readers.get(found.schema)!(found.data);
+        if (!schemas.isTest) throw new UsageError(`the ${part} has no schema id`);
+        return (this.#choice.typed ? typedValueOf : exactValueOf)(decodeUtf8(bytes, 0, bytes.length));
+      },
+      beforeWriting: (to) => this.#writers.has(this.#subjectFor(to)) ? null : this.#loadWriter(to),
+      jsonEncoderFor: (to) => this.#writers.get(this.#subjectFor(to))?.ofJson ?? encodeUtf8,
+      serialize: (value, to) => {
+        const subject = this.#subjectFor(to);
+        const write = this.#writers.get(subject);
+        if (write === null) return jsonSerde.serialize(value, to);
+        try {
+          return write!.ofValue(value);
+        } catch (error) {
+          throw new UsageError(`the ${part} does not match the schema of "${subject}": ${messageOf(error)}`);
+        }
+      },
+    };
+  }
+
+  #subjectFor(other: string): string {
+    const { topic, part } = this.#place;
+    return this.#choice.subject ?? `${topic ?? other}-${part}`;
+  }
+
+  async #newest(subject: string) {
+    return await this.#place.schemas.registry?.newest(subject).catch(blameRegistry) ?? null;
+  }
+
+  async #find(name: SchemaName, topic: string): Promise<Schema | null> {
+    return (await this.#place.schemas.registry?.find(name, topic).catch(blameRegistry))?.parsed ?? null;
+  }
+
+  /** The schema that the program was written for, if it names one. */
+  async #wanted(topic: string): Promise<Schema | null> {
+    const { reader } = this.#choice;
+    if (reader === undefined) return null;
+    if (typeof reader !== "number") return await parsedText(reader).catch(blameRegistry);
+    return await this.#find(reader, topic) ??
+      blameRegistry(`unknown schema ${reader} in the option "reader"`);
+  }
+
+  async #loadReader(name: SchemaName, topic: string): Promise<void> {
+    const writer = await this.#find(name, topic);
+    if (writer === null) {
+      throw new UsageError(`the registry has no schema ${name}, which the ${this.#place.part} refers to`);
+    }
+    const wanted = await this.#wanted(topic);
+    const { typed } = this.#choice;
+    const schema = wanted ?? writer;
+    const warn = (kind: string, text: string) => this.#warnOnce(kind, topic, `${text}; ${TYPED_HINT}`);
+    if (schema.type !== writer.type) {
+      throw new UsageError(
+        `schema ${name} is ${writer.type}, but that of the option "reader" is ${schema.type}`,
+      );
+    }
+    const convert = wanted?.converterFrom(writer) ?? ((data: Uint8Array) => data);
+    const surprise = typed === undefined && schema.jsonSurprise;
+    this.#readers.set(name, (data) => {
+      if (typed) return schema.readTyped(convert(data));
+      if (surprise) warn(surprise, surprise);
+      return decodeValue(schema, convert(data), ({ kind, text }) => warn(kind, text));
+    });
+  }
+
+  async #loadWriter(to: string): Promise<void> {
+    const { schemas, topic } = this.#place;
+    const subject = this.#subjectFor(to);
+    const newest = await this.#newest(subject);
+    if (newest === null && schemas.isTest) {
+      this.#warnOnce(
+        subject,
+        to,
+        `the test has no schema for "${subject}", so JSON stands for them unchecked`,
+      );
+      return void this.#writers.set(subject, null);
+    }
     if (newest === null) {
       // If all records use this subject, none can be written, so a `TaskError` ends the task. If the subject depends on
       // a topic that the program chooses per record, a `UsageError` fails only this record.
-      throw new ((choice.subject ?? topic) === null ? UsageError : TaskError)(
+      throw new ((this.#choice.subject ?? topic) === null ? UsageError : TaskError)(
         `"${subject}" has no schema to write with; register one with "sluice schema register ${subject} ` +
           'FILE"',
       );
     }
+    // A test reads what it has written at once, without a chance to wait for the schema.
+    if (schemas.isTest) await this.#loadReader(newest.id, to);
     try {
-      writers.set(subject, encoderOf(newest.id, newest.parsed, choice.message));
+      const encode = valueEncoderOf(newest.parsed, this.#choice);
+      this.#writers.set(subject, {
+        ofValue: (value) => withId(newest.id, encode(value)),
+        ofJson: encoderOf(newest.id, newest.parsed, this.#choice.message),
+      });
     } catch (error) {
       blameRegistry(error);
     }
   }
 
-  return {
-    inner: jsonSerde,
-    beforeReading(bytes, from, headers) {
-      const { registry } = schemas;
-      const name = registry === null ? undefined : schemaDataOf(part, bytes, headers)?.schema;
-      return name === undefined || readers.has(name) ? null : loadReader(registry!, name, from);
-    },
-    deserialize(bytes, _, headers = []) {
-      if (schemas.registry === null) return exactValueOf(decodeUtf8(bytes, 0, bytes.length));
-      const found = schemaDataOf(part, bytes, headers);
-      if (found === null) throw new UsageError(`the ${part} has no schema id`);
-      return decodeValue(readers.get(found.schema)!, found.data);
-    },
-    beforeWriting(to) {
-      const { registry } = schemas;
-      const subject = subjectFor(to);
-      return registry === null || writers.has(subject) ? null : loadWriter(registry, subject);
-    },
-    serialize(value, to) {
-      if (schemas.registry === null) return jsonSerde.serialize(value, to);
-      const json = jsonOf(value);
-      try {
-        return writers.get(subjectFor(to))!(json);
-      } catch (error) {
-        throw new UsageError(
-          `the ${part} does not match the schema of "${subjectFor(to)}": ${messageOf(error)}`,
-        );
-      }
-    },
-  };
+  #warnOnce(kind: string, topic: string, text: string): void {
+    if (this.#warned.has(kind)) return;
+    this.#warned.add(kind);
+    this.#place.schemas.warn(`the ${this.#place.part}s of "${topic}": ${text}`);
+  }
 }

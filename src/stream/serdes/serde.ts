@@ -2,11 +2,13 @@
 
 import { decodeUtf8 } from "../../core/bytes/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
+import { SCHEMA_TYPES } from "../../schemas/schema.ts";
 import { checked } from "../dsl/options.ts";
 import type { KeyForm } from "./key_form.ts";
 import type { Header, SourceRecord } from "../records.ts";
 import { bytesInQuotes, bytesOfText, isTextInQuotes, roomFor, textOfBytes } from "./small_bytes.ts";
-import { exactValueOf, jsonOf, storedText, typeOf, valueOfStored } from "./values.ts";
+import { exactValueOf, jsonOf, storedText, valueOfStored } from "./values.ts";
+import { typeOf } from "../../schemas/typed.ts";
 
 /** Serializes and deserializes keys or values. It never receives null: missing keys and tombstones bypass the serde. */
 export interface Serde<T> {
@@ -30,14 +32,21 @@ export interface Serde<T> {
   readonly inner?: Serde<T>;
   /** Set if the serde uses a schema from the registry. It selects the schema for writing. */
   readonly schema?: SchemaChoice;
+  /** Set if the serde is bound to a registry. Resolves with the id of the schema that it writes, if there is one. */
+  readonly writerId?: (() => Promise<number | undefined>) | undefined;
+  /** For tests: returns the function that encodes the JSON that `sluice produce` takes. Call `beforeWriting` first. */
+  readonly jsonEncoderFor?: (topic: string) => (json: string) => Uint8Array;
   /** Returns the bytes that determine the partition of `key`. Needed only if they differ from the serialized key. */
   partitionKey?(key: T, topic: string): Uint8Array;
 }
 
-/**
- * Selects the schema for writing keys or values. Reading needs no selection, because the bytes contain the id of their
- * schema.
- */
+/** A schema as text. It cannot have references. */
+export interface SchemaText {
+  readonly type: "AVRO" | "JSON" | "PROTOBUF";
+  readonly schema: string;
+}
+
+/** Selects the schema for writing keys or values, and the form in which a program gets them. */
 export interface SchemaChoice {
   /**
    * The subject whose schema is used for writing. Defaults to `TOPIC-value` or `TOPIC-key`. The program uses the
@@ -46,6 +55,14 @@ export interface SchemaChoice {
   readonly subject?: string;
   /** The name of the Protobuf message to write. By default, the first message of the schema. */
   readonly message?: string;
+  /**
+   * Whether values are typed: with `bigint`, `Decimal`, `Date`, `Uint8Array` and `Map`, and with the field names of the
+   * schema. Otherwise they are parsed JSON, and the program warns where that differs. `false` ends the warnings about
+   * names and bytes.
+   */
+  readonly typed?: boolean;
+  /** The schema that the program was written for, as text or as its id. Older and newer records get its shape. */
+  readonly reader?: SchemaText | number;
 }
 
 /** Maps the name of each built-in serde to its TypeScript type. */
@@ -169,7 +186,22 @@ export const plainSerde: Serde<unknown> = {
 
 /** Returns a serde that uses schemas from the schema registry to write and read keys or values. */
 export function schema<T = unknown>(choice: SchemaChoice = {}): Serde<T> {
-  return { ...jsonSerde as Serde<T>, schema: checked("schema", choice, ["subject", "message"]) };
+  const { typed = false, reader } = checked("schema", choice, ["subject", "message", "typed", "reader"]);
+  if (typeof typed !== "boolean") {
+    throw new UsageError(`schema: invalid typed ${typed}; expected true or false`);
+  }
+  if (reader !== undefined && !Number.isInteger(reader)) {
+    checkedSchemaText(reader as SchemaText, "schema: reader");
+  }
+  return { ...jsonSerde as Serde<T>, schema: choice };
+}
+
+/** Throws {@link UsageError} unless `text` has the form of a schema's text. `what` names it in the message. */
+export function checkedSchemaText(text: SchemaText, what: string): SchemaText {
+  if (SCHEMA_TYPES.includes(text?.type) && typeof text.schema === "string") return text;
+  throw new UsageError(
+    `${what} is invalid; expected { type, schema } with the type ${SCHEMA_TYPES.join(", ")} and a text`,
+  );
 }
 
 const named: { readonly [Name in SerdeName]: Serde<NamedTypes[Name]> } = {
@@ -228,11 +260,12 @@ export function innerOf(serde: AnySerde): AnySerde {
 export function innerKeyOf(serde: AnySerde): AnySerde {
   if (serde === jsonSerde) return storedSerde;
   if (serde.inner === undefined) return serde;
-  const { beforeWriting } = serde;
+  const { beforeWriting, writerId } = serde;
   return {
     ...innerOf(serde),
     partitionKey: (key, topic) => partitionKeyOf(serde, key, topic),
     beforeWriting,
+    writerId,
   };
 }
 

@@ -1,7 +1,7 @@
 /**
  * Converts keys and values to text.
  *
- * Plain JSON cannot represent dates, sets, maps, bytes, big integers and non-finite numbers. These values are written:
+ * Plain JSON cannot represent dates, sets, maps, bytes, decimals, big integers and non-finite numbers. These values are written:
  * - with a type tag in stores and internal topics, so that they can be restored,
  * - in the closest JSON form in sink topics.
  *
@@ -16,6 +16,8 @@ import {
   plainNumber,
   WrittenNumber,
 } from "../../core/text/exact_json.ts";
+import { Decimal } from "../../schemas/decimal.ts";
+import { typeOf } from "../../schemas/typed.ts";
 import { refusePromise } from "../promises.ts";
 
 /** The prefix that marks a text as a value with type tags. Valid JSON never begins with this prefix. */
@@ -25,9 +27,6 @@ const MAX_DEPTH = 1_000;
 const OPAQUE_BYTES = new Set(["ArrayBuffer", "SharedArrayBuffer", "DataView", "Blob", "File"]);
 
 type Fields = Record<string, unknown>;
-
-/** Returns the name of a value's built-in type. Also works for objects from another JavaScript realm, as in Jest. */
-export const typeOf = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1);
 
 /** Whether an object is plain data: an object literal, or an instance of a class without methods. */
 function isFields(value: object): value is Fields {
@@ -83,6 +82,7 @@ function typed(value: unknown, depth: number): unknown {
   const type = typeOf(value);
   if (type === "Date") return [type, String((value as Date).getTime())];
   if (type === "Uint8Array") return [type, base64Of(value)];
+  if (type === "SluiceDecimal") return ["Decimal", String(value)];
   if (["Array", "Set", "Map"].includes(type)) return [type, Array.from(value as Iterable<unknown>, inner)];
   if (isFields(value)) return mapFields(value, inner);
   throw new UsageError(
@@ -98,6 +98,7 @@ function untyped(json: unknown): unknown {
   if (type === "undefined") return undefined;
   if (type === "bigint") return BigInt(content);
   if (type === "number") return Number(content);
+  if (type === "Decimal") return new Decimal(content);
   if (type === "Date") return new Date(Number(content));
   if (type === "Uint8Array") return new Uint8Array(Buffer.from(content, "base64"));
   const elements = content.map(untyped);
@@ -150,6 +151,7 @@ function nearestJson(value: unknown, depth: number): string | undefined {
   refusePromise(value, "a key or value");
   const inner = (one: unknown) => nearestJson(one, depth + 1);
   const type = typeOf(value);
+  if (type === "SluiceDecimal") return String(value);
   if (typeof (value as Fields)["toJSON"] === "function") return JSON.stringify(value);
   if (type === "Uint8Array") return `"${base64Of(value)}"`;
   if (OPAQUE_BYTES.has(type)) {
@@ -181,6 +183,30 @@ export function jsonOf(value: unknown): string {
   }
   if (text === "null") throw new UsageError(`${value} cannot be represented in JSON`);
   return text;
+}
+
+/**
+ * Returns a value as the encoders of schemas take it: with the structure of its JSON, but with bytes, dates, decimals
+ * and numbers as they are. A `Map` becomes an object unless `keepsMaps` is set.
+ */
+export function forSchema(value: unknown, keepsMaps: boolean, depth = 0): unknown {
+  if (typeof value === "function" || typeof value === "symbol") return undefined;
+  if (typeof value !== "object" || value === null) return value;
+  if (depth > MAX_DEPTH) isJson(value, depth);
+  refusePromise(value, "a key or value");
+  const inner = (one: unknown) => forSchema(one, keepsMaps, depth + 1);
+  const type = typeOf(value);
+  if (type === "Uint8Array" || type === "Date" || type === "SluiceDecimal") return value;
+  if (type === "Array" || type === "Set") {
+    return Array.from(value as Iterable<unknown>, (one) => inner(one) ?? null);
+  }
+  if (OPAQUE_BYTES.has(type) || typeof (value as Fields)["toJSON"] === "function") {
+    return JSON.parse(jsonOf(value));
+  }
+  const entries = (type === "Map" ? [...value as Map<unknown, unknown>] : Object.entries(value))
+    .map(([name, field]) => [name, inner(field)] as const).filter(([, field]) => field !== undefined);
+  if (type === "Map" && keepsMaps) return new Map(entries);
+  return entries.some(([name]) => typeof name === "object") ? inner(entries) : Object.fromEntries(entries);
 }
 
 /** Returns the key with its properties sorted by name, so that equal keys have equal bytes. */

@@ -16,7 +16,7 @@ import { refusePromise } from "../promises.ts";
 import { TimeStore } from "../stores/time_store.ts";
 import { VersionedStore } from "../stores/versioned_store.ts";
 import type { TaskParts } from "../task/task_parts.ts";
-import { typeOf } from "../serdes/values.ts";
+import { typeOf } from "../../schemas/typed.ts";
 import type { Derivation, TableStore } from "./tables.ts";
 
 type Context = ProcessorContext<unknown, unknown, Record<string, never>>;

@@ -8,7 +8,7 @@ import { lossCheckOf } from "../task/record_problems.ts";
 import type { Header, SourceRecord } from "../records.ts";
 import { type AnySerde, missingFor, type Serdes } from "../serdes/serde.ts";
 import type { TaskParts } from "../task/task_parts.ts";
-import { typeOf } from "../serdes/values.ts";
+import { typeOf } from "../../schemas/typed.ts";
 import { whenReady } from "./when_ready.ts";
 
 /**

@@ -13,6 +13,7 @@ const DAY = "2026-01-01T";
 /** The lines with the records that a program writes for each that it reads, in the form of the page. */
 async function linesOf(file: string, lines: readonly string[]): Promise<string[]> {
   const topology = topologyOf(await declared(() => import(pathToFileURL(file).href)), "app");
+  topology.schemas.isTest = true;
   const seen: string[] = [];
   const run = new LocalRun(topology, {
     wallMs: Date.parse(`${DAY}12:00:00Z`),

@@ -35,7 +35,8 @@ export function joinByForeignKey(
     name: `${name}-${what}`,
     repartition: { partitions: null },
   });
-  const [asked, answered] = [topicFor("subscription"), topicFor("response")];
+  const asked = { ...topicFor("subscription"), keySchemaId: right.keySerde.writerId };
+  const answered = { ...topicFor("response"), keySchemaId: left.keySerde.writerId };
   const [keySerde, valueSerde] = [innerOf(left.keySerde), innerOf(left.valueSerde)];
   const foreignKeySerde = innerKeyOf(right.keySerde);
   const askedSerdes = { keySerde: foreignKeySerde, valueSerde: subscriptionSerde(keySerde) };

@@ -27,6 +27,16 @@ const hashes: Readonly<Record<string, (key: Uint8Array, count: number) => number
   "FNV-1a (Sarama, kafka-go)": (key, count) => Math.abs(fnv1a(key) % count),
 };
 
+export const HASH_NAMES: readonly string[] = Object.keys(hashes);
+
+/** Returns those of the hashes `names` that put `key` into `partition`, of `count` partitions. */
+export function hashesFitting(
+  names: readonly string[],
+  { key, partition, count }: { readonly key: Uint8Array; readonly partition: number; readonly count: number },
+): readonly string[] {
+  return names.filter((name) => hashes[name]!(key, count) === partition);
+}
+
 interface Examined {
   /** The names of the partitioner hashes that match the partitions of all keys examined so far. */
   names: readonly string[];
@@ -42,7 +52,7 @@ export class Partitioners {
   constructor(cluster: Cluster, { subtopologies }: Topology) {
     this.#cluster = cluster;
     this.#groups = subtopologies.flatMap(({ copartitioned }) => copartitioned);
-    for (const topic of this.#groups.flat()) this.#topics.set(topic, { names: Object.keys(hashes), keys: 0 });
+    for (const topic of this.#groups.flat()) this.#topics.set(topic, { names: HASH_NAMES, keys: 0 });
     for (const { topic, hasPartitioner } of subtopologies.flatMap(({ repartitions }) => repartitions)) {
       if (hasPartitioner) this.#topics.delete(topic);
       else this.#topics.set(topic, { names: [MURMUR2], keys: MAX_KEYS });
@@ -57,7 +67,7 @@ export class Partitioners {
     for (const { key } of fetched.records()) {
       examined.keys++;
       if (key !== null && key.length > 0) {
-        examined.names = examined.names.filter((name) => hashes[name]!(key, count) === fetched.partition);
+        examined.names = hashesFitting(examined.names, { key, count, partition: fetched.partition });
       }
       if (--left === 0) break;
     }

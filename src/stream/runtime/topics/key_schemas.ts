@@ -1,0 +1,136 @@
+/**
+ * Notices equal keys that are in different partitions because of their schema ids. Producers hash the bytes of a key,
+ * which begin with the id, so a key's partition changes with its schema. Each table of a CDC connector has its own.
+ */
+
+import type { Cluster } from "../../../client/cluster.ts";
+import { fetchOnce } from "../../../client/consumer/fetch_once.ts";
+import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
+import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
+import { UsageError } from "../../../core/errors.ts";
+import { Flow } from "../../graph/flow.ts";
+import { serdesOfSource, topicOf, type Topology } from "../../graph/topology.ts";
+import { idInKey } from "../../serdes/schemas.ts";
+import { HASH_NAMES, hashesFitting } from "./partitioners.ts";
+
+/** How many partitions of a topic are sampled at the start, and how much of each end. */
+const SAMPLED_PARTITIONS = 8;
+const SAMPLE_BYTES = 16_384;
+/** How many keys of a topic must fit a hash, and how many of its ids are kept. */
+const MAX_KEYS = 1_000;
+const MAX_IDS = 20;
+
+const REMEDY = 'place the keys by their values: stream(topic, options).repartition({ key: "json" }), ' +
+  "followed by toTable() for a table, on each side of a join";
+
+/** What the keys of a topic have shown. */
+interface Seen {
+  /** The ids at their start; null stands for a key without one. */
+  readonly ids: Set<ReturnType<typeof idInKey>>;
+  /** The hashes that explain their partitions. Without any, the producer may well place them by their values. */
+  hashes: readonly string[];
+  keys: number;
+}
+
+export class KeySchemas {
+  readonly #cluster: Cluster;
+  readonly #topology: Topology;
+  /** The topics that need equal keys in the same partition, if any of them has keys with a schema. */
+  readonly #groups: readonly (readonly string[])[];
+  readonly #seen = new Map<string, Seen>();
+  readonly #warned = new Set<readonly string[]>();
+
+  constructor(cluster: Cluster, topology: Topology) {
+    this.#cluster = cluster;
+    this.#topology = topology;
+    const flow = new Flow(topology);
+    const groups = topology.subtopologies.flatMap(({ sources, copartitioned }) => [
+      ...copartitioned,
+      ...sources.filter((topic) =>
+        !copartitioned.flat().includes(topic) && flow.nodesOf(topic).some(({ stores }) => stores.length > 0)
+      ).map((topic) => [topic]),
+    ]);
+    const hasSchema = (topic: string) =>
+      (this.#repartitionOf(topic)?.keySchemaId ?? serdesOfSource(topology, topic)?.keySerde.writerId) !==
+        undefined;
+    this.#groups = groups.filter((group) =>
+      group.some(hasSchema) && group.every((topic) => (cluster.known(topic)?.partitions.length ?? 0) > 1)
+    );
+    for (const topic of this.#groups.flat()) {
+      this.#seen.set(topic, { ids: new Set(), hashes: HASH_NAMES, keys: 0 });
+    }
+  }
+
+  /** Looks at the oldest and the newest keys. Throws {@link UsageError} if a join cannot find its rows. */
+  async checkAtStart(): Promise<void> {
+    for (const [topic, seen] of this.#seen) {
+      const internal = this.#repartitionOf(topic);
+      if (internal === undefined) await this.#sample(topic);
+      else if (!internal.repartition!.hasPartitioner) seen.ids.add(await internal.keySchemaId?.() ?? null);
+    }
+    this.#judge();
+  }
+
+  /** Like {@link checkAtStart}, for records that the program is about to process. */
+  check(fetched: FetchedRecords): void {
+    if (this.#seen.has(fetched.topic) && this.#repartitionOf(fetched.topic) === undefined) {
+      this.#note(fetched);
+      this.#judge();
+    }
+  }
+
+  #repartitionOf(topic: string) {
+    const { subtopologies, applicationId } = this.#topology;
+    return subtopologies.flatMap(({ nodes }) => nodes)
+      .find(({ source }) => source?.repartition && topicOf(applicationId, source) === topic)?.source;
+  }
+
+  async #sample(topic: string): Promise<void> {
+    const cluster = this.#cluster;
+    const isolation = "read_committed";
+    const places = (await cluster.topic(topic)).partitions.map(({ index }) => ({ topic, partition: index }));
+    const starts = await findOffsets(cluster, places, { timestamp: EARLIEST });
+    const ends = await findOffsets(cluster, places, { timestamp: LATEST, isolation });
+    const filled = [...places.keys()].filter((index) => starts[index]! < ends[index]!);
+    for (const index of filled.slice(0, SAMPLED_PARTITIONS)) {
+      // The last offset may be a transaction's marker.
+      for (const offset of new Set([starts[index]!, Math.max(starts[index]!, ends[index]! - 2)])) {
+        this.#note(await fetchOnce(cluster, places[index]!, { offset, maxBytes: SAMPLE_BYTES, isolation }));
+      }
+    }
+  }
+
+  #note(fetched: FetchedRecords): void {
+    const { topic, partition } = fetched;
+    const seen = this.#seen.get(topic)!;
+    const count = this.#cluster.known(topic)?.partitions.length;
+    const hasSchema = serdesOfSource(this.#topology, topic)?.keySerde.writerId !== undefined;
+    for (const { key, headers } of fetched.records()) {
+      if (key === null) continue;
+      if (seen.ids.size < MAX_IDS) seen.ids.add(hasSchema ? idInKey(key, headers) : null);
+      if (count && seen.keys++ < MAX_KEYS) {
+        seen.hashes = hashesFitting(seen.hashes, { key, partition, count });
+      }
+    }
+  }
+
+  #judge(): void {
+    for (const group of this.#groups) {
+      const topics = group.map((topic) => ({ topic, ...this.#seen.get(topic)! }))
+        .filter(({ ids, hashes }) => ids.size > 0 && hashes.length > 0);
+      const all = new Set(topics.flatMap(({ ids }) => [...ids]));
+      if (all.size < 2) continue;
+      const each = topics.map(({ topic, ids }) =>
+        `"${topic}" has ${[...ids].map((id) => id ?? "none").join(" and ")}`
+      );
+      const text = `equal keys are in different partitions, because their schema ids differ (${
+        each.join(", ")
+      })`;
+      if (topics.some((one) => topics.some((other) => [...one.ids].every((id) => !other.ids.has(id))))) {
+        throw new UsageError(`the join cannot find its rows: ${text}; ${REMEDY}`);
+      }
+      if (!this.#warned.has(group)) this.#cluster.options.logger.warn(text, { reason: REMEDY });
+      this.#warned.add(group);
+    }
+  }
+}

@@ -1,0 +1,130 @@
+/** What programs get of records with schemas, in `testStream` and `sluice stream test` as in a run. */
+
+import assert from "node:assert/strict";
+import { Decimal, schema, stream, testStream } from "../../../../src/stream/index.ts";
+import type { SchemaChoice, SchemaText } from "../../../../src/stream/serdes/serde.ts";
+import { temporaryDirectory } from "../../../harness/broker.ts";
+import { runCommand } from "../../../harness/command.ts";
+
+const avro = (...fields: object[]): SchemaText => ({
+  type: "AVRO",
+  schema: JSON.stringify({ type: "record", name: "Row", fields }),
+});
+const amounts = avro({
+  name: "amount",
+  type: { type: "bytes", logicalType: "decimal", precision: 38, scale: 18 },
+});
+const payments: SchemaText = {
+  type: "PROTOBUF",
+  schema: 'syntax = "proto3"; message P { int32 amount_cents = 1; }',
+};
+
+/** Sends values through a program, and returns what it has got and its warnings. */
+async function received(text: SchemaText, choice: SchemaChoice, ...values: unknown[]) {
+  const got: unknown[] = [];
+  const app = await testStream(
+    () => stream("in", { value: schema(choice) }).foreach((one) => void got.push(one)),
+    {
+      schemas: { "in-value": text },
+    },
+  );
+  for (const value of values) await app.send("in", { value });
+  return { got, warnings: app.warnings.join("\n") };
+}
+
+Deno.test("typed decimals keep their digits through a repartition topic, a store and a sink", async () => {
+  const value = schema<{ amount: Decimal }>({ typed: true });
+  const app = await testStream(() => {
+    stream("in", { value }).groupBy(() => "all").reduce((sum, one) => ({
+      amount: sum.amount.plus(one.amount),
+    })).to("out", { value });
+  }, { schemas: { "in-value": amounts, "out-value": amounts } });
+  for (const amount of ["1.123456789012345678", "12345678901234567891"]) {
+    await app.send("in", { value: { amount } });
+  }
+  assert.deepEqual(app.read("out").at(-1)!.value, {
+    amount: new Decimal("12345678901234567892.123456789012345678"),
+  });
+  assert.deepEqual(app.warnings, []);
+});
+
+Deno.test("values as JSON keep their shape, and the program warns where that differs from the record", async () => {
+  const exact = new Decimal("1.123456789012345678");
+  for (
+    const [text, sent, got, warning] of [
+      [amounts, { amount: 1.5 }, { amount: 1.5 }, /^$/],
+      [
+        amounts,
+        { amount: exact },
+        { amount: Number(exact) },
+        /"in": amount: the number 1.123456789012345678 is rounded/,
+      ],
+      [{ type: "JSON", schema: "{}" }, [2n ** 63n + 1n], [2 ** 63], /9223372036854775809 is rounded/],
+      [
+        avro({ name: "a", type: "double" }),
+        { a: NaN },
+        { a: "NaN" },
+        /a: the number NaN is read as the text/,
+      ],
+      [
+        avro({ name: "a", type: ["string", "bytes"] }),
+        { a: Uint8Array.of(255) },
+        { a: { bytes: "ÿ" } },
+        /bytes are read as text/,
+      ],
+      [
+        payments,
+        { amount_cents: 5 },
+        { amountCents: 5 },
+        /amount_cents as amountCents; choose \{ typed: true \}/,
+      ],
+    ] as const
+  ) {
+    const result = await received(text, {}, sent, sent);
+    assert.deepEqual(result.got, [got, got]);
+    assert.match(result.warnings, warning);
+    assert(!result.warnings.includes("\n"), "it warns once");
+  }
+  assert.equal((await received(payments, { typed: false }, { amountCents: 5 })).warnings, "");
+  assert.deepEqual((await received(payments, { typed: true }, { amount_cents: 5 })).got, [{
+    amount_cents: 5,
+  }]);
+});
+
+Deno.test("a program gets records in the shape of the schema that it names", async () => {
+  const writer = avro({ name: "id", type: "int" }, { name: "note", type: "string" });
+  const reader = avro({ name: "id", type: "long" }, { name: "town", type: "string", default: "?" });
+  const sent = { id: 1, note: "" };
+  assert.deepEqual((await received(writer, { reader }, sent)).got, [{ id: 1, town: "?" }]);
+  assert.deepEqual((await received(writer, { reader, typed: true }, sent)).got, [{ id: 1n, town: "?" }]);
+  await assert.rejects(received(writer, { reader: 7 }, sent), /unknown schema 7 in the option "reader"/);
+  await assert.rejects(received(writer, { reader: payments }, sent), /is AVRO, but that of .* is PROTOBUF/);
+  assert.throws(() => schema({ reader: "x" as never }), /reader is invalid/);
+});
+
+Deno.test("sluice stream test encodes and checks with the schemas of --schema, and says where it has none", async () => {
+  const folder = temporaryDirectory();
+  const library = new URL("../../../../src/stream/index.ts", import.meta.url).href;
+  Deno.writeTextFileSync(`${folder}/p.proto`, payments.schema);
+  Deno.writeTextFileSync(
+    `${folder}/app.ts`,
+    `import { stream } from "${library}";
+    const payments = stream("in", { value: "schema" });
+    payments.mapValues((one) => one.amountCents > 5 ? one : { wrong: 1 }).to("out", { value: "schema" });
+    payments.mapValues((one) => one).to("other", { value: "schema" });`,
+  );
+  const flags = ["in", "out"].flatMap((topic) => ["--schema", `${topic}-value=${folder}/p.proto`]);
+  const input = [7, 1, "x"].map((cents) => JSON.stringify({ value: { amount_cents: cents } })).join("\n");
+  const { stdout, stderr, code } = await runCommand([
+    "stream",
+    "test",
+    `${folder}/app.ts`,
+    "--format",
+    "%t %v",
+    ...flags,
+  ], { input });
+  assert.deepEqual([code, stdout], [1, 'out {"amountCents":7}\nother {"amountCents":7}\n'], stderr);
+  assert.match(stderr, /the test has no schema for "other-value"/);
+  assert.match(stderr, /line 2: the value does not match the schema of "out-value"/);
+  assert.match(stderr, /line 3: the value does not match the schema for "in"/);
+});
