@@ -18,6 +18,7 @@ import type {
   ProcessSample,
   QuorumSample,
   RequestPhase,
+  SchemaHelperSample,
   ThrottleSample,
 } from "./samples.ts";
 import type { Traffic } from "./traffic.ts";
@@ -451,6 +452,23 @@ export const httpMetrics: Metrics<HttpSample> = [
   gauge("sluice_http_requests_in_flight", {
     help: "HTTP requests in progress.",
     read: (one) => one.active,
+  }),
+];
+
+export const schemaMetrics: Metrics<SchemaHelperSample> = [
+  gauge("sluice_schema_helpers", {
+    help: "Helper processes for schemas that run.",
+    read: (one) => one.helpers,
+  }),
+  gauge("sluice_schema_helper_jobs_waiting", {
+    help: "Jobs that wait for a helper.",
+    read: (one) => one.waiting,
+  }),
+  counter("sluice_schema_helper_jobs_total", { help: "Jobs given to helpers.", read: (one) => one.jobs }),
+  counter("sluice_schema_helper_stops_total", {
+    help: "Helpers lost during a job, by reason: limit (of time or memory), deadline (no response), exit.",
+    read: (one) => [["limit", one.atLimit], ["deadline", one.atDeadline], ["exit", one.failed]],
+    labels: ["reason"],
   }),
 ];
 

@@ -188,6 +188,11 @@ export interface ProcessSample {
   readonly longestTurns: ReadonlyMap<string, number>;
 }
 
+/** The helper processes for schemas: how many run, how many jobs wait, and counts of jobs. */
+export type SchemaHelperSample = Readonly<
+  Record<"helpers" | "waiting" | "jobs" | "atLimit" | "atDeadline" | "failed", number>
+>;
+
 /** The request statistics of the HTTP server. */
 export interface HttpSample {
   /** Requests that are being answered now. */
@@ -228,6 +233,7 @@ export interface MetricsSource {
   controller(): ControllerSample | null;
   process(): ProcessSample;
   http(): HttpSample;
+  schemaHelpers(): SchemaHelperSample;
   /** The throttling statistics, keyed by the name of the quota. */
   throttles(): ReadonlyMap<string, ThrottleSample>;
 }

@@ -198,6 +198,7 @@ export class Node {
       peerServer: quorum.server,
       serving: broker,
       gossip,
+      schemas: context.schemas,
       usage: options.usage ?? null,
       demo: options.demo ?? null,
     });

@@ -5,6 +5,7 @@
 
 import type { Cluster } from "../client/cluster.ts";
 import { replicaPlaces } from "../metadata/machines.ts";
+import type { SchemaHelperSample } from "../metrics/samples.ts";
 import type { Registry } from "../registry/registry.ts";
 import type { RegisteredSchemas } from "../schemas/registered.ts";
 import type { NodeContext } from "./node_context.ts";
@@ -48,6 +49,11 @@ export class NodeSchemaRegistry {
       import("../registry/registered.ts"),
     ]);
     return registeredSchemas(registry);
+  }
+
+  get helpers(): SchemaHelperSample {
+    return this.#registry?.helpers ??
+      { helpers: 0, waiting: 0, jobs: 0, atLimit: 0, atDeadline: 0, failed: 0 };
   }
 
   close(): void {

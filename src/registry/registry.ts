@@ -76,6 +76,10 @@ export class Registry {
     this.#schemas = new ParsedSchemas(parts.fence, parts.loop.clock);
   }
 
+  get helpers(): Fence["sample"] {
+    return this.#parts.fence.sample;
+  }
+
   /**
    * Returns the state in memory, without a request to a broker. This is enough for facts that never change, such as
    * which schema an id refers to.

@@ -10,6 +10,14 @@ export type SchemaType = (typeof SCHEMA_TYPES)[number];
 /** The maximum JSON size of one key or value. Without a limit, a few bytes could decode to a huge array. */
 export const MAX_JSON_BYTES = 64 * 1024 * 1024;
 
+/** The most work that counts as cheap, in units of about one byte of JSON. It takes a millisecond or two. */
+export const CHEAP_COST = 100_000;
+
+/** The length of a schema's text, together with those of its references. */
+export function totalLength(text: string, references: ReadonlyMap<string, string>): number {
+  return [...references.values()].reduce((length, one) => length + one.length, text.length);
+}
+
 /** A schema is invalid, or data do not match their schema. The message says what is wrong and what was expected. */
 export class SchemaError extends Error {
   override readonly name = "SchemaError";
@@ -84,6 +92,11 @@ export interface Schema<Model = unknown> {
   encodeMixed?(value: unknown): Uint8Array;
   /** Returns a function that rewrites data of `writer`, a schema of the same type, as data of this schema. */
   converterFrom(writer: Schema<Model>): (data: Uint8Array) => Uint8Array;
+  /**
+   * The size up to which decoding any data is cheap, and so is parsing the schema; negative if there is no such size.
+   * That work needs no helper process.
+   */
+  readonly maxCheapBytes: number;
   /** A sentence about a field whose JSON has another name or type than the schema says; null if there is none. */
   readonly jsonSurprise?: string | null;
 }

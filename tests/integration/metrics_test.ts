@@ -260,6 +260,16 @@ const onOneNode: readonly Cause<Single>[] = [
       fetch(`${broker.httpUrl}/no/such/thing`).then((response) => response.body?.cancel()),
   },
   {
+    name: "a schema is parsed",
+    moves: [["sluice_schema_helpers"], ["sluice_schema_helper_jobs_total"]],
+    happen: ({ broker }) =>
+      fetch(`${broker.httpUrl}/subjects/t-value/versions`, {
+        method: "POST",
+        headers: { "content-type": "application/json" },
+        body: JSON.stringify({ schema: '"int"' }),
+      }).then((response) => response.body?.cancel()),
+  },
+  {
     name: "the process works",
     moves: [
       ["process_cpu_seconds_total"],
@@ -662,6 +672,8 @@ const unmoved: Readonly<Record<string, string>> = {
   sluice_partitions_with_late_transactions: "a transaction is late after more than five minutes",
   sluice_stream_program_failing: "it takes a deployed program: see the tests of stream deploy",
   sluice_group_unknown_lag_partitions: "it takes an offline partition: see same_answers_test.ts",
+  sluice_schema_helper_jobs_waiting: "a job waits only while all helpers are busy",
+  sluice_schema_helper_stops_total: "it takes a costly record: see the tests of the fence",
   sluice_process_heap_size_bytes: "the runtime decides",
   sluice_process_external_memory_bytes: "the runtime decides",
 };

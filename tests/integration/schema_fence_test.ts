@@ -9,6 +9,7 @@ import { withId } from "../../src/schemas/wire_format.ts";
 import { batch } from "../harness/batches.ts";
 import { bootstrapOf } from "../harness/broker.ts";
 import { runCommand } from "../harness/command.ts";
+import { Scrape } from "../harness/metrics.ts";
 import { createTopic, tryProduce } from "../harness/requests.ts";
 import { startRestNode } from "../harness/rest.ts";
 import { WireClient } from "../harness/wire.ts";
@@ -66,6 +67,8 @@ Deno.test("fence: a record that passes a limit costs only itself, over HTTP and 
   });
   assert.match(refused.detail, /cannot be checked: .*schema.job.max.ms/);
   assert.match(node.log.join("\n"), /stopped processing a schema, because it exceeded.*writing t/);
+  const metrics = await Scrape.of(`http://${bootstrapOf(node.node.httpAddress!)}`);
+  assert.equal(metrics.value("sluice_schema_helper_stops_total", { reason: "limit" }), 1);
 
   for (const json of [`"slow"`, "5"]) {
     await node.rest.done("POST", "/topics/t/produce", {

@@ -64,6 +64,7 @@ class Page {
     const controller = metrics.controller();
     yield* this.#one(catalog.activeControllerMetrics, { isActive: controller !== null });
     yield* this.#one(catalog.controllerMetrics, controller);
+    yield* this.#one(catalog.schemaMetrics, metrics.schemaHelpers());
     yield* this.#one(catalog.httpMetrics, metrics.http());
     yield* this.#one(catalog.processMetrics, { ...metrics.process(), startedMs: node.startedMs });
     yield* this.#topics(partitions);

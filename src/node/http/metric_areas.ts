@@ -31,6 +31,7 @@ export const metricAreas: readonly (readonly [string, readonly Metric[]])[] = [
   ["Metadata quorum", catalog.quorumMetrics],
   ["Gossip between nodes", catalog.gossipMetrics],
   ["Controller", [...catalog.activeControllerMetrics, ...catalog.controllerMetrics]],
+  ["Schemas", catalog.schemaMetrics],
   ["HTTP", catalog.httpMetrics],
   ["Process", catalog.processMetrics],
 ];

@@ -145,6 +145,10 @@ export class NodeMetrics implements MetricsSource {
     return this.#http;
   }
 
+  schemaHelpers() {
+    return this.#node.schemas.helpers;
+  }
+
   throttles(): ReturnType<MetricsSource["throttles"]> {
     const { serving, controller } = this.#node;
     const heldBack = controller?.heldBackMutations ?? 0;

@@ -1,5 +1,5 @@
 /**
- * A sandbox, called the fence, for all work on users' schemas and records.
+ * A sandbox, called the fence, for all work on users' schemas and records that can be expensive.
  *
  * Jobs run in helper processes. A helper starts on first use, exits when idle, and kills itself if it exceeds a time or
  * memory limit.
@@ -10,10 +10,12 @@
 
 import { concatenate } from "../../core/bytes/byte_writer.ts";
 import { messageOf } from "../../core/errors.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import type { Steps } from "../../core/work/steps.ts";
 import type { Clock, Platform, Timer, Timers } from "../../platform/platform.ts";
 import { within } from "../../platform/time/within.ts";
 import { type ParserOf, parserOf } from "../../schemas/parse.ts";
-import { SchemaError, type SchemaSource } from "../../schemas/schema.ts";
+import { type Schema, SchemaError, type SchemaSource } from "../../schemas/schema.ts";
 import { type Helper, HelperError, HelperProcess, LimitError } from "./helper.ts";
 import type { Job, JobLimits, Message, Reply, Task } from "./messages.ts";
 
@@ -30,6 +32,11 @@ const PATIENCE_MS = 25;
 const IDLE_MS = 30_000;
 const START_TIMEOUT_MS = 60_000;
 /**
+ * A helper measures its own processor time, so a frozen one never reaches its limit. It is replaced when a job has taken
+ * this many times the limit by the clock, and some seconds more for a busy machine.
+ */
+const DEADLINE = { factor: 4, extraMs: 8_000, maxMs: 2 ** 31 - 1 };
+/**
  * The limits of a helper process's schema cache: the number of schemas, and their total text length. The cache is
  * cleared when it exceeds either limit.
  */
@@ -39,12 +46,12 @@ const MAX_KEPT_LENGTH = 4 * 1024 * 1024;
 export interface FenceParts {
   readonly platform: Pick<Platform, "startHelper"> & {
     readonly clock: Pick<Clock, "monotonicMs">;
-    readonly timers: Pick<Timers, "after">;
+    readonly timers: Pick<Timers, "after" | "yield">;
   };
   readonly limits: JobLimits;
   /** Called if the platform cannot start helper processes. Jobs then run in this process, without limits. */
   readonly onUnfenced?: () => void;
-  /** Called when a job exceeds a time or memory limit. `party` is the topic or subject that the job belongs to. */
+  /** Called when a job exceeds a limit or its deadline. `party` is the topic or subject that the job belongs to. */
   readonly onLimit?: (party: string, reason: string) => void;
   /** Provides the schema parsers for jobs that run in this process. */
   readonly parserOf?: ParserOf;
@@ -71,6 +78,8 @@ interface Waiting extends PromiseWithResolvers<Seat> {
   readonly party: string;
 }
 
+class DeadlineError extends HelperError {}
+
 export class Fence {
   readonly #parts: FenceParts;
   readonly #seats = new Set<Seat>();
@@ -83,6 +92,7 @@ export class Fence {
   #starting: Helper | null = null;
   #patience: Timer | null = null;
   #isClosed = false;
+  readonly #counts = { jobs: 0, atLimit: 0, atDeadline: 0, failed: 0 };
 
   constructor(parts: FenceParts) {
     this.#parts = parts;
@@ -103,6 +113,21 @@ export class Fence {
     return reply;
   }
 
+  /** The state of the helpers, and how many jobs they have got and ended without a result. */
+  get sample() {
+    return { ...this.#counts, helpers: this.#seats.size, waiting: this.#waiting.size };
+  }
+
+  /** Parses a schema in this process. A helper must have found that this is cheap. */
+  async parseHere({ type, text, references }: SchemaSource): Promise<Schema> {
+    return (await (this.#parts.parserOf ?? parserOf)(type))(text, new Map(references));
+  }
+
+  /** Runs cheap steps in this process, and lets other work run between them. */
+  runHere<T>(steps: Steps<T>): T | Promise<T> {
+    return runSteps(steps, { loop: this.#parts.platform, what: "decoding records" });
+  }
+
   /** Stops the helper processes. All waiting and later jobs fail. */
   close(): void {
     this.#isClosed = true;
@@ -117,17 +142,30 @@ export class Fence {
     this.#waiting.add(waiting);
     this.#serve();
     const seat = await waiting.promise;
+    const { platform: { timers }, limits, onLimit } = this.#parts;
+    const deadlineMs = Math.min(DEADLINE.factor * limits.maxMs + DEADLINE.extraMs, DEADLINE.maxMs);
+    this.#counts.jobs++;
     try {
-      const reply = await seat.helper.run(this.#jobFor(seat, task, schemas), body);
+      const reply = await within(
+        timers,
+        deadlineMs,
+        seat.helper.run(this.#jobFor(seat, task, schemas), body),
+      );
+      if (reply === null) {
+        throw new DeadlineError(`the helper process for schemas did not respond within ${deadlineMs} ms`);
+      }
       if (reply.head.isSpent) this.#remove(seat);
       else if (!this.#isClosed) {
         seat.idle = this.#parts.platform.timers.after(IDLE_MS, () => this.#remove(seat));
       }
       return reply;
     } catch (error) {
-      if (error instanceof LimitError) {
+      this.#counts[
+        error instanceof LimitError ? "atLimit" : error instanceof DeadlineError ? "atDeadline" : "failed"
+      ]++;
+      if (error instanceof LimitError || error instanceof DeadlineError) {
         this.#suspects.set(party, this.#parts.platform.clock.monotonicMs());
-        this.#parts.onLimit?.(party, error.message);
+        onLimit?.(party, error.message);
       }
       this.#remove(seat);
       throw error;

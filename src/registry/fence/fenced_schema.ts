@@ -1,9 +1,9 @@
 /**
- * A schema that is parsed only in a sandboxed helper process (the `Fence`). Its methods throw `SchemaError`, or
+ * A schema that is parsed in a sandboxed helper process (the `Fence`). Its methods throw `SchemaError`, or
  * `RegistryError` if no helper is available.
  */
 
-import { type Incompatibility, SchemaError, type SchemaSource } from "../../schemas/schema.ts";
+import { type Incompatibility, type Schema, SchemaError, type SchemaSource } from "../../schemas/schema.ts";
 import type { EntityTags, TagEdit } from "./tag_edits.ts";
 import type { Fence } from "./fence.ts";
 import type { Form, SchemaFacts, Task } from "./messages.ts";
@@ -15,6 +15,9 @@ export class FencedSchema {
   readonly failure: SchemaError | null;
   readonly #party: string;
   #facts: Promise<SchemaFacts> | null = null;
+  /** The schema as parsed in this process, and the size of the data that it may decode here; see {@link prepare}. */
+  cheap: { readonly parsed: Schema; readonly maxBytes: number } | null = null;
+  #prepared: Promise<void> | null = null;
 
   /** Does not parse the schema; the first method call does that. */
   constructor(
@@ -34,6 +37,16 @@ export class FencedSchema {
       if (!(error instanceof SchemaError)) this.#facts = null;
       throw error;
     });
+  }
+
+  /** Sets {@link cheap} if the helper process has found that parsing the schema is cheap. */
+  async prepare(): Promise<void> {
+    if (await this.whyUnusable() !== null) return;
+    const { maxCheapBytes: maxBytes } = await this.facts();
+    if (maxBytes < 0) return;
+    await (this.#prepared ??= this.fence.parseHere(this.source).then((parsed) =>
+      void (this.cheap = { parsed, maxBytes })
+    ));
   }
 
   /** Returns the schema's parse error message, or null if the schema is valid. */

@@ -1,24 +1,17 @@
-/** Runs jobs inside the sandboxed helper process. Only this file parses users' schemas and decodes their records. */
+/** Runs jobs inside the sandboxed helper process. */
 
 import { ByteReader } from "../../core/bytes/byte_reader.ts";
-import { messageOf } from "../../core/errors.ts";
-import { decodeUtf8, encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { JsonOutput } from "../../schemas/json_output.ts";
 import type { ParserOf } from "../../schemas/parse.ts";
-import { MAX_JSON_BYTES, type Schema, SchemaError, type SchemaSource } from "../../schemas/schema.ts";
+import { type Schema, SchemaError, type SchemaSource } from "../../schemas/schema.ts";
 import { tagsIn, withEditedTags } from "./tag_edits.ts";
-import { dataEncoderOf } from "../../schemas/wire_format.ts";
-import type { Job, Message, Problem, Problems, RecordTask, Reply, Task } from "./messages.ts";
+import { attempt, prepareOutput, reasonOf, TURN_BYTES, workOf } from "./record_work.ts";
+import type { Job, Message, Problems, RecordTask, Reply, Task } from "./messages.ts";
 
-/**
- * How long a job may process records, and how much output it may produce. At either limit, the job returns the results
- * that it has so far, so that other jobs can run.
- */
+/** How long a job may process records. It then returns the results that it has, so that other jobs can run. */
 const TURN_MS = 20;
-const TURN_BYTES = 1024 * 1024;
 /** Limits on the size of a reply, because the parent process must read all of it. */
 const MAX_FINDINGS = 1_000;
-const MAX_MESSAGE_LENGTH = 2_000;
 const MAX_RESULT_LENGTH = 16 * 1024 * 1024;
 
 const NO_BODY = new Uint8Array(0);
@@ -29,9 +22,6 @@ export interface RunnerParts {
   /** The runner writes the index of the key or value that it is processing into this array, or -1 if there is none. */
   readonly place: Int32Array;
 }
-
-/** Writes the result for one item. Throws if no result can be produced. */
-type Work = (data: ByteReader, output: JsonOutput) => Problem | null;
 
 export class JobRunner {
   readonly #parts: RunnerParts;
@@ -77,8 +67,7 @@ export class JobRunner {
     // Reuses the output buffer, because allocating new memory costs more than the decoding.
     const output = this.#output = this.#output.capacity > 4 * TURN_BYTES ? new JsonOutput() : this.#output;
     output.reset();
-    output.maxBytes = task.kind === "decode" ? task.maxJsonBytes : MAX_JSON_BYTES;
-    output.purpose = task.kind === "inspect" ? "check" : "text";
+    prepareOutput(output, task);
     const problems: Problems[number][] = [];
     const endMs = nowMs() + TURN_MS;
     for (let index = 0; items.remaining > 0; index++) {
@@ -87,13 +76,8 @@ export class JobRunner {
       data.restart(body, items.take(items.readInt32()), items.position);
       const start = output.position;
       output.writeInt32(0);
-      try {
-        const problem = work(data, output);
-        if (problem !== null) problems.push([index, problem]);
-      } catch (error) {
-        output.position = start + 4;
-        problems.push([index, { kind: "invalid", text: reasonOf(error) }]);
-      }
+      const problem = attempt(work, data, output);
+      if (problem !== null) problems.push([index, problem]);
       output.setInt32(start, output.position - start - 4);
       if (output.position > TURN_BYTES || nowMs() > endMs) break;
     }
@@ -108,8 +92,8 @@ function isForRecords(task: Task): task is RecordTask {
 function resultOf(task: Exclude<Task, RecordTask>, schema: Schema, other: Schema): unknown {
   switch (task.kind) {
     case "facts": {
-      const { canonical, recordName, fieldNames, flaw } = schema;
-      return { canonical, recordName, fieldNames, flaw };
+      const { canonical, recordName, fieldNames, flaw, maxCheapBytes } = schema;
+      return { canonical, recordName, fieldNames, flaw, maxCheapBytes };
     }
     case "form":
       return schema[task.form] ?? null;
@@ -125,37 +109,4 @@ function resultOf(task: Exclude<Task, RecordTask>, schema: Schema, other: Schema
       }
       return schema.incompatibilitiesWith(other).slice(0, MAX_FINDINGS);
   }
-}
-
-function workOf(task: RecordTask, schema: Schema, index: number): Work {
-  const decode: Work = (data, output) => {
-    const remark = output.append(schema, data);
-    return remark &&
-      { kind: remark.isBreach ? "breach" : "remark", text: remark.text.slice(0, MAX_MESSAGE_LENGTH) };
-  };
-  if (task.kind === "decode") return decode;
-  if (task.kind === "encode") {
-    const encode = dataEncoderOf(schema, task.messages[index] ?? undefined);
-    return (json, output) => {
-      output.writeRaw(encode(decodeUtf8(json.bytes, json.position, json.end)));
-      return null;
-    };
-  }
-  return (data, output) => {
-    const start = output.position;
-    const bytes = data.bytes.subarray(data.position, data.end);
-    const problem = task.checksData ? decode(data, output) : null;
-    output.position = start;
-    output.writeRaw(encodeUtf8(`${schema.recordNameIn?.(bytes) ?? schema.recordName}`));
-    return problem;
-  };
-}
-
-/**
- * Returns the message for a job's error. An error fails only its own job. That is true even for a stack overflow caused
- * by a deeply nested schema.
- */
-function reasonOf(error: unknown): string {
-  if (error instanceof RangeError && /call stack/.test(error.message)) return "it is nested too deeply";
-  return messageOf(error).slice(0, MAX_MESSAGE_LENGTH);
 }

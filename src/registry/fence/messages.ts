@@ -10,7 +10,7 @@ import type { TagEdit } from "./tag_edits.ts";
  * The first line that a helper process prints. It includes the version, because an upgrade may have replaced the
  * executable since the parent process started.
  */
-export const GREETING = `sluice ${VERSION} schema helper 1\n`;
+export const GREETING = `sluice ${VERSION} schema helper 2\n`;
 /**
  * A helper process that exceeds its time or memory limit prints a line with this prefix on standard error, and exits.
  */
@@ -27,7 +27,7 @@ export interface JobLimits {
 export type Form = "normalized" | "resolved" | "serialized" | "withoutExtensions";
 
 /** The fields of a parsed schema that are plain data, so that the helper process can send them as JSON. */
-export type SchemaFacts = Pick<Schema, "canonical" | "recordName" | "fieldNames" | "flaw">;
+export type SchemaFacts = Pick<Schema, "canonical" | "recordName" | "fieldNames" | "flaw" | "maxCheapBytes">;
 
 /**
  * A task that runs on each item (a key or value) in the body of a job message. Each item is encoded as the index of its

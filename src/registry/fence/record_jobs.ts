@@ -1,13 +1,16 @@
 /**
- * Decodes, inspects and encodes many keys and values in sandboxed helper processes. Each key or value succeeds or fails
- * on its own.
+ * Decodes, inspects and encodes many keys and values in sandboxed helper processes, or in this process where their
+ * schema and size prove that to be cheap. Each key or value succeeds or fails on its own.
  */
 
 import { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { ByteWriter } from "../../core/bytes/byte_writer.ts";
+import type { Steps } from "../../core/work/steps.ts";
+import { JsonOutput } from "../../schemas/json_output.ts";
 import type { FencedSchema } from "./fenced_schema.ts";
 import { HelperError, LimitError } from "./helper.ts";
 import type { Problem, Problems, RecordTask } from "./messages.ts";
+import { attempt, prepareOutput, TURN_BYTES, type Work, workOf } from "./record_work.ts";
 
 /** The maximum number of items and bytes in a job. A larger item gets a job of its own. */
 export const JOB_ITEMS = 4_096;
@@ -52,6 +55,16 @@ export async function* outcomesOf(
       stopped = null;
     } else {
       try {
+        const first = items[done]!;
+        if (task.kind !== "encode" && first.schema.cheap === null) await first.schema.prepare();
+        if (task.kind !== "encode" && isCheap(first, task)) {
+          const cheap = await first.schema.fence.runHere(
+            cheapOutcomes(items, { task, from: done, to: stopped?.index }),
+          );
+          done += cheap.length;
+          yield cheap;
+          continue;
+        }
         outcomes = await runJob(
           items.slice(done, Math.min(done + size, stopped?.index ?? Infinity)),
           task,
@@ -74,6 +87,40 @@ export async function* outcomesOf(
     done += outcomes.length;
     yield outcomes;
   }
+}
+
+function isCheap({ schema: { cheap }, bytes: { length } }: Item, task: RecordTask): boolean {
+  return cheap !== null && length <= cheap.maxBytes &&
+    (task.kind !== "decode" || length <= task.maxJsonBytes);
+}
+
+/** Processes the items from the index `from` on, until one is not cheap. */
+function* cheapOutcomes(
+  items: readonly Item[],
+  { task, from, to = items.length }: {
+    readonly task: RecordTask;
+    readonly from: number;
+    readonly to: number | undefined;
+  },
+): Steps<Outcome[]> {
+  const output = new JsonOutput();
+  prepareOutput(output, task);
+  const works = new Map<FencedSchema, Work>();
+  const data = new ByteReader(items[from]!.bytes);
+  const ends: number[] = [];
+  const problems: (Problem | null)[] = [];
+  for (let at = from; at < to && output.position < TURN_BYTES && isCheap(items[at]!, task); at++) {
+    if (at > from) yield;
+    const { schema, bytes } = items[at]!;
+    if (!works.has(schema)) works.set(schema, workOf(task, schema.cheap!.parsed));
+    data.restart(bytes, 0, bytes.length);
+    problems.push(attempt(works.get(schema)!, data, output));
+    ends.push(output.position);
+  }
+  return problems.map((problem, index) => ({
+    bytes: problem?.kind === "invalid" ? null : output.buffer.subarray(ends[index - 1] ?? 0, ends[index]),
+    problem,
+  }));
 }
 
 /**

@@ -1,8 +1,9 @@
 /** Implements the `Schema` interface of src/schemas/schema.ts for Avro. */
 
 import { reachable } from "../../core/collections/reachable.ts";
-import type { Schema } from "../schema.ts";
+import { type Schema, totalLength } from "../schema.ts";
 import { findIncompatibilities } from "./compatibility.ts";
+import { maxCheapBytes } from "./data/cost.ts";
 import { decoderOf } from "./data/decode.ts";
 import { encode, encodeValue } from "./data/encode.ts";
 import { readableBytes } from "./data/logical.ts";
@@ -12,6 +13,9 @@ import { Parser } from "./parse.ts";
 import { printNormalized, printType } from "./print.ts";
 import { editTags } from "./tags.ts";
 import { type AvroType, isNamed, nameOf, partsOf } from "./types.ts";
+
+/** The longest text that is cheap to parse. */
+const MAX_CHEAP_LENGTH = 16_384;
 
 export function parseAvro(text: string, references: ReadonlyMap<string, string>): Schema<AvroType> {
   const parser = new Parser();
@@ -42,6 +46,9 @@ export function parseAvro(text: string, references: ReadonlyMap<string, string>)
     readTyped: (data) => readTyped(root, data),
     typedEncoderOf: () => (value) => encodeValue(root, value, "typed"),
     converterFrom: (writer) => (data) => resolve(root, writer.model, data),
+    get maxCheapBytes() {
+      return totalLength(text, references) > MAX_CHEAP_LENGTH ? -1 : maxCheapBytes(root);
+    },
     get jsonSurprise() {
       const hasBytes = [...reachable([root], partsOf)]
         .some((type) => (type.kind === "bytes" || type.kind === "fixed") && readableBytes(type) === null);

@@ -8,6 +8,7 @@ import { decodeText } from "../json_output.ts";
 import { type Schema, SchemaError } from "../schema.ts";
 import { type Check, checkerOf } from "./check.ts";
 import { findIncompatibilities } from "./compare/compare.ts";
+import { maxCheapBytes } from "./cost.ts";
 import { largeNumbersIn, lostFractionIn, standInsFor } from "./numbers.ts";
 import { editTags } from "./tags.ts";
 import { compactJson, sortedJson } from "./text.ts";
@@ -54,6 +55,9 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
       if (problem !== null) output.remark(problem);
       if (output.purpose === "value") eachLongNumber(json, (number) => output.checkDigits(number));
       output.json(compactJson(json));
+    },
+    get maxCheapBytes() {
+      return maxCheapBytes(schema.canonical, references);
     },
     readTyped: (data) => typedValueOf(decodeText(schema, data)),
     converterFrom(writer) {

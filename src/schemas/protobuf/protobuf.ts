@@ -5,8 +5,9 @@ import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 
 import { toBase64 } from "../../core/bytes/base64.ts";
 import { ByteReader } from "../../core/bytes/byte_reader.ts";
-import type { Schema } from "../schema.ts";
+import { type Schema, totalLength } from "../schema.ts";
 import { incompatibilities } from "./compatibility.ts";
+import { maxCheapBytes } from "./cost.ts";
 import {
   convertData,
   encodeData,
@@ -22,6 +23,9 @@ import { normalize, withoutExtensions } from "./text/normalize.ts";
 import { withMeaning } from "./text/options.ts";
 import { printFile } from "./text/print.ts";
 import { editTags } from "./tags.ts";
+
+/** The longest text that is cheap to parse. */
+const MAX_CHEAP_LENGTH = 8_192;
 
 export function parseProtobuf(text: string, references: ReadonlyMap<string, string>): Schema<DescFile> {
   const { canonical, descriptor: file, flaw } = linkFile(text, references);
@@ -58,6 +62,9 @@ export function parseProtobuf(text: string, references: ReadonlyMap<string, stri
       return (value) => encodeTyped(type, value);
     },
     converterFrom: (writer) => (data) => convertData(file, writer.model, data),
+    get maxCheapBytes() {
+      return totalLength(text, references) > MAX_CHEAP_LENGTH ? -1 : maxCheapBytes(file);
+    },
     get jsonSurprise() {
       return jsonSurpriseOf(file);
     },

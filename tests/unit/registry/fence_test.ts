@@ -22,7 +22,10 @@ function watched(start = platform.startHelper!) {
       : platform.timers.after(delayMs, task);
   const startHelper = (args: readonly string[]) => children[children.push(start(args)) - 1]!;
   const limits = { maxMs: 3_600_000, maxMemoryBytes: 2 ** 30 };
-  const fence = new Fence({ platform: { ...platform, timers: { after }, startHelper }, limits });
+  const fence = new Fence({
+    platform: { ...platform, timers: { after, yield: () => platform.timers.yield() }, startHelper },
+    limits,
+  });
   const parse = async () =>
     (await new FencedSchema({ type: "AVRO", text: ` "int"`, references: [] }, fence).facts()).canonical;
   return { fence, children, idleTasks, parse, [Symbol.dispose]: () => fence.close() };

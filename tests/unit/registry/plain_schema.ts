@@ -4,6 +4,9 @@ import { type ParseSchema, type Schema, SchemaError } from "../../../src/schemas
 import type { EditTags } from "../../../src/schemas/tags.ts";
 
 class PlainSchema implements Schema {
+  readonly maxCheapBytes = -1;
+  readonly readTyped = (data: Uint8Array) => data;
+  readonly converterFrom = () => this.readTyped;
   readonly type = "AVRO";
   readonly model = null;
   readonly recordName = null;

@@ -1,0 +1,83 @@
+/** Work that a schema bounds needs no helper process, and a helper that does not respond is replaced. */
+
+import assert from "node:assert/strict";
+import { costlyRecords } from "../../../scripts/bench/schema_offenders.ts";
+import { encodeUtf8, textOf } from "../../../src/core/bytes/utf8.ts";
+import { currentPlatform } from "../../../src/platform/adapters/current.ts";
+import type { ChildProcess } from "../../../src/platform/process.ts";
+import { Fence } from "../../../src/registry/fence/fence.ts";
+import { FencedSchema } from "../../../src/registry/fence/fenced_schema.ts";
+import { outcomesOf } from "../../../src/registry/fence/record_jobs.ts";
+import { parserOf } from "../../../src/schemas/parse.ts";
+import type { SchemaType } from "../../../src/schemas/schema.ts";
+import { fenceInProcess } from "./fence_in_process.ts";
+
+const cheapBytes = async (type: SchemaType, text: string) =>
+  (await parserOf(type))(text, new Map()).maxCheapBytes;
+
+Deno.test("small records are decoded without a job, and large ones among them by a helper", async () => {
+  const fence = fenceInProcess();
+  const schema = new FencedSchema({ type: "AVRO", text: '"string"', references: [] }, fence);
+  const decode = async (...all: Uint8Array[]) => {
+    const task = { kind: "decode", maxJsonBytes: 1e6 } as const;
+    const groups = await Array.fromAsync(
+      outcomesOf(all.map((bytes) => ({ schema, bytes })), { task, party: "" }),
+    );
+    return groups.flat().map(({ bytes, problem }) => bytes ? textOf(bytes)!.length : problem!.kind);
+  };
+  const small = Uint8Array.of(2, 97);
+  assert.deepEqual(await decode(small, Uint8Array.of(4), small), [3, "invalid", 3]);
+  assert.equal(fence.sample.jobs, 1, "the helper has only parsed the schema");
+  const large = Uint8Array.from([0x80, 0x80, 0x04, ...encodeUtf8("a".repeat(32_768))]);
+  assert.deepEqual(await decode(small, large, small), [3, 32_770, 3]);
+  assert(fence.sample.jobs > 1);
+});
+
+Deno.test("a schema with which little data can cost much is never cheap", async () => {
+  const record = (name: string, ...types: unknown[]) => ({
+    type: "record",
+    name,
+    fields: types.map((type, at) => ({ name: `f${at}`, type })),
+  });
+  const doubling = Array.from({ length: 30 })
+    .reduce((inner, _, at) => record(`R${at + 1}`, inner, `R${at}`), record("R0"));
+  for (
+    const type of [doubling, record("List", ["null", "List"]), { type: "array", items: record("Empty") }]
+  ) {
+    assert.equal(await cheapBytes("AVRO", JSON.stringify(type)), -1);
+  }
+  assert.equal(await cheapBytes("PROTOBUF", 'syntax = "proto3"; message M { M m = 1; }'), -1);
+  assert.equal(await cheapBytes("JSON", '{"p\\u0061ttern" : "(a+)+b"}'), -1);
+  for (const [name, { schemaType, schema }] of Object.entries(costlyRecords)) {
+    const bytes = await cheapBytes(schemaType, schema);
+    assert(bytes < (name.includes("60 MB") ? 20_000 : 100), name);
+  }
+});
+
+Deno.test("a frozen helper is replaced at its deadline, and the job is done by the next one", async () => {
+  const platform = await currentPlatform();
+  const children: ChildProcess[] = [];
+  let deadline = Promise.withResolvers<() => void>();
+  const after = (delayMs: number, task: () => void) => {
+    if (delayMs === 4 * 100_000 + 8_000) deadline.resolve(task);
+    return delayMs > 100_000 ? { cancel() {} } : platform.timers.after(delayMs, task);
+  };
+  const startHelper = (args: readonly string[]) => children[children.push(platform.startHelper!(args)) - 1]!;
+  const fence = new Fence({
+    platform: { ...platform, timers: { after, yield: () => platform.timers.yield() }, startHelper },
+    limits: { maxMs: 100_000, maxMemoryBytes: 2 ** 30 },
+  });
+  const parse = () => new FencedSchema({ type: "AVRO", text: '"int"', references: [] }, fence).whyUnusable();
+  try {
+    await parse();
+    Deno.kill(children[0]!.pid, "SIGSTOP");
+    deadline = Promise.withResolvers();
+    const parsing = parse();
+    (await deadline.promise)();
+    assert.equal(await parsing, null);
+    assert.deepEqual([children.length, fence.sample.atDeadline], [2, 1]);
+  } finally {
+    fence.close();
+    await Promise.all(children.map(({ ended }) => ended));
+  }
+});

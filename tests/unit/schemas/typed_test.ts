@@ -1,0 +1,180 @@
+/** Typed values lose nothing, and a reader's schema gives its shape to the data of other versions. */
+
+import assert from "node:assert/strict";
+import { ByteWriter } from "../../../src/core/bytes/byte_writer.ts";
+import { Prng } from "../../../src/core/prng.ts";
+import { parseAvro } from "../../../src/schemas/avro/avro.ts";
+import { Decimal } from "../../../src/schemas/decimal.ts";
+import { parseJsonSchema } from "../../../src/schemas/json/json_schema.ts";
+import { decodeText } from "../../../src/schemas/json_output.ts";
+import { parseProtobuf } from "../../../src/schemas/protobuf/protobuf.ts";
+import { CHEAP_COST, type Schema } from "../../../src/schemas/schema.ts";
+import { forSchema, jsonOf, storedText, valueOfStored } from "../../../src/stream/serdes/values.ts";
+import { generateAvro, generateProtobuf } from "./generated.ts";
+
+const avro = (type: unknown) => parseAvro(JSON.stringify(type), new Map());
+const record = (...fields: object[]) => avro({ type: "record", name: "R", fields });
+const proto = (text: string) => parseProtobuf(`syntax = "proto3"; ${text}`, new Map());
+const decimal = (scale: number) => ({ type: "bytes", logicalType: "decimal", precision: 38, scale });
+
+function checkRoundTrip(schema: Schema, data: Uint8Array, seed: number): void {
+  const what = `seed ${seed}: ${schema.canonical}`;
+  const value = schema.readTyped(data);
+  const stored = valueOfStored(storedText(value));
+  for (const one of [value, stored]) {
+    assert.deepEqual(schema.typedEncoderOf!()(forSchema(one, true)), data, what);
+  }
+  assert.deepEqual(schema.readTyped(schema.converterFrom(schema)(data)), value, what);
+  const { length } = decodeText(schema, data);
+  if (schema.maxCheapBytes >= data.length) {
+    assert(length <= CHEAP_COST * (data.length + 1) / (schema.maxCheapBytes + 1) + 2_000, what);
+  }
+}
+
+Deno.test("Avro data that are read, stored and written back are the same bytes", () => {
+  for (let seed = 1; seed <= 400; seed++) {
+    const { json, write } = generateAvro(new Prng(seed));
+    const schema = avro(json);
+    for (let round = 0; round < 5; round++) {
+      const writer = new ByteWriter();
+      write(writer);
+      checkRoundTrip(schema, writer.toBytes(), seed);
+    }
+  }
+});
+
+Deno.test("Protobuf data that are read, stored and written back are the same bytes", () => {
+  for (let seed = 1; seed <= 60; seed++) {
+    const { text, json } = generateProtobuf(new Prng(seed));
+    const schema = parseProtobuf(text, new Map());
+    for (let round = 0; round < 10; round++) checkRoundTrip(schema, schema.encode(json()), seed);
+  }
+});
+
+Deno.test("typed values have the types of the manual's table", () => {
+  const types = {
+    long: "long",
+    price: decimal(18),
+    at: { type: "long", logicalType: "timestamp-millis" },
+    raw: "bytes",
+    tags: { type: "map", values: "double" },
+    either: ["float", "double", "null"],
+  };
+  const row = record(...Object.entries(types).map(([name, type]) => ({ name, type })));
+  const json =
+    '{"long":1,"price":1.123456789012345678,"at":5,"raw":"ÿ","tags":{"a":"NaN"},"either":{"float":21.3}}';
+  assert.deepEqual(row.readTyped(row.encode(json)), {
+    long: 1n,
+    price: new Decimal("1.123456789012345678"),
+    at: new Date(5),
+    raw: Uint8Array.of(255),
+    tags: new Map([["a", NaN]]),
+    either: { float: 21.3 },
+  });
+  const payment = proto("message P { int64 amount_cents = 1; bytes raw = 2; optional float rate = 3; }");
+  assert.deepEqual(payment.readTyped(payment.encode('{"amountCents":5,"raw":"/w=="}')), {
+    amount_cents: 5n,
+    raw: Uint8Array.of(255),
+  });
+  const any = parseJsonSchema("{}", new Map());
+  const numbers = "[1.5,12345678901234567891,0.12345678901234567891]";
+  const typed = any.readTyped(any.encode(numbers));
+  assert.deepEqual(typed, [1.5, 12345678901234567891n, new Decimal("0.12345678901234567891")]);
+  assert.equal(jsonOf(typed), numbers);
+});
+
+Deno.test("Protobuf keeps unknown fields, extensions and groups", () => {
+  const old = (rest: string) =>
+    parseProtobuf(`message M { optional group G = 1 { repeated int32 a = 1; } ${rest} }`, new Map());
+  const data = old("optional string more = 2;").encode('{"g":{"a":[1,2]},"more":"x"}');
+  const schema = old("extensions 2 to 9;");
+  assert.deepEqual(schema.typedEncoderOf!()(schema.readTyped(data)), data);
+});
+
+Deno.test("a typed value that does not fit is refused with its place", () => {
+  const payment = proto("message P { int32 cents = 1; oneof to { string iban = 2; bool cash = 3; } }");
+  for (
+    const [schema, value, reason] of [
+      [payment, { cents: "5" }, /cents: expected int32, not "5"/],
+      [payment, { cents: 2 ** 31 }, /cents: invalid int32/],
+      [payment, { cent: 5 }, /P has no field cent/],
+      [payment, { iban: "", cash: true }, /iban and cash are set/],
+      [record({ name: "a", type: decimal(1) }), { a: new Decimal("0.25") }, /a: expected bytes \(decimal/],
+      [avro("int"), 2n ** 31n, /expected int/],
+      [avro({ type: "int", logicalType: "date" }), new Date(1), /expected int \(date\)/],
+      [record(), new Map(), /expected R/],
+    ] as const
+  ) assert.throws(() => schema.typedEncoderOf!()(value), reason);
+  const nulls = avro({ type: "array", items: "null" });
+  assert.throws(() => nulls.readTyped(Uint8Array.of(0x80, 0xa0, 0xd9, 0xe6, 0x1d, 0)), /more than \d+ parts/);
+});
+
+Deno.test("decimals add, multiply and round exactly", () => {
+  const price = new Decimal("0.10");
+  assert.deepEqual(
+    [
+      price.plus(0.2),
+      price.minus(1n),
+      price.times("-1.25"),
+      price.times("-1.25").round(2),
+      price.round(0),
+      price.round(3),
+    ].map(String),
+    ["0.30", "-0.90", "-0.1250", "-0.13", "0", "0.100"],
+  );
+  assert.deepEqual([price.compare("1e-1"), price.compare(1), Number(price)], [0, -1, 0.1]);
+  assert.throws(() => (price as unknown as number) + 1, /use plus/);
+  assert.throws(() => new Decimal("1e999999999"), /invalid decimal/);
+});
+
+const readAs = (reader: Schema, writer: Schema, json: string) =>
+  decodeText(reader, reader.converterFrom(writer)(writer.encode(json)));
+
+Deno.test("an Avro reader gets defaults, aliases and promotions, and no fields that it lacks", () => {
+  const color = (symbols: string[]) => ({ type: "enum", name: "C", symbols, default: "RED" });
+  const writer = record(
+    { name: "gone", type: { type: "array", items: "string" } },
+    { name: "sum", type: { type: "map", values: "int" } },
+    { name: "color", type: ["null", color(["BLUE", "RED"])] },
+  );
+  const reader = record(
+    { name: "color", type: color(["RED"]) },
+    { name: "town", type: ["null", "string"], default: null },
+    { name: "total", aliases: ["sum"], type: { type: "map", values: ["null", "double"] } },
+  );
+  assert.equal(
+    readAs(reader, writer, '{"gone":["x"],"sum":{"a":7},"color":"BLUE"}'),
+    '{"color":"RED","town":null,"total":{"a":7}}',
+  );
+  assert.throws(
+    () => readAs(reader, writer, '{"gone":[],"sum":{},"color":null}'),
+    /color: cannot read null as C/,
+  );
+  assert.throws(() => readAs(writer, record(), "{}"), /gone is missing and has no default/);
+  assert.throws(() => readAs(avro(decimal(2)), avro(decimal(3)), "1.5"), /scale 3\) as .*scale 2/);
+});
+
+Deno.test("a Protobuf reader goes by field numbers, and a JSON reader by properties", () => {
+  const writer = proto("message Line {} message Bill { string name = 1; int32 gone = 2; }");
+  const data = writer.encoderOf!("Bill")('{"name":"ann","gone":1}');
+  const reader = proto("package shop; message Bill { string customer = 1; int32 total = 3; }");
+  assert.deepEqual(reader.readTyped(reader.converterFrom(writer)(data)), { customer: "ann", total: 0 });
+
+  const line = { properties: { count: { default: 1 }, price: {} } };
+  const shape = { properties: { lines: { items: { $ref: "#/definitions/line" } } }, definitions: { line } };
+  assert.equal(
+    readAs(
+      parseJsonSchema(JSON.stringify(shape), new Map()),
+      parseJsonSchema("{}", new Map()),
+      '{"lines":[{"price":1.50,"x":1}],"y":2}',
+    ),
+    '{"lines":[{"count":1,"price":1.50}]}',
+  );
+});
+
+Deno.test("a float of Protobuf is shown with the fewest digits that mean it", () => {
+  const schema = proto(
+    'import "google/protobuf/wrappers.proto"; message R { repeated float a = 1; google.protobuf.FloatValue b = 2; }',
+  );
+  assert.equal(decodeText(schema, schema.encode('{"a":[21.3],"b":0.1}')), '{"a":[21.3],"b":0.1}');
+});
