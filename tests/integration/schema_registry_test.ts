@@ -274,3 +274,16 @@ registryTest("a full registry refuses new versions and serves those that it has"
   await refuses(node, 42209, "POST", "/subjects/b/versions", large("B"));
   assert.deepEqual(await node.rest.done("POST", "/subjects/a/versions", large("A")), { id: 1 });
 }, { "schema.registry.max.bytes": 2_000 });
+
+registryTest("a key that is repeated in an option is the same schema as its list", async ({ rest }) => {
+  const register = (stops: string) =>
+    rest.done("POST", "/subjects/parcels-value/versions", {
+      schemaType: "PROTOBUF",
+      schema: `syntax = "proto3"; import "google/protobuf/descriptor.proto";
+        message Parcel { option (route) = { ${stops} }; } message Route { repeated string stop = 1; int32 day = 2; }
+        extend google.protobuf.MessageOptions { Route route = 50001; }`,
+    });
+  const first = await register('stop: "a" day: 1 stop: "b"');
+  assert.deepEqual(await register('stop: ["a", "b"] day: 1'), first);
+  assert.deepEqual(await register('stop: ["a"] stop: "b" day: 1'), first);
+});

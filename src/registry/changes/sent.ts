@@ -170,12 +170,30 @@ export async function findSame(
   versions: readonly StoredSchema[],
   { schemas, state }: Basis,
 ): Promise<StoredSchema | undefined> {
-  const found = find(text, versions);
+  const found = find(text, versions) ?? await findWithRepeatedKeys(text, versions, { schemas, state });
   if (found !== undefined || text.references.length > 0 || text.schemaType !== "AVRO") return found;
   for (const one of versions.toReversed()) {
     if (one.references.length === 0 || one.schemaType !== text.schemaType) continue;
     const stored = schemas.stored(one, state);
     if (await stored.whyUnusable() === null && await refusing(parsed.isSameInFull(stored), text)) return one;
+  }
+  return undefined;
+}
+
+/** Finds a Protobuf version in which an earlier release has stored the list of an option as a repeated key. */
+async function findWithRepeatedKeys(
+  text: SentSchema,
+  versions: readonly StoredSchema[],
+  { schemas, state }: Pick<Basis, "schemas" | "state">,
+): Promise<StoredSchema | undefined> {
+  if (text.schemaType !== "PROTOBUF" || !text.schema.includes(": [\n")) return undefined;
+  for (const one of versions.toReversed()) {
+    const stored = schemas.stored(one, state);
+    if (one.schemaType !== text.schemaType || await stored.whyUnusable() !== null) continue;
+    const schema = text.normalize
+      ? (await refusing(stored.textIn("normalized"), one))!
+      : (await stored.facts()).canonical;
+    if (find(text, [{ ...one, schema }]) !== undefined) return one;
   }
   return undefined;
 }

@@ -4,7 +4,9 @@
  */
 
 import { Pairs } from "../pairs.ts";
-import type { Incompatibility } from "../schema.ts";
+import { type Incompatibility, SchemaError } from "../schema.ts";
+import { encodeValue } from "./data/encode.ts";
+import { isValidDefault } from "./defaults.ts";
 import {
   type AvroType,
   type EnumType,
@@ -135,8 +137,10 @@ class Comparison {
       return this.#report("NAME_MISMATCH", path, `${field.name} matches more than one field: ${fields}`);
     }
     if (source !== undefined) return this.canRead(field.type, source.type, below(path, "type"));
-    return field.default !== undefined ||
-      this.#report("READER_FIELD_MISSING_DEFAULT_VALUE", path, field.name);
+    const name = field.default === undefined
+      ? field.name
+      : `${field.name} (whose default is not of its type)`;
+    return hasUsableDefault(field) || this.#report("READER_FIELD_MISSING_DEFAULT_VALUE", path, name);
   }
 
   #noBranch(writer: AvroType, path: string | null): boolean {
@@ -151,6 +155,18 @@ class Comparison {
       this.found.push({ rule, path: place, description: SENTENCES[rule](place, info), info });
     }
     return false;
+  }
+}
+
+/** A default that is not of the field's type gives a reader nothing. */
+function hasUsableDefault(field: Field): boolean {
+  if (field.default === undefined || !isValidDefault(field.type, field.default)) return false;
+  try {
+    encodeValue(field.type, field.default, "default");
+    return true;
+  } catch (error) {
+    if (error instanceof SchemaError) return false;
+    throw error;
   }
 }
 

@@ -67,28 +67,43 @@ function parseWord(tokens: Tokens): string {
 function parseValue(tokens: Tokens, depth: number): string {
   if (depth > MAX_DEPTH) tokens.fail(`at most ${MAX_DEPTH} levels of messages`);
   if (tokens.isNextKind("string")) return `"${tokens.string("a value")}"`;
-  if (tokens.accept("[")) {
-    const values: string[] = [];
-    while (!tokens.accept("]")) {
-      values.push(parseValue(tokens, depth + 1));
-      if (!tokens.isNext("]")) tokens.expect(",");
-    }
-    return `[\n${indent(values.join(",\n"))}]`;
-  }
+  if (tokens.accept("[")) return listText(parseItems(tokens, depth));
   const end = tokens.accept("{") ? "}" : tokens.accept("<") ? ">" : null;
   if (end === null) return parseWord(tokens);
   return `{\n${indent(parseFields(tokens, end, depth))}}`;
 }
 
-/** Parses the fields of a message in text format, up to the closing symbol `end`. */
+/** Parses the items of a list, after its opening bracket. */
+function parseItems(tokens: Tokens, depth: number): string[] {
+  const values: string[] = [];
+  while (!tokens.accept("]")) {
+    values.push(parseValue(tokens, depth + 1));
+    if (!tokens.isNext("]")) tokens.expect(",");
+  }
+  return values;
+}
+
+const listText = (values: readonly string[]) => `[\n${indent(values.join(",\n"))}]`;
+
+/** Parses the fields of a message in text format, up to the closing symbol `end`. A repeated name means a list. */
 function parseFields(tokens: Tokens, end: string, depth: number): string {
-  const fields: string[] = [];
+  const fields = new Map<string, { isList: boolean; readonly values: string[] }>();
   while (!tokens.accept(end)) {
-    const { namePart: name, isExtension } = parseFieldName(tokens);
-    fields.push(`${isExtension ? `[${name}]` : name}: ${parseValue(tokens, depth + 1)}`);
+    const { namePart, isExtension } = parseFieldName(tokens);
+    const name = isExtension ? `[${namePart}]` : namePart;
+    const field = fields.get(name) ?? { isList: false, values: [] };
+    const isList = tokens.accept("[");
+    field.isList = isList || fields.has(name);
+    for (const value of isList ? parseItems(tokens, depth + 1) : [parseValue(tokens, depth + 1)]) {
+      field.values.push(value);
+    }
+    fields.set(name, field);
     if (!tokens.accept(",")) tokens.accept(";");
   }
-  return fields.join(",\n");
+  return Array.from(
+    fields,
+    ([name, { isList, values }]) => `${name}: ${isList ? listText(values) : values[0]}`,
+  ).join(",\n");
 }
 
 /** Parses a field name and the colon after it. The colon is optional before a message value. */

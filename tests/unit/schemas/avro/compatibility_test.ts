@@ -30,6 +30,13 @@ Deno.test("what is read with another schema follows the rules of resolution", ()
       [record(A), record(""), "READER_FIELD_MISSING_DEFAULT_VALUE /fields/0"],
       [record(field(`"int"`, `,"default":1`)), record("")],
       [record(field(`["null","int"]`, `,"default":null`)), record("")],
+      ...[[`"string"`, "null"], [symbols(`"A"`), `"B"`], [fixed(2), `"x"`]].map(([type, value]) =>
+        [
+          record(field(type!, `,"default":${value}`)),
+          record(""),
+          "READER_FIELD_MISSING_DEFAULT_VALUE /fields/0",
+        ] as const
+      ),
       [record(field(`"int"`, `,"aliases":["b"]`)), record(A.replace(`"a"`, `"b"`))],
       [record(A), record(A.replace(`"a"`, `"b"`)), "READER_FIELD_MISSING_DEFAULT_VALUE /fields/0"],
       [record(field(`"int"`)), record(field(`"string"`)), "TYPE_MISMATCH /fields/0/type"],

@@ -208,8 +208,10 @@ message Own {
 message M {
   option (a.b.own) = {
     n: 5,
-    f: true,
-    f: false
+    f: [
+      true,
+      false
+    ]
   };
 
   optional string a = 1 [
