@@ -174,11 +174,14 @@ export async function queryStore(
       }
     }
   }
-  return [...found.values()].flat()
-    .sort((one, other) =>
-      one.order < other.order ? -1 : one.order > other.order ? 1 : one.partition - other.partition
-    )
-    .slice(0, query.limit);
+  return inOrder([...found.values()].flat()).slice(0, query.limit);
+}
+
+/** Sorts the rows of several tasks. */
+export function inOrder(rows: PlacedRow[]): PlacedRow[] {
+  return rows.sort((one, other) =>
+    one.order < other.order ? -1 : one.order > other.order ? 1 : one.partition - other.partition
+  );
 }
 
 function unavailable(applicationId: string, { missing, timeoutMs }: { missing: number; timeoutMs: number }) {

@@ -8,6 +8,7 @@ import { findOffsets, LATEST } from "../../src/client/offsets.ts";
 import type { ProducerRecord } from "../../src/client/producer/options.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
 import { storeRecords } from "../../src/client/producer/store_records.ts";
+import { queriesTopic } from "../../src/client/stream_queries.ts";
 import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
 import { sum } from "../../src/core/collections/lists.ts";
 import { extendCrc32 } from "../../src/records/checksums/crc32.ts";
@@ -266,6 +267,22 @@ Deno.test("stores of two instances are queried by either, by the command and ove
     (await w.command("query", w.id, "sets", "--wait", "100ms")).stderr,
     /no instance has responded/,
   );
+});
+
+Deno.test("get() of a key that the process holds does not use the query topic", async () => {
+  using w = await world();
+  await store(w.cluster, w.input, [["a", "1"]]);
+  await using run = await w.start(() => void stream(w.input).groupByKey().count({ store: "counts" }));
+  const counts = run.app.store("counts");
+  await eventually(async () => assert.equal(await counts.get("a"), 1));
+  const queries = () =>
+    findOffsets(w.cluster, [{ topic: queriesTopic(w.id), partition: 0 }], { timestamp: LATEST });
+  const before = await queries();
+  await store(w.cluster, w.input, [["a", "1"]]);
+  await eventually(async () =>
+    assert.deepEqual(await Promise.all([counts.get("a"), counts.get("z")]), [2, null])
+  );
+  assert.deepEqual(await queries(), before);
 });
 
 Deno.test("a result that a broker refuses ends the program, which names the records", async () => {

@@ -9,6 +9,7 @@ import { messageOf, UsageError } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
 import { currentPlatform, currentProcess } from "../../platform/adapters/current.ts";
 import { parseAddresses } from "../../platform/network/address.ts";
+import { within } from "../../platform/time/within.ts";
 import { checked } from "../../stream/dsl/options.ts";
 import { type Duration, msOf } from "../../stream/dsl/groups/windows.ts";
 import type { Program } from "../../stream/graph/program.ts";
@@ -29,6 +30,7 @@ import { checkedApplicationId, type InstanceOptions, withInstance, withStreamCon
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const QUERY_TIMEOUT_MS = 30_000;
+const LOCAL_TIMEOUT_MS = 2_000;
 const DEFAULT_LIMIT = 1_000;
 /** Upper limit of idle clients in the pool for store queries. */
 const MAX_IDLE_CLIENTS = 8;
@@ -185,7 +187,11 @@ class EmbeddedStream implements RunningStream {
         `cannot query store "${query.store}": the state of this instance is "${this.state}"`,
       );
     }
-    const cluster = this.#idle.pop() ?? new Cluster(this.#running!.cluster.options);
+    // A task may wait for long, as in an asynchronous step. The query topic then reports the timeout.
+    const { instance, cluster: { options } } = this.#running!;
+    const rows = await within(options.timers, LOCAL_TIMEOUT_MS, instance.findHere(query));
+    if (rows !== null) return rows;
+    const cluster = this.#idle.pop() ?? new Cluster(options);
     this.#busy.add(cluster);
     try {
       return await queryStore(cluster, this.#applicationId, { ...query, timeoutMs: QUERY_TIMEOUT_MS });

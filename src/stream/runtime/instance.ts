@@ -4,6 +4,7 @@
 
 import { Cluster } from "../../client/cluster.ts";
 import { BrokerError, isRetriable, NotServedError } from "../../client/errors.ts";
+import type { PlacedRow, StoreQuery } from "../../client/stream_queries.ts";
 import { faultOf } from "../../client/transactions/faults.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { backoffMs } from "../../platform/time/backoff.ts";
@@ -110,6 +111,11 @@ export class StreamInstance {
       this.#queries?.close();
       this.#clusters.reads.close();
     }
+  }
+
+  /** Returns the rows of a query if this instance has them all; otherwise null. */
+  async findHere(query: StoreQuery): Promise<PlacedRow[] | null> {
+    return await this.#queries?.findHere(query) ?? null;
   }
 
   /** Commits the finished work and leaves the group, so that other instances take over at once. */

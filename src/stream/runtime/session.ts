@@ -123,6 +123,8 @@ export class Session {
   #globalReader: GlobalReader | null = null;
   #failure: { readonly reason: unknown } | null = null;
   #closing: Promise<void> | null = null;
+  /** Whether any work has run since a query has committed. Queries in a row share that commit. */
+  #mayHaveChanged = true;
 
   private constructor(
     clusters: StreamClusters,
@@ -331,8 +333,11 @@ export class Session {
   }
 
   /** Runs `work` after all other work of the session. */
-  #exclusive<T>(work: () => Promise<T>): Promise<T> {
-    const run = this.#turn.then(work);
+  #exclusive<T>(work: () => Promise<T>, { isReading = false } = {}): Promise<T> {
+    const run = this.#turn.then(() => {
+      this.#mayHaveChanged ||= !isReading;
+      return work();
+    });
     this.#turn = run.catch(() => {});
     return run;
   }
@@ -475,9 +480,10 @@ export class Session {
   readCommitted<T>(read: (tasks: readonly RunningTask[], globals: GlobalTables) => T): Promise<T | null> {
     return this.#exclusive(async () => {
       if (this.#isOver || this.#commits.isHeld || !this.#hasGlobals) return null;
-      await this.#commits.run();
+      if (this.#mayHaveChanged) await this.#commits.run();
+      this.#mayHaveChanged = false;
       return read(this.#tasks.ready(), this.#globals);
-    }).catch((error) => {
+    }, { isReading: true }).catch((error) => {
       this.#fail(error);
       return null;
     });

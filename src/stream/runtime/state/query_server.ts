@@ -4,9 +4,12 @@ import { createMissingTopics } from "../../../client/admin/topics.ts";
 import { Cluster } from "../../../client/cluster.ts";
 import {
   type FoundRow,
+  inOrder,
   MAX_QUERY_ROWS,
+  type PlacedRow,
   queriesTopic,
   QueryChannel,
+  QueryError,
   type QueryResponse,
   type StoreQuery,
 } from "../../../client/stream_queries.ts";
@@ -86,6 +89,22 @@ export class QueryServer {
     this.#isClosed = true;
     this.#timer?.cancel();
     this.#cluster.close();
+  }
+
+  /**
+   * Responds to a query of this process without the query topic. Resolves with null if other instances may have rows for
+   * it, or if the stores cannot be read now.
+   */
+  async findHere(query: StoreQuery): Promise<PlacedRow[] | null> {
+    const response = await this.#parts.readCommitted((tasks, globals) =>
+      this.#respond(query, tasks, globals)
+    );
+    if (response === null) return null;
+    if ("problem" in response) throw new QueryError(response.problem, response.message);
+    const { instance, tasks, taskCount } = response;
+    const rows = tasks.flatMap(({ partition, rows }) => rows.map((row) => ({ ...row, instance, partition })));
+    const hasKey = query.key !== undefined && rows.length > 0;
+    return tasks.length === taskCount || hasKey ? inOrder(rows) : null;
   }
 
   #start(): void {
