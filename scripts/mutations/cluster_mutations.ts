@@ -97,7 +97,7 @@ const replication: readonly Mutation[] = [
   },
   {
     name: "replication: acknowledge whatever the followers have lost",
-    in: "Partition.#perform",
+    in: "Partition.#onRoleStep",
     find: "this.#waiters.onLost()",
     replace: "this.#waiters.onReached(Infinity)",
   },
@@ -129,9 +129,9 @@ const replication: readonly Mutation[] = [
     exactly: ["leader-after-leader"],
     seconds: 30,
     seeds: 60,
-    in: "Partition.#perform",
-    find: "return this.fetches.onLeader(this.log);",
-    replace: "this.log.highWatermark = this.log.logEndOffset; return this.fetches.onLeader(this.log);",
+    in: "Partition.#onRoleStep",
+    find: "this.fetches.onLeader(this.log);",
+    replace: "{ this.log.highWatermark = this.log.logEndOffset; this.fetches.onLeader(this.log); }",
   },
   {
     name: "replication: follow with all of the log committed",
@@ -177,7 +177,7 @@ const replication: readonly Mutation[] = [
     replace: "",
     // Or only who hears of two elections at once, and of himself in both, would have any progress to keep.
     and: [{
-      in: "Partition.#step",
+      in: "Partition.#onRoleStep",
       find: "else this.#leading = null;",
       replace: "",
     }],
@@ -241,7 +241,7 @@ const replication: readonly Mutation[] = [
     exactly: ["planned-move"],
     seconds: 20,
     in: "ReplicaManager.#moveAway",
-    find: "partition?.handedOver ?? null",
+    find: "partition?.role.handedOver ?? null",
     replace: "null as Promise<void> | null",
   },
   {
@@ -329,10 +329,10 @@ const controller: readonly Mutation[] = [
   },
   {
     name: "controller: let a stopping leader leave the ISR before its heir is heard of",
-    nodes: "2",
-    exactly: ["stop-at-power-cut"],
-    seconds: 30,
-    seeds: 100,
+    // Its heir then takes the stop for a failure, and does not copy its last records.
+    nodes: "3",
+    exactly: ["planned-move"],
+    seconds: 20,
     in: "partitionChangeFor",
     find: "(id === stopping && !partition.isr.some(mayLead))",
     replace: "id === stopping",

@@ -229,7 +229,7 @@ const upkeep: readonly Mutation[] = [
     seconds: 40,
     seeds: 60,
     in: "BatchFilter.#readRecords",
-    find: "horizonMs === undefined || this.#rules.nowMs < horizonMs",
+    find: "!this.#mayLoseDeletions(batch)",
     replace: "false",
   },
   {

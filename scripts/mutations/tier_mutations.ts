@@ -60,8 +60,8 @@ const bugs: readonly Mutation[] = [
   {
     name: "tiers: give up a segment without asking the store for its copy",
     in: "DiskRelease.#release",
-    find: "!await hasAllBatches(store, key, segment)",
-    replace: "false",
+    find: "await this.#confirm(log, segment);",
+    replace: "",
     exactly: ["missing-objects"],
   },
 ];

@@ -42,7 +42,7 @@ export class LogMoves {
     this.#mover = new LogMover(logs, {
       ...moveLimits(config, clock, logs.directories.length),
       hasRoom: (directory) => !diskGuard.isFull(directory),
-      isReady: (log) => replicas.using(log)?.isCutting === false && !log.isBusy,
+      isReady: (log) => replicas.using(log)?.role.isCutting === false && !log.isBusy,
       onMoved: (log, next) => {
         const partition = replicas.using(log)!;
         partition.useLog(next);

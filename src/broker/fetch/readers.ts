@@ -227,7 +227,7 @@ class FollowerReader implements FetchReader {
   }
 
   onAhead(partition: Partition): boolean {
-    return partition.onFollowerAhead(this.#id);
+    return partition.role.onFollowerAhead(this.#id);
   }
 
   mustCopyAgain({ log, leading }: Partition, { fetchOffset, logStartOffset }: FetchedPartition): boolean {

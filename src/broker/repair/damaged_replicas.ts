@@ -105,8 +105,8 @@ export class DamagedReplicas {
    * A damaged follower outside the ISR must wait until the metadata marks the replica as lost. That mark keeps the
    * follower from catching up and joining the ISR with a damaged log.
    */
-  mayFollow({ log, state, localId, isPaused }: Partition): boolean {
-    if (isPaused) return false;
+  mayFollow({ log, state, localId, role }: Partition): boolean {
+    if (role.isPaused) return false;
     return !log.integrity.needsRepair || state.isr.includes(localId) ||
       directoryOf(state, localId) === LOST_DIRECTORY;
   }
@@ -117,7 +117,7 @@ export class DamagedReplicas {
    */
   look(partition: Partition): void {
     // Clients wait for a handover, so it does not wait for the back-off of a repair.
-    if (partition.predecessor !== null && !partition.isCutting) this.#cares.get(partition)?.wake();
+    if (partition.role.predecessor !== null && !partition.role.isCutting) this.#cares.get(partition)?.wake();
     if (this.#cares.has(partition) || !this.#needsCare(partition)) return;
     const care: Care = { wake() {}, offlineSinceMs: null, triedMs: -Infinity, failure: null };
     this.#cares.set(partition, care);
@@ -146,11 +146,11 @@ export class DamagedReplicas {
     await partition.log.saveInventory();
   }
 
-  #needsCare({ closed, log, awaitsEndCheck }: Partition): boolean {
+  #needsCare({ closed, log, role }: Partition): boolean {
     if (closed) return false;
     // An offline log can be repaired only if it can be reopened. Other code reports a disk that has failed completely.
     if (log.offline !== null) return this.#parts.logs.mayReopen(log);
-    return awaitsEndCheck || log.integrity.needsRepair || log.integrity.expectedEnd > 0;
+    return role.awaitsEndCheck || log.integrity.needsRepair || log.integrity.expectedEnd > 0;
   }
 
   async #run(partition: Partition, care: Care): Promise<void> {
@@ -180,8 +180,10 @@ export class DamagedReplicas {
     const { log } = partition;
     try {
       if (log.offline !== null) return await this.#reopen(partition, care);
-      if (partition.predecessor !== null) await this.#endChecks.run(() => takeOver(this.#parts, partition));
-      if (partition.awaitsEndCheck && partition.predecessor === null) {
+      if (partition.role.predecessor !== null) {
+        await this.#endChecks.run(() => takeOver(this.#parts, partition));
+      }
+      if (partition.role.awaitsEndCheck && partition.role.predecessor === null) {
         await this.#endChecks.run(() => checkEnd(others, partition));
       }
       if (log.integrity.needsRepair) await this.#repairs.run(() => this.#repair(partition));
@@ -210,13 +212,13 @@ export class DamagedReplicas {
     if (partition.isLeader && partition.tier !== null) leaveToStore(log);
     const isReadable = () =>
       !log.isBusy && log.integrity.needsRepair && !log.integrity.ranges.some(isUnreadable);
-    if (isReadable()) await partition.pause(() => isReadable() ? log.finishRepair() : Promise.resolve());
+    if (isReadable()) await partition.role.pause(() => isReadable() ? log.finishRepair() : Promise.resolve());
   }
 
   /** Empties the log, so that its fetcher fills it again. It waits until the controller counts on this replica no more. */
   #copyAgain(partition: Partition): Promise<void> {
     const { log, localId } = partition;
-    return partition.pause(async () => {
+    return partition.role.pause(async () => {
       if (log.isBusy || directoryOf(partition.state, localId) !== LOST_DIRECTORY) return;
       this.#parts.logger.warn(
         "copying a compacted log again, because its damage may include tombstones or markers",
@@ -236,7 +238,7 @@ export class DamagedReplicas {
     if (nowMs - Math.max(sinceMs, care.triedMs) < REOPEN_MS) return;
     care.triedMs = nowMs;
     if (nowMs - sinceMs < ABSENT_MS && !log.context.disk.exists(log.directory)) return;
-    await partition.pause(async () => {
+    await partition.role.pause(async () => {
       const next = await logs.reopen(log);
       if (next === null) return;
       partition.useLog(next);

@@ -32,9 +32,9 @@ export async function checkEnd(others: Others, partition: Partition): Promise<vo
   const ids = others.of(partition);
   const { compared, isInterrupted } = await copyEnds(others, partition, ids);
   const { log, log: { integrity } } = partition;
-  if (!partition.awaitsEndCheck || isInterrupted && !integrity.isLossAccepted) return;
+  if (!partition.role.awaitsEndCheck || isInterrupted && !integrity.isLossAccepted) return;
   if (log.isShort && (compared.length === ids.length || integrity.isLossAccepted)) {
-    await partition.pause(() => log.skipTo(integrity.expectedEnd, integrity.formerEpochs));
+    await partition.role.pause(() => log.skipTo(integrity.expectedEnd, integrity.formerEpochs));
   }
   partition.onEndChecked(compared);
 }
@@ -56,7 +56,9 @@ export async function copyEnds(
   const compared: NodeId[] = [];
   for (const answer of answers) {
     let isDone = continuationOf(partition, answer) === null;
-    if (!isDone) await partition.pause(async () => void (isDone = await takeEnd(others, partition, answer)));
+    if (!isDone) {
+      await partition.role.pause(async () => void (isDone = await takeEnd(others, partition, answer)));
+    }
     if (isDone) compared.push(answer.id);
   }
   return { compared, isInterrupted: compared.length < answers.length };
@@ -78,7 +80,7 @@ function continuationOf(partition: Partition, other: ReplicaAnswer): number | nu
   if (!isComparable || common >= logEndOffset) return other.logEndOffset > logEndOffset ? logEndOffset : null;
   // When this check runs a second time, the local replica is already the leader. Clients may have read its committed
   // records, so these records must not be replaced.
-  if (partition.repeatsEndCheck && common < partition.log.highWatermark) return null;
+  if (partition.role.repeatsEndCheck && common < partition.log.highWatermark) return null;
   // If the other replica has a later leader epoch, its records replace the local records from the offset where the logs
   // diverge. No committed record is lost, because the leader of the later epoch had all committed records.
   return otherEpoch > ownEpoch && common > 0 ? common : null;
@@ -103,10 +105,10 @@ async function takeEnd(
   first: ReplicaAnswer,
 ): Promise<boolean> {
   const { log } = partition;
-  const isWanted = () => partition.awaitsEndCheck && !log.isBusy;
+  const isWanted = () => partition.role.awaitsEndCheck && !log.isBusy;
   const from = continuationOf(partition, first);
   if (from === null || !isWanted()) return from === null;
-  const isRepair = partition.predecessor === null || from < log.logEndOffset;
+  const isRepair = partition.role.predecessor === null || from < log.logEndOffset;
   if (isRepair) log.integrity.repairs++;
   if (from < (first.deletionsEnd ?? 0) && from > log.logStartOffset) {
     // Tombstones or markers after `from` are gone, so the whole log is copied. It must not lead before that is done.

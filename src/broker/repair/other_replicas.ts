@@ -82,8 +82,8 @@ export class OtherReplicas {
   ): Promise<ReplicaAnswer | null> {
     const { peers, timers, logger, isAlive } = this.#parts;
     // A stopping leader is fenced as soon as the others know its successor, but stays until it has handed over.
-    if (!isAlive(id) && id !== partition.predecessor?.id) return null;
-    const currentLeaderEpoch = partition.awaitsEndCheck ? partition.leaderEpoch : -1;
+    if (!isAlive(id) && id !== partition.role.predecessor?.id) return null;
+    const currentLeaderEpoch = partition.role.awaitsEndCheck ? partition.leaderEpoch : -1;
     const wanted = {
       partition: partition.index,
       currentLeaderEpoch,

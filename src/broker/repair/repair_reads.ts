@@ -35,7 +35,7 @@ export async function answerRepair(
   const partition = replicas.findById(topic.topicId, index) ?? replicas.findLeaving(topic.topicId, index) ??
     replicas.leaderById(topic.topicId, index);
   if (typeof partition === "number") return refuse(partition);
-  partition.onSuccessorAsks(wanted.currentLeaderEpoch, fetchOffset);
+  partition.role.onSuccessorAsks(wanted.currentLeaderEpoch, fetchOffset);
   const { log } = partition;
   const [missing] = log.integrity.within({ from: fetchOffset, to: fetchOffset + 1 }, "missing");
   const isThere = missing === undefined && fetchOffset >= log.logStartOffset &&

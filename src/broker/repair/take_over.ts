@@ -15,14 +15,14 @@ export async function takeOver(
   { others, isAlive, clock, logger }: Pick<DamagedReplicasParts, "others" | "isAlive" | "clock" | "logger">,
   partition: Partition,
 ): Promise<void> {
-  const { predecessor, state, localId, log } = partition;
+  const { role: { predecessor }, state, localId, log } = partition;
   if (predecessor === null) return;
   const { id, untilMs } = predecessor;
   const endBefore = log.logEndOffset;
   // Asks the whole ISR, because the predecessor may have been replaced before it had the records of the leader before.
   const ids = [...new Set([id, ...state.isr])].filter((one) => one !== localId);
   const { compared } = await copyEnds(others, partition, ids);
-  if (partition.predecessor !== predecessor) return;
+  if (partition.role.predecessor !== predecessor) return;
   if (!compared.includes(id)) {
     if (isAlive(id) && clock.monotonicMs() < untilMs) return;
     logger.warn("began to lead without the last records of the previous leader, if it had any", {
@@ -34,5 +34,5 @@ export async function takeOver(
     // Tells the predecessor that it may stop, or delete its log.
     void others.ask(partition, id, { offset: log.logEndOffset, maxBytes: 0 });
   }
-  partition.onTookOver();
+  partition.role.onTookOver();
 }

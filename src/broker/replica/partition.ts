@@ -5,7 +5,7 @@
  * - A follower gets its records from a fetcher. The fetcher also truncates the log where it diverges from the leader's
  *   log.
  *
- * The step function in role.ts decides which role the replica has. This class is its driver.
+ * The step function in role.ts decides which role the replica has.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -28,17 +28,8 @@ import type {
 } from "./partition_context.ts";
 import type { FollowerFetch } from "../replication/follower_progress.ts";
 import { type IsrMember, type LeaderPoint, LeaderState } from "../replication/leader_state.ts";
-import {
-  type Awaited,
-  FIRST_ROLE,
-  HANDOVER_MS,
-  isElected,
-  type Role,
-  type RoleEffect,
-  type RoleEvent,
-  steadyRoleOf,
-  stepRole,
-} from "./role.ts";
+import type { RoleEffect } from "./role.ts";
+import { RoleDriver } from "./role_driver.ts";
 
 export class Partition {
   readonly topic: string;
@@ -50,22 +41,18 @@ export class Partition {
   tier: PartitionTier | null = null;
   /** The fetch requests that wait for this partition. */
   readonly fetches = new WaitingFetches();
+  readonly role: RoleDriver;
   #settings: PartitionSettings;
   readonly #context: PartitionContext;
   readonly #waiters = new OffsetWaiters();
   /** The DeleteRecords requests that wait until all live replicas have deleted the records. */
   readonly #deletions = new OffsetWaiters();
   #state: PartitionImage;
-  #role: Role = FIRST_ROLE;
   #hasBeenInSync = false;
   /**
    * The leader's view of its followers. Null if this broker is a follower, or if the partition has only one replica.
    */
   #leading: LeaderState | null = null;
-  /** Resolves when the current truncation is done; null while there is none. */
-  #cutting: Promise<void> | null = null;
-  /** The handover in progress: `ended` resolves when `end` is called. */
-  #handover: { readonly ended: Promise<void>; readonly end: () => void } | null = null;
 
   constructor(
     identity: PartitionIdentity,
@@ -85,7 +72,14 @@ export class Partition {
     const mayRemoveDeletions = (endOffset: number) =>
       this.#leading?.mayRemoveDeletions(endOffset, context.clock.monotonicMs()) ?? true;
     log.listen({ onExpired: () => this.#onExpired(), onOffline, onDamaged, mayRemoveDeletions });
-    this.#step({ type: "assigned", before: null });
+    this.role = new RoleDriver({
+      log: () => this.#log,
+      state: () => this.#state,
+      onStep: (effects) => this.#onRoleStep(effects),
+      onLateRole: () => context.onLateRole(this),
+      onTruncated: () => this.fetches.onLogChanged(),
+    }, context);
+    this.role.onAssigned(null);
   }
 
   get log(): PartitionLog {
@@ -117,7 +111,7 @@ export class Partition {
 
   /** Whether this broker serves the partition as its leader. */
   get isLeader(): boolean {
-    return this.#role.name === "leading";
+    return this.role.name === "leading";
   }
 
   get leaderEpoch(): number {
@@ -170,51 +164,8 @@ export class Partition {
     return !this.#hasBeenInSync && leader !== NO_NODE && !addingReplicas.includes(this.localId);
   }
 
-  /** Whether the log is being truncated, which blocks appends. */
-  get isCutting(): boolean {
-    return this.#role.name === "truncating";
-  }
-
-  /** Whether a repair has exclusive access to the log: see {@link pause}. */
-  get isPaused(): boolean {
-    return this.#role.name === "truncating" && this.#role.isPaused;
-  }
-
-  /**
-   * Whether this broker was elected but may not lead yet, because it must first compare its log end with those of the
-   * other replicas.
-   */
-  get awaitsEndCheck(): boolean {
-    const role = steadyRoleOf(this.#role);
-    return role.name === "checking-end" || role.name === "leading" && this.#log.isShort;
-  }
-
-  /** The leader that hands over to this replica; null once its last records are copied. */
-  get predecessor(): Awaited | null {
-    const role = steadyRoleOf(this.#role);
-    return role.name === "checking-end" ? role.predecessor : null;
-  }
-
-  /** Resolves when this former leader's successor needs it no more; null if there is no handover. */
-  get handedOver(): Promise<void> | null {
-    return this.#handover?.ended ?? null;
-  }
-
-  /**
-   * Whether this leader is comparing its log with the other replicas again. The comparison is repeated when a follower
-   * turns out to have records that the leader lacks.
-   */
-  get repeatsEndCheck(): boolean {
-    const role = steadyRoleOf(this.#role);
-    return role.name === "checking-end" && role.isRepeated;
-  }
-
-  get #isElected(): boolean {
-    return isElected(steadyRoleOf(this.#role));
-  }
-
   get closed(): boolean {
-    return this.#role.name === "closed";
+    return this.role.name === "closed";
   }
 
   get settings(): PartitionSettings {
@@ -243,14 +194,14 @@ export class Partition {
       log.integrity.isEndProven = true;
       log.integrity.expectedEnd = Math.min(log.integrity.expectedEnd, log.logEndOffset);
     }
-    this.#step({ type: "assigned", before });
+    this.role.onAssigned(before);
     if (this.isLeader && wasLeader) this.#context.counters.onIsr(before.isr, state.isr);
     if (state.leader !== before.leader || state.leaderEpoch !== before.leaderEpoch) this.fetches.finish();
   }
 
   /** Completes all waiting requests, because the partition is deleted or the broker is stopping. */
   close(): void {
-    this.#step({ type: "close" });
+    this.role.close();
     this.fetches.finish();
   }
 
@@ -396,7 +347,7 @@ export class Partition {
    * partition's state has not changed since the proposal was made.
    */
   isCurrent({ leaderEpoch, partitionEpoch, members }: IsrProposal): boolean {
-    return this.#isElected && leaderEpoch === this.#state.leaderEpoch &&
+    return this.role.isElected && leaderEpoch === this.#state.leaderEpoch &&
       partitionEpoch === this.#state.partitionEpoch &&
       (this.#leading === null || this.#leading.proposed === members);
   }
@@ -448,7 +399,7 @@ export class Partition {
   /** On a follower: updates the high watermark from the leader. It never moves back. */
   onLeaderHighWatermark(offset: number): void {
     // A successor that serves fetches has finished copying, or is of a release that does not copy.
-    if (this.#handover !== null) this.#step({ type: "handoverEnded" });
+    this.role.endHandover();
     const next = Math.min(offset, this.log.logEndOffset);
     if (next <= this.log.highWatermark) return;
     const stableBefore = this.lastStableOffset;
@@ -458,110 +409,27 @@ export class Partition {
     else this.fetches.committedReaders.onMoved();
   }
 
-  /** On a follower: truncates the log with `task`. A role change that arrives meanwhile is applied afterwards. */
-  cut(task: () => Promise<void>): Promise<void> {
-    return this.#truncate(task, false);
-  }
-
-  /** Runs `task` while this replica neither leads nor fetches, so that nothing else is appended. */
-  async pause(task: () => Promise<void>): Promise<void> {
-    while (this.#cutting !== null) await this.#cutting;
-    if (!this.closed) await this.#truncate(task, true);
-  }
-
-  async #truncate(task: () => Promise<void>, isPaused: boolean): Promise<void> {
-    this.#step({ type: "truncate", isPaused });
-    const { promise, resolve } = Promise.withResolvers<void>();
-    this.#cutting = promise;
-    if (isPaused) this.#context.onLateRole(this);
-    try {
-      await task();
-    } finally {
-      this.#cutting = null;
-      resolve();
-      this.fetches.onLogChanged();
-      this.#stepLate({ type: "truncated" });
-    }
-  }
-
-  /** Called when the last records of the {@link predecessor} are copied, or cannot be had. */
-  onTookOver(): void {
-    this.#stepLate({ type: "tookOver" });
-  }
-
-  /**
-   * Handles a request of the leader of `leaderEpoch` for the records from `offset` on. This replica takes no more
-   * writes, even if its own metadata does not show that epoch yet.
-   */
-  onSuccessorAsks(leaderEpoch: number, offset: number): void {
-    if (leaderEpoch > this.leaderEpoch) this.#stepLate({ type: "successorAsks", leaderEpoch });
-    const hasEverything = leaderEpoch >= this.leaderEpoch && offset >= this.log.logEndOffset;
-    if (hasEverything) this.#step({ type: "handoverEnded" });
-  }
-
   /**
    * Completes the end check, in which an elected replica compares its log end with those of the other replicas.
    * `compared` lists the replicas that responded.
    */
   onEndChecked(compared: readonly NodeId[]): void {
     if (this.#leading !== null && !this.isLeader) this.#leading.epochStartOffset = this.log.logEndOffset;
-    this.#stepLate({ type: "endChecked", compared });
+    this.role.onEndChecked(compared);
   }
 
-  /**
-   * Handles a follower that has records beyond this leader's log end.
-   *
-   * Returns true if this leader may have lost those records. The leader then compares its log with the other replicas
-   * again, and the follower must not truncate its log in the meantime.
-   */
-  onFollowerAhead(id: NodeId): boolean {
-    const { role } = this.#next({ type: "followerAhead", id });
-    if (role.name === "leading") return false;
-    this.#stepLate({ type: "followerAhead", id });
-    return true;
-  }
-
-  #next(event: RoleEvent) {
-    const { localId, state, log: { isShort, integrity: { isEndProven } } } = this;
-    const nowMs = this.#context.clock.monotonicMs();
-    return stepRole(this.#role, event, { localId, state, isEndProven, isShort, nowMs });
-  }
-
-  /** Takes a step that the metadata has not caused, and tells the rest of the broker. */
-  #stepLate(event: RoleEvent): void {
-    this.#step(event);
-    if (!this.closed) this.#context.onLateRole(this);
-  }
-
-  #step(event: RoleEvent): void {
-    const { role, effects } = this.#next(event);
-    this.#role = role;
+  #onRoleStep(effects: readonly RoleEffect[]): void {
     this.#hasBeenInSync ||= this.#state.isr.includes(this.localId);
     // An elected broker may be unable to lead for a while, for example during a truncation. It keeps its
     // `LeaderState` during that time, because the state may hold a pending ISR request.
-    if (this.#isElected) this.#leading?.update(this.#state, this.#point);
+    if (this.role.isElected) this.#leading?.update(this.#state, this.#point);
     else this.#leading = null;
-    for (const effect of effects) this.#perform(effect);
-    if (this.isLeader) this.#lead();
-  }
-
-  #perform(effect: RoleEffect): void {
-    switch (effect) {
-      case "resign":
-        this.#waiters.onLost();
-        return this.#deletions.onLost();
-      case "lead":
-        return this.fetches.onLeader(this.log);
-      case "beginHandover": {
-        const { promise, resolve } = Promise.withResolvers<void>();
-        const timer = this.#context.timers.after(HANDOVER_MS, () => this.#step({ type: "handoverEnded" }));
-        this.#handover = { ended: promise, end: () => (timer.cancel(), resolve()) };
-        return;
-      }
-      case "endHandover":
-        this.#handover?.end();
-        this.#handover = null;
+    if (effects.includes("resign")) {
+      this.#waiters.onLost();
+      this.#deletions.onLost();
     }
+    if (effects.includes("lead")) this.fetches.onLeader(this.log);
+    if (this.isLeader) this.#lead();
   }
 
   /** Brings a leader's epoch, followers and high watermark up to date with the partition's state. */

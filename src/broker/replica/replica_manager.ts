@@ -205,7 +205,7 @@ export class ReplicaManager {
   /** Resolves when no successor needs records of this broker any more. */
   async handedOver(): Promise<void> {
     const leaving = [...this.#byId.values()].flatMap((topic) => [...topic.leaving.values()]);
-    await Promise.all([...this.partitions(), ...leaving].flatMap(({ handedOver }) => handedOver ?? []));
+    await Promise.all([...this.partitions(), ...leaving].flatMap(({ role }) => role.handedOver ?? []));
   }
 
   /** Returns the partition if this broker leads it. Otherwise returns the error code for the client. */
@@ -364,7 +364,7 @@ export class ReplicaManager {
   #moveAway(hosted: HostedTopic, index: number, state: PartitionImage): void {
     const partition = hosted.partitions[index];
     partition?.update(state);
-    const handedOver = partition?.handedOver ?? null;
+    const handedOver = partition?.role.handedOver ?? null;
     if (partition === undefined || handedOver === null) return this.#dropPartition(hosted, index);
     hosted.partitions[index] = undefined;
     hosted.leaving.set(index, partition);

@@ -15,7 +15,7 @@
  * metadata or a request of its successor shows the new epoch. The successor stays in checking-end until it has copied
  * the rest of the old leader's log. Neither waits longer than {@link HANDOVER_MS}.
  *
- * The driver, which is `Partition`, must follow these rules:
+ * The driver, which is `RoleDriver`, must follow these rules:
  * - Carry out the effects of a step in order, before the next step.
  * - Send `assigned` for each partition state, with the new state in the facts.
  * - Send one `truncated` for each `truncate`, and no second `truncate` before it.

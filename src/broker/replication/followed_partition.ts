@@ -150,7 +150,7 @@ export class FollowedPartition {
     const { log } = this.partition;
     const kept = { ...data, records: data.records?.slice() ?? null };
     let taken: Taken = "retry";
-    await this.partition.cut(async () => {
+    await this.partition.role.cut(async () => {
       await log.truncateFullyAndStartAt(offset, log.producers.encodeBefore(offset));
       if (this.isActive && log.offline === null) taken = this.take(kept);
     });

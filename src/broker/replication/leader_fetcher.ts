@@ -351,10 +351,10 @@ export class LeaderFetcher {
       this.#parts.connection.timers.after(delayMs, () => this.#resume(followed, 0));
       return;
     }
-    const { log, isCutting } = followed.partition;
+    const { log, role } = followed.partition;
     if (!followed.isActive || log.offline !== null) return;
     // Retries later if the log is still being truncated. The truncation may have started in an earlier leader epoch.
-    if (isCutting) return this.#resume(followed, RETRY_MS);
+    if (role.isCutting) return this.#resume(followed, RETRY_MS);
     followed.isFull = !this.#parts.hasRoom(followed.partition);
     if (!followed.isReady) this.#readyCount++;
     followed.isReady = true;

@@ -63,13 +63,15 @@ export class LogRepairs {
   prepare(followed: FollowedPartition): boolean {
     const { partition } = followed;
     const { log } = partition;
-    if (partition.isCutting) {
+    if (partition.role.isCutting) {
       this.#parts.resume(followed, FIRST_BACKOFF_MS);
       return false;
     }
     if (log.epochs.latestEpoch >= 0 || log.logEndOffset <= log.highWatermark) return true;
     this.#parts.hold(followed);
-    void partition.cut(() => log.truncateTo(log.highWatermark)).then(() => this.#parts.resume(followed, 0));
+    void partition.role.cut(() => log.truncateTo(log.highWatermark)).then(() =>
+      this.#parts.resume(followed, 0)
+    );
     return false;
   }
 
@@ -170,7 +172,7 @@ export class LogRepairs {
       to,
     });
     hold(followed);
-    void partition.cut(async () => {
+    void partition.role.cut(async () => {
       await log.truncateTo(to);
       log.expectEnd(highWatermark);
     }).then(() => resume(followed, backoffMs));
@@ -230,7 +232,7 @@ export class LogRepairs {
   ): Promise<boolean> {
     const { partition, partition: { log } } = followed;
     const cut = (truncate: () => Promise<void>) =>
-      partition.cut(async () => {
+      partition.role.cut(async () => {
         const records = isCopiedAgain
           ? null
           : await keepCommitted(log, Math.max(offset, leaderLogStartOffset));

@@ -226,8 +226,9 @@ export class ClusterWatch {
       if (replica.index !== index || !isr.includes(plan.id)) continue;
       // A process that was killed has lost nothing that it had acknowledged.
       const hasLost = node.unclean === "power" && !this.#cluster.hasRecovered(node);
-      const mayLack = hasLost || replica.isCutting || replica.log.offline !== null || replica.log.isShort ||
-        replica.awaitsEndCheck;
+      const mayLack = hasLost || replica.role.isCutting || replica.log.offline !== null ||
+        replica.log.isShort ||
+        replica.role.awaitsEndCheck;
       if (mayLack) continue;
       const { logEndOffset } = replica.log;
       const committed = Math.max(leader.highWatermark, known);

@@ -37,7 +37,7 @@ export class DeletionCheck {
     for (const { plan, partitions, machine } of this.#cluster.nodes) {
       if (!isr.includes(plan.id)) continue;
       const replica = partitions.find((one) => one.topicId === topicId && one.index === index);
-      if (replica === undefined || replica.isCutting || replica.log.offline !== null) continue;
+      if (replica === undefined || replica.role.isCutting || replica.log.offline !== null) continue;
       const { topic, log: { logStartOffset } } = replica;
       findings.require(
         logStartOffset >= offset,

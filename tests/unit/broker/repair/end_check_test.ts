@@ -41,9 +41,9 @@ for (const [name, committed, expected] of cases) {
     fetchFrom(replica, 3, committed);
     assert.equal(log.highWatermark, committed);
 
-    assert.equal(partition.onFollowerAhead(nodeId(2)), true);
+    assert.equal(partition.role.onFollowerAhead(nodeId(2)), true);
     await checkEnd({ of: () => [nodeId(2)], ask: () => Promise.resolve(answerOfFormerLeader()) }, partition);
     assert.deepEqual([log.logEndOffset, log.epochs.epochAt(2)], expected);
-    assert.equal(partition.awaitsEndCheck, false);
+    assert.equal(partition.role.awaitsEndCheck, false);
   });
 }

@@ -259,7 +259,7 @@ Deno.test("a leader tells that its log is whole after an unclean election (KIP-7
 Deno.test("while its log is cut a replica leads nothing, and then takes the role it was given", async () => {
   const replica = await replicaOn(2, stateOf());
   const done = Promise.withResolvers<void>();
-  const cut = replica.partition.cut(() => done.promise);
+  const cut = replica.partition.role.cut(() => done.promise);
   replica.partition.update(stateOf({ leader: 2, leaderEpoch: 2, partitionEpoch: 1, isr: [2, 3] }));
   assert.equal(replica.partition.isLeader, false);
   done.resolve();
