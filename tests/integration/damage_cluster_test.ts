@@ -20,7 +20,7 @@ import { produceTo } from "../harness/requests.ts";
 const COUNT = 170;
 
 /** Brokers 1 to 3. Only the first is a controller, so that both others may be down. */
-function startBrokers(configs: Record<string, number | boolean> = {}): Promise<TestCluster> {
+function startBrokers(configs: Record<string, number | boolean | string> = {}): Promise<TestCluster> {
   return startCluster({
     ...{ form: "controllers", nodes: 3, voters: 1 },
     configs: { "replica.high.watermark.checkpoint.interval.ms": 3_600_000, ...configs },
@@ -83,7 +83,7 @@ async function assertWhole(cluster: TestCluster, topic: string, replicas: readon
 }
 
 Deno.test("damage: a replica gets back whatever it lost while it was stopped", async () => {
-  await using cluster = await startBrokers({ "log.scrub.interval.ms": 500 });
+  await using cluster = await startBrokers({ "log.scrub.interval.ms": 500, "rebalance.mode": "off" });
   const of = (topic: string, number: number) => segment(cluster, 2, topic, number);
   const damages: Record<string, (topic: string) => unknown> = {
     first: (topic) => removeSegment(of(topic, 0)),

@@ -94,6 +94,40 @@ for (const order of [[2, 1], [1, 2]]) {
   });
 }
 
+Deno.test("a leader that stops just when its heir has lost its power is not given up for that heir", async () => {
+  const staged = await twoReplicas({});
+  await staged.wait(2000);
+  const flushed = staged.backUp(2);
+  await fill(staged, 5);
+  staged.node(2).crash("power");
+  staged.restore(2, flushed);
+  staged.node(1).stop();
+  await staged.wait(100);
+  await staged.start(2);
+  await staged.reach(() => staged.node(1).state === "down");
+  await staged.wait(1000);
+  staged.node(1).start();
+  assert.equal(await staged.write("t", [{ value: "next" }]), 5);
+});
+
+for (const isWiped of [true, false]) {
+  Deno.test(`a broker that returns ${isWiped ? "empty" : "behind"} is catching up until it is in sync`, async () => {
+    const staged = await twoReplicas();
+    await fill(staged, 5);
+    staged.node(2).crash("power");
+    if (isWiped) staged.node(2).wipe();
+    await fill(staged, 5);
+    const links = staged.world.fabric.linksBetween("10.0.0.1", "10.0.0.2");
+    for (const link of links) link.cut = true;
+    await staged.start();
+    await staged.wait(1000);
+    assert(staged.replica(2, "t")!.isCatchingUp);
+    for (const link of links) link.cut = false;
+    await staged.reach(() => !staged.replica(2, "t")!.isCatchingUp);
+    assert.equal(staged.replica(2, "t")!.log.logEndOffset, 10);
+  });
+}
+
 Deno.test("a lost segment that is put back on one replica reaches the other", async () => {
   const staged = await twoReplicas();
   await fill(staged, 30);

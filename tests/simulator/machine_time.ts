@@ -77,8 +77,8 @@ export class MachineClock implements Clock {
 
 /** The timers of one process. */
 export class MachineTimers implements Timers {
-  /** The work done since the last yield. */
-  #workedUs = 0;
+  /** The work done since the last yield, and when. */
+  #worked = { us: 0, atUs: 0 };
   readonly #scheduler: Scheduler;
   readonly #clock: MachineClock;
   readonly #life: Life;
@@ -99,13 +99,18 @@ export class MachineTimers implements Timers {
 
   yield(): Promise<void> {
     const afterUs = YIELD_US + this.#workedUs;
-    this.#workedUs = 0;
+    this.#worked.us = 0;
     return new Promise((resolve) => void this.#scheduler.after(afterUs, "yield", this.#life, resolve));
   }
 
   /** The clock stands still within a turn, so the cost of the work is added before the next turn. */
   work(things: number): number {
-    this.#workedUs += things * ITEM_US;
+    this.#worked = { us: this.#workedUs + things * ITEM_US, atUs: this.#scheduler.nowUs };
     return things * ITEM_US / 1000;
+  }
+
+  /** Work of earlier turns is over. It has slept or waited for the disk since, and must not delay whoever yields next. */
+  get #workedUs(): number {
+    return this.#worked.atUs === this.#scheduler.nowUs ? this.#worked.us : 0;
   }
 }

@@ -3,18 +3,18 @@
 import type { Partition } from "../../../src/broker/replica/partition.ts";
 import type { EpochEntry } from "../../../src/log/files/leader_epoch_cache.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
-import type { Medium } from "../disk/medium.ts";
+import type { SimNode } from "../cluster/sim_node.ts";
 
 export interface Replica {
   readonly host: string;
-  readonly medium: Medium;
+  readonly node: SimNode;
   readonly partition: Partition;
 }
 
 /** The replicas of all partitions, by partition name. */
 export function replicasByName({ nodes }: SimCluster): Map<string, Replica[]> {
-  const replicas = nodes.flatMap(({ partitions, machine: { host, medium } }) =>
-    partitions.map((partition): Replica => ({ host, medium, partition }))
+  const replicas = nodes.flatMap((node) =>
+    node.partitions.map((partition): Replica => ({ host: node.machine.host, node, partition }))
   );
   return Map.groupBy(replicas, ({ partition: { topic, index } }) => `${topic}-${index}`);
 }

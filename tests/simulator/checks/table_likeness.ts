@@ -19,7 +19,10 @@ interface Change {
 export function unlikeTables(cluster: SimCluster): string[] {
   const found: string[] = [];
   for (const [name, all] of replicasByName(cluster)) {
-    const replicas = all.filter(({ partition }) => partition.log.config.cleanupCompact);
+    // A flipped bit in an active segment may still be there.
+    const replicas = all.filter(({ node, partition }) =>
+      partition.log.config.cleanupCompact && !cluster.damage.has(node, partition)
+    );
     const from = Math.max(...replicas.map(({ partition }) => partition.log.logStartOffset));
     const [first, ...others] = replicas.map((replica) => ({ ...replica, table: tableOf(replica, from) }));
     for (const { host, table } of others) {
@@ -36,10 +39,10 @@ export function unlikeTables(cluster: SimCluster): string[] {
 }
 
 /** The offset of the last committed value of each key. A transaction without its marker counts as a key. */
-function tableOf({ medium, partition: { log } }: Replica, from: number): Map<string, number> {
+function tableOf({ node, partition: { log } }: Replica, from: number): Map<string, number> {
   const committed: Change[] = [];
   const open = new Map<Long, Change[]>();
-  const directory = medium.entryAt(log.directory);
+  const directory = node.machine.medium.entryAt(log.directory);
   for (const { content, batches } of directory instanceof Directory ? segmentFiles(directory) : []) {
     const batch = new BatchCursor(content.view().subarray(0, batches.at(-1)?.endPosition ?? 0));
     while (batch.next()) {
@@ -47,7 +50,11 @@ function tableOf({ medium, partition: { log } }: Replica, from: number): Map<str
         const { producerId } = batch;
         const { offset, key, value } = record;
         if (offset < from) continue;
-        const change = { key: String.fromCharCode(...key ?? []), offset, isDeletion: value === null };
+        const change = {
+          key: JSON.stringify(String.fromCharCode(...key ?? [])),
+          offset,
+          isDeletion: value === null,
+        };
         if (batch.isControl) {
           if (readControlKey(key).type === "Commit") committed.push(...open.get(producerId) ?? []);
           open.delete(producerId);
