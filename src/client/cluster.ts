@@ -10,9 +10,13 @@ import { type Address, type Network, NetworkError } from "../platform/network/ne
 import type { Clock, Random, Timers } from "../platform/platform.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import { metadata, type MetadataResponse } from "../protocol/messages/03_metadata.ts";
+import { findCoordinator } from "../protocol/messages/10_find_coordinator.ts";
+import { apiVersions } from "../protocol/messages/18_api_versions.ts";
+import { initProducerId } from "../protocol/messages/22_init_producer_id.ts";
 import type { Api, Decoded, Encodable } from "../protocol/schema.ts";
 import type { ClientLogin } from "../security/sasl/client_login.ts";
 import { Retries } from "../platform/time/retries.ts";
+import { within } from "../platform/time/within.ts";
 import type { ClientConnection, SendOptions } from "./connection/connection.ts";
 import { Connections } from "./connection/connections.ts";
 import { BrokerError, isConnectionError, UnreachableError } from "./errors.ts";
@@ -79,6 +83,10 @@ const CREATION_WAIT_MS = 5_000;
  * producer.
  */
 const MAX_IDLE_MS = 300_000;
+/** The requests that may go to several brokers at once, because a second one does no harm. */
+const LOOKUPS: ReadonlySet<Api> = new Set<Api>([metadata, findCoordinator, apiVersions, initProducerId]);
+/** How long a lookup waits for one broker before it also asks the next, in milliseconds. A fetch may be ahead of it. */
+const LOOKUP_PATIENCE_MS = 1_000;
 
 export class Cluster {
   readonly options: ClusterOptions;
@@ -203,7 +211,10 @@ export class Cluster {
     return this.#connect(address);
   }
 
-  /** Sends a request to any broker that responds. Throws {@link UnreachableError} when none responds in time. */
+  /**
+   * Sends a request to any broker that responds. Throws {@link UnreachableError} when none responds in time. A lookup
+   * also goes to the next broker if the first one is slow, so that one frozen broker does not delay everything.
+   */
   sendToAny<A extends Api>(
     api: A,
     request: Encodable<A["request"]>,
@@ -228,7 +239,7 @@ export class Cluster {
     api: A,
     request: Encodable<A["request"]>,
   ): Promise<Decoded<A["response"]>> {
-    const { timers, connectTimeoutMs, logger } = this.options;
+    const { connectTimeoutMs, logger } = this.options;
     const retries = new Retries(this.options, { timeoutMs: connectTimeoutMs });
     while (true) {
       let reason = "no broker is known";
@@ -241,20 +252,36 @@ export class Cluster {
         isFinal = isFinal !== false && error instanceof NetworkError && error.code === "tls";
         logger.debug("a broker did not respond", { address: keyOf(address), reason });
       };
-      for (let left = candidates(); left.length > 0;) {
-        const first = await firstOpen(left, (one) => this.#connect(one), { timers, onFailure });
-        if (first === null) break;
-        try {
-          return await first.opened.send(api, request);
-        } catch (error) {
-          this.lostResponses++;
-          onFailure(first.address, error);
-        }
-        left = left.filter((one) => one !== first.address);
-      }
+      const ask = (connection: ClientConnection) => connection.send(api, request);
+      const response = await this.#askInTurn(candidates(), ask, { isLookup: LOOKUPS.has(api), onFailure });
+      if (response !== null) return response;
       if (this.clusterId === null && await this.#recall()) continue;
       if (this.#closed || isFinal === true || !await retries.next()) throw new UnreachableError(reason);
     }
+  }
+
+  /** Asks one address after the other. Resolves with the first response, or with null if all fail. */
+  async #askInTurn<R>(
+    addresses: readonly Address[],
+    ask: (connection: ClientConnection) => Promise<R>,
+    options: { readonly isLookup: boolean; onFailure(address: Address, error: unknown): void },
+  ): Promise<R | null> {
+    const { timers } = this.options;
+    const { isLookup, onFailure } = options;
+    const first = await firstOpen(addresses, (one) => this.#connect(one), { timers, onFailure });
+    if (first === null) return null;
+    const others = addresses.filter((one) => one !== first.address);
+    const asked = ask(first.opened).catch((error) => {
+      this.lostResponses++;
+      onFailure(first.address, error);
+      return null;
+    });
+    const response =
+      await (isLookup && others.length > 0 ? within(timers, LOOKUP_PATIENCE_MS, asked) : asked);
+    if (response !== null) return response;
+    if (isLookup) this.askAnother();
+    const next = this.#askInTurn(others, ask, options);
+    return await Promise.race([asked.then((own) => own ?? next), next.then((other) => other ?? asked)]);
   }
 
   /**

@@ -64,6 +64,12 @@ export function isRetriable(error: unknown): boolean {
   return error instanceof UnreachableError || (error instanceof BrokerError && error.retriable);
 }
 
+/** Whether a client that runs for long should retry. A broker's unknown error often passes too, for example a full disk. */
+export function mayPass(error: unknown): boolean {
+  return isRetriable(error) ||
+    (error instanceof BrokerError && error.code === ErrorCode.UNKNOWN_SERVER_ERROR);
+}
+
 /** Whether `error` is a connection error, so that a retry or another connection may help. */
 export function isConnectionError(error: unknown): boolean {
   if (error instanceof NotServedError) return false;

@@ -44,7 +44,8 @@ export function findOffsets(
   return askLeaders(cluster, places, offsetCall(cluster, query));
 }
 
-function offsetCall(
+/** The ListOffsets request of a query, for one leader at a time. */
+export function offsetCall(
   cluster: Cluster,
   { timestamp, isolation = "read_uncommitted", timeoutMs }: OffsetQuery,
 ): LeaderCall<TopicPartition, number> {

@@ -4,11 +4,17 @@
  */
 
 import type { Random } from "../platform/platform.ts";
+import { extendCrc32 } from "../records/checksums/crc32.ts";
 import { murmur2 } from "./murmur2.ts";
 
 /** Returns the partition for a key, in a topic with `count` partitions. */
 export function partitionOfKey(key: Uint8Array, count: number): number {
   return (murmur2(key) & 0x7fffffff) % count;
+}
+
+/** Returns the partition that librdkafka, and so kcat and Confluent's clients, choose for a key by default. */
+export function crcPartitionOfKey(key: Uint8Array, count: number): number {
+  return (extendCrc32(0, key, 0, key.length) >>> 0) % count;
 }
 
 /** Chooses partitions for the records of one topic that have no key. */

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { mskLogin, mskToken } from "../../src/cli/shared/connection/msk_login.ts";
 import { ClientConfig } from "../../src/config/client_config.ts";
 import { silentLogger } from "../../src/core/logger.ts";
+import { connect } from "../../src/package/client/client.ts";
 import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
 import { metadata } from "../../src/protocol/messages/03_metadata.ts";
 import { oauthBearerExchange } from "../../src/security/sasl/oauth/oauth_bearer.ts";
@@ -18,8 +19,8 @@ const KEYS = { AWS_ACCESS_KEY_ID: "AKID", AWS_SECRET_ACCESS_KEY: "secret", AWS_R
 const NO_INSTANCE = { AWS_EC2_METADATA_DISABLED: "true" };
 const urlOf = (token: string) => new URL(atob(token.replaceAll("-", "+").replaceAll("_", "/")));
 
-/** Runs `topic list` with client configs; the result has the token that the server got. */
-async function loginWith(configs: readonly string[], env: Readonly<Record<string, string>> = {}) {
+/** Runs `use` against a mock; the result has the token that the mock got. */
+async function withMock<T extends object>(use: (bootstrap: string) => Promise<T>) {
   const limits = {
     maxRequestBytes: 100_000,
     maxConnections: 9,
@@ -49,13 +50,32 @@ async function loginWith(configs: readonly string[], env: Readonly<Record<string
     },
   );
   try {
-    const flags = ["security.protocol=SASL_PLAINTEXT", ...configs].flatMap((one) => ["--set", one]);
-    const words = ["topic", "list", "-b", bootstrapOf(address), ...flags];
-    return { ...await runCommand(words, { env: { ...NO_INSTANCE, ...env } }), token };
+    return { ...await use(bootstrapOf(address)), token };
   } finally {
     await server.stop(0);
   }
 }
+
+/** Runs `topic list` with client configs. */
+function loginWith(configs: readonly string[], env: Readonly<Record<string, string>> = {}) {
+  const flags = ["security.protocol=SASL_PLAINTEXT", ...configs].flatMap((one) => ["--set", one]);
+  return withMock((bootstrap) =>
+    runCommand(["topic", "list", "-b", bootstrap, ...flags], { env: { ...NO_INSTANCE, ...env } })
+  );
+}
+
+Deno.test("client: a function supplies the token, and its failure is reported", async () => {
+  const connectWith = (token: () => string) =>
+    withMock(async (bootstrap) => {
+      await using _ = await connect(bootstrap, { sasl: { token, extensions: { logicalCluster: "a" } } });
+      return {};
+    });
+  assert.equal((await connectWith(() => "mine")).token, "mine");
+  await assert.rejects(connectWith(() => assert.fail("no token today")), {
+    code: "SASL_AUTHENTICATION_FAILED",
+    message: /no token today/,
+  });
+});
 
 Deno.test("the token of MSK has the signature that aws-msk-iam-sasl-signer-js 1.0.3 computes", () => {
   const credentials = { accessKeyId: "AKIDEXAMPLE", secretAccessKey: "secret", sessionToken: "a/b+c=" };

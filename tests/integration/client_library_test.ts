@@ -12,10 +12,10 @@ import { runCommand } from "../harness/command.ts";
 import { until } from "../harness/eventually.ts";
 import { checkClient } from "../harness/library/cases.ts";
 import {
+  CASE_CONFIGS,
   clientAt,
   firstRecords,
   numbers,
-  QUICK_GROUPS,
   recordsOf,
   sleep,
 } from "../harness/library/target.ts";
@@ -23,7 +23,7 @@ import { record } from "../harness/registry.ts";
 import { startRestNode } from "../harness/rest.ts";
 import { Secured } from "../harness/secured.ts";
 
-const shared = sharedBroker({ configs: QUICK_GROUPS });
+const shared = sharedBroker({ configs: CASE_CONFIGS });
 const target = () => ({ bootstrap: bootstrapOf(shared.address) });
 
 Deno.test("client: the cases that Apache Kafka passes", (t) => checkClient(t, target()));
@@ -45,8 +45,13 @@ Deno.test("client: a member of KIP-848 that stops polling loses its partitions, 
   assert.equal((await member.next())!.fromOffset, 0);
   await until(() => member.generationId === -1, "the member leaves");
   assert.throws(() => member.progress(), /no longer in the group/);
-  assert.equal(await member.keepUp(), false);
-  assert.equal((await member.next())!.fromOffset, 0);
+  // Nobody has got further meanwhile, so the slow records do not come again.
+  await kafka.send("stalled", recordsOf([2]));
+  assert.equal((await member.next())!.fromOffset, 2);
+  await until(
+    async () => (await member.committed([{ topic: "stalled", partition: 0 }]))[0]?.offset === 2,
+    "a commit",
+  );
   assert.equal(lost[0], "stalled");
 });
 

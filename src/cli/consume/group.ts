@@ -88,6 +88,8 @@ class GroupReader {
       sessionTimeoutMs: options.sessionTimeoutMs,
       heartbeatIntervalMs: Math.min(MAX_HEARTBEAT_INTERVAL_MS, options.sessionTimeoutMs / 3),
       startAt: absolutePosition(options.from ?? defaultPosition(options), nowMs),
+      // With --exit, the positions tell which partitions have records left.
+      requiresPositions: options.exit,
       fetcher: {
         isolation: isolationOf(options),
         mayVanish: (topic) => !options.exit && !options.topics.includes(topic),

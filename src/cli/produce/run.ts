@@ -38,11 +38,6 @@ const JSON_GROWTH = 16;
 /** How long an interrupted command waits for the acknowledgement of records already sent, in milliseconds. */
 const GRACE_MS = 3_000;
 const LINGER_MS = 5;
-/**
- * After a batch has been rejected this many times, a warning with the reason is printed. A normal leader change takes
- * fewer attempts.
- */
-const TOLD_AFTER_ATTEMPTS = 5;
 /** The command sends this many input lines, and then yields to the event loop. */
 const LINES_PER_TURN = 5_000;
 /** How many failures are listed individually. */
@@ -62,8 +57,6 @@ class Tally {
    * because their number is unknown.
    */
   unread: string | null = null;
-  /** Whether the user was informed that brokers are temporarily rejecting records. */
-  isRetryTold = false;
   /** The first few reasons why records were not stored. */
   readonly reasons: string[] = [];
 
@@ -213,11 +206,6 @@ async function sendLines(sending: Sending, maxRecordBytes: number, input: Input)
     maxRequestBytes: Math.max(maxRecordBytes, MAX_RECORD_BYTES),
     lingerMs: LINGER_MS,
     onDelivery: tally.onDelivery,
-    onRetry: (reason, attempts) => {
-      if (attempts < TOLD_AFTER_ATTEMPTS || tally.isRetryTold) return;
-      tally.isRetryTold = true;
-      cluster.options.logger.warn("failed to produce records; retrying", { reason: reason.message });
-    },
   });
   if (isTyped(options, context)) {
     await say(context, "Type one record per line. Press Ctrl-D to finish.\n");

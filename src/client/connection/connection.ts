@@ -88,9 +88,13 @@ export class ClientConnection {
   #retired: unknown;
   /** The number of requests without a response. */
   #waiting = 0;
+  #unwritten = 0;
   /** The re-authentication in progress, or null. New requests wait for it (KIP-368). */
   #renewing: Promise<void> | null = null;
   #renewal: Timer | undefined;
+  /** The sum of the throttle times in all responses, and the one in the last response, in milliseconds (KIP-219). */
+  #throttledMs = 0;
+  #lastThrottleMs = 0;
 
   private constructor(stream: Connection, address: Address, options: ClientConnectionOptions) {
     this.#stream = stream;
@@ -123,6 +127,11 @@ export class ClientConnection {
 
   get closed(): boolean {
     return this.#closed !== undefined;
+  }
+
+  /** What a new request would wait for in memory: a re-authentication, or earlier writes. Null if it leaves at once. */
+  get obstacle(): Promise<unknown> | null {
+    return this.#renewing ?? (this.#unwritten > 0 ? this.#writes : null);
   }
 
   /** The versions of `api` that both sides support, or undefined if the other side does not serve the API. */
@@ -212,7 +221,7 @@ export class ClientConnection {
     }
     const pending = this.#expect(correlationId, options);
     const timeoutMs = options.timeoutMs ?? this.#options.requestTimeoutMs;
-    const timer = this.#options.timers.after(timeoutMs, () => {
+    const timer = this.#afterTimeout(timeoutMs, () => {
       const { host, port } = this.address;
       const late = `${api.name} at ${host}:${port}: no response within ${timeoutMs} ms`;
       this.#onTimeout(pending, new NetworkError("timeout", late));
@@ -223,12 +232,28 @@ export class ClientConnection {
       const reader = await pending.response;
       if (isFlexible(api.response, version) && api.key !== apiVersions.key) reader.skipTaggedFields();
       const unsupported = api.key === apiVersions.key && this.#isVersionRefusal(reader);
-      return codecOf(api.response, unsupported ? 0 : version).decode(reader) as Decoded<A["response"]>;
+      const response = codecOf(api.response, unsupported ? 0 : version).decode(reader);
+      this.#lastThrottleMs = Math.max(0, (response as { throttleTimeMs?: number }).throttleTimeMs ?? 0);
+      this.#throttledMs += this.#lastThrottleMs;
+      return response as Decoded<A["response"]>;
     } finally {
       timer.cancel();
       this.#waiting--;
       if (this.#retired !== undefined && this.#waiting === 0) this.close(this.#retired);
     }
+  }
+
+  /** Calls `task` after `timeoutMs`. The time for which the broker throttles this connection does not count. */
+  #afterTimeout(timeoutMs: number, task: () => void): Timer {
+    const { timers } = this.#options;
+    let grantedMs = this.#throttledMs - this.#lastThrottleMs;
+    const onTime = () => {
+      if (grantedMs === this.#throttledMs) return task();
+      timer = timers.after(this.#throttledMs - grantedMs, onTime);
+      grantedMs = this.#throttledMs;
+    };
+    let timer = timers.after(timeoutMs, onTime);
+    return { cancel: () => timer.cancel() };
   }
 
   #onTimeout(pending: Pending, late: NetworkError): void {
@@ -278,7 +303,9 @@ export class ClientConnection {
 
   #write(frame: Uint8Array): Promise<void> {
     const written = this.#writes.then(() => this.#stream.write(frame));
-    this.#writes = written.catch(() => {});
+    const onEnd = () => void this.#unwritten--;
+    this.#unwritten++;
+    this.#writes = written.then(onEnd, onEnd);
     return written;
   }
 

@@ -20,19 +20,24 @@ export type SendFirst = <A extends Api>(
  * {@link BrokerError}.
  */
 export async function logIn(login: ClientLogin, send: SendFirst, server?: Address): Promise<number> {
+  // Another connection may switch the login to another mechanism, so both are read before the first wait.
   const { mechanism } = login;
+  const exchange = await attempt(() => login.begin(server));
   const { errorCode, mechanisms } = await send(saslHandshake, { mechanism });
   if (errorCode === ErrorCode.UNSUPPORTED_SASL_MECHANISM) {
-    throw new MechanismError({ mechanism, offered: mechanisms });
+    const errorMessage = `the server supports ${mechanisms.join(", ")}`;
+    throw new MechanismError({ mechanism, offered: mechanisms }, { errorCode, errorMessage });
   }
   if (errorCode !== ErrorCode.NONE) throw new BrokerError(ACTION, errorCode, reasonOf(errorCode));
-  const exchange = await attempt(() => login.begin(server));
   let said: Uint8Array | null = null;
   let sessionMs = 0;
   for (;;) {
     const token = await attempt(() => exchange.step(said));
     if (token === null) return sessionMs;
     const answer = await send(saslAuthenticate, { authBytes: token });
+    if (answer.errorCode === ErrorCode.SASL_AUTHENTICATION_FAILED) {
+      throw new MechanismError({ mechanism, offered: mechanisms, isOffered: true }, answer);
+    }
     mustSucceed(ACTION, answer);
     said = answer.authBytes;
     sessionMs = answer.sessionLifetimeMs;
@@ -41,19 +46,22 @@ export async function logIn(login: ClientLogin, send: SendFirst, server?: Addres
 
 const ACTION = "cannot log in";
 
-/** The server does not support the mechanism of a login. */
+/** The server does not support the mechanism of a login, or has rejected the credentials for it. */
 class MechanismError extends BrokerError {
   readonly refused: RefusedMechanism;
 
-  constructor(refused: RefusedMechanism) {
-    super(ACTION, ErrorCode.UNSUPPORTED_SASL_MECHANISM, `the server supports ${refused.offered.join(", ")}`);
+  constructor(
+    refused: RefusedMechanism,
+    answer: { readonly errorCode: number; readonly errorMessage: string | null },
+  ) {
+    super(ACTION, answer.errorCode, answer.errorMessage);
     this.refused = refused;
   }
 }
 
 /**
- * If `error` says that the server does not support the SASL mechanism, lets `login` choose another mechanism. Returns
- * true if another one was chosen. Throws {@link BrokerError} if `login` refuses the offered mechanisms.
+ * If `error` says that the server has refused the SASL mechanism or its credentials, lets `login` choose another
+ * mechanism. Returns true if it has. Throws {@link BrokerError} if `login` refuses the offered mechanisms.
  */
 export async function choosesAnother(
   login: ClientLogin,

@@ -33,21 +33,23 @@ export interface BuiltFetch {
 }
 
 /**
- * Builds a request without a session (KIP-227). Partitions are listed in the order of `places`, and the broker fills
- * the response in that order.
+ * Builds a request without a session (KIP-227). The broker fills the response in the order of the request. Partitions
+ * keep the order of `places`, and each topic stands where its last partition does: an idle partition at the front must
+ * not let the backlog of its topic starve the other topics.
  */
 export function fetchRequestOf(
   places: readonly FetchPlace[],
   options: FetcherOptions,
 ): BuiltFetch {
   const hasIds = places.every(({ topicId }) => topicId !== ZERO_UUID);
-  const topics = [...Map.groupBy(places, (place) => hasIds ? place.topicId : place.topic).values()].map(
+  const lastFirst = Map.groupBy(places.toReversed(), (place) => hasIds ? place.topicId : place.topic);
+  const topics = [...lastFirst.values()].reverse().map(
     (group) => {
       const { topic, topicId } = group[0]!;
       return {
         topic,
         topicId,
-        partitions: group.map(({ partition, offset, leaderEpoch, lastFetchedEpoch = -1 }) => ({
+        partitions: group.reverse().map(({ partition, offset, leaderEpoch, lastFetchedEpoch = -1 }) => ({
           partition,
           fetchOffset: offset,
           currentLeaderEpoch: leaderEpoch,

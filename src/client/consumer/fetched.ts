@@ -42,12 +42,12 @@ export interface FetchedOptions {
 export class FetchedRecords implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
-  readonly fromOffset: number;
   /** The offset from which the next fetch continues. */
   readonly nextOffset: number;
   readonly highWatermark: number;
   /** The end offset of the records that this reader may see: the last stable offset for committed reads. */
   readonly endOffset: number;
+  #fromOffset: number;
   readonly #batches: readonly BatchView[];
   readonly #aborted: readonly AbortedTransaction[] | null;
   readonly #keepsAborted: boolean;
@@ -58,7 +58,7 @@ export class FetchedRecords implements TopicPartition {
   constructor({ topic, partition }: TopicPartition, options: FetchedOptions) {
     this.topic = topic;
     this.partition = partition;
-    this.fromOffset = options.fromOffset;
+    this.#fromOffset = options.fromOffset;
     this.highWatermark = options.highWatermark;
     this.endOffset = options.endOffset ?? options.highWatermark;
     this.#aborted = options.abortedTransactions;
@@ -66,6 +66,16 @@ export class FetchedRecords implements TopicPartition {
     this.#sizeBytes = options.records.length;
     this.#batches = wholeBatches(this, options.records);
     this.nextOffset = Math.max(this.fromOffset, this.#batches.at(-1)?.nextOffset ?? 0);
+  }
+
+  /** The offset at which the records begin. The first batch may begin before it. */
+  get fromOffset(): number {
+    return this.#fromOffset;
+  }
+
+  /** Hides the records below `offset`, which the caller has already handled. */
+  skipTo(offset: number): void {
+    this.#fromOffset = offset;
   }
 
   get isEmpty(): boolean {
@@ -141,6 +151,7 @@ export class FetchedRecords implements TopicPartition {
   /** The same records as in {@link forEach}, one by one, for callers that wait between records. */
   *records(): Generator<FetchedRecord, void> {
     for (const batch of this.#visibleBatches()) {
+      if (batch.lastOffset < this.fromOffset) continue;
       const cursor = new RecordCursor(batch);
       while (cursor.next()) if (cursor.offset >= this.fromOffset) yield cursor;
     }

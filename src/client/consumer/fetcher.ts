@@ -1,135 +1,139 @@
 /**
  * Reads a set of partitions from all their leaders at once. It keeps one long poll at each broker, and puts the results
- * into a bounded queue. It knows nothing about groups: its caller adds and removes partitions.
+ * into a bounded buffer. Each partition has its own retries, so trouble in one holds up no other. The fetcher knows
+ * nothing about groups: its caller adds and removes partitions.
  */
 
-import { Deque } from "../../core/collections/deque.ts";
 import { asError, DecodeError, messageOf } from "../../core/errors.ts";
-import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { fetch } from "../../protocol/messages/01_fetch.ts";
 import { Retries } from "../../platform/time/retries.ts";
 import type { Cluster } from "../cluster.ts";
-import {
-  BrokerError,
-  isConnectionError,
-  isRetriable,
-  mustSucceed,
-  topicDeleted,
-  UnreachableError,
-} from "../errors.ts";
+import { isConnectionError, UnreachableError } from "../errors.ts";
 import { Gate } from "../gate.ts";
 import { keyOf } from "../group/topic_partitions.ts";
 import type { TopicPartition } from "../leaders.ts";
-import { MissingTopics } from "../missing_topics.ts";
-import { EARLIEST, findOffsets } from "../offsets.ts";
-import { answerFor, type FetchPlace, fetchRequestOf, type PartitionAnswer } from "./fetch_request.ts";
+import { STALLED_MS } from "../reminders.ts";
+import { FetchBuffer } from "./fetch_buffer.ts";
+import { answerFor, fetchRequestOf, type PartitionAnswer } from "./fetch_request.ts";
 import { FetchedRecords } from "./fetched.ts";
 import { defaultFetcherOptions, type FetcherOptions } from "./options.ts";
+import { askPosition, type Position } from "./positions.ts";
+import { ReadTroubles } from "./read_troubles.ts";
+import { Reading, UNKNOWN_OFFSET } from "./reading.ts";
 
-/** The fetch state of one partition. */
-interface Reading extends FetchPlace {
-  topicId: string;
-  offset: number;
-  leaderEpoch: number;
-  leaderId: number;
-  /**
-   * The epoch of the last fetched batch, as sent in Fetch requests. A new leader uses it to detect that its log
-   * diverges from the fetched records. Cleared after that leader has responded.
-   */
-  lastFetchedEpoch: number;
-  /** The epoch of the last fetched batch. */
-  fetchedEpoch: number;
-  readonly retries: Retries;
-}
-
-/** Fetched records. They become invalid if their partition is removed or its read position is changed. */
-interface Fetched {
-  readonly reading: Reading;
-  readonly records: FetchedRecords;
-}
-
-/** A queue entry that reports an offset reset. It is delivered after the records that were queued before it. */
-interface Reset {
-  readonly reading: Reading;
-  readonly from: number;
-  readonly to: number;
-}
+/**
+ * While a slow caller keeps the buffer full, partitions without records in it still get a small fetch at this interval,
+ * in milliseconds, until the buffer has twice its size.
+ */
+const STARVED_MS = 1_000;
+const STARVED_BYTES = 32_768;
 
 export class Fetcher {
   readonly #cluster: Cluster;
   readonly #options: FetcherOptions;
   readonly #readings = new Map<string, Reading>();
-  /** The brokers with a running fetch. */
+  readonly #paused = new Set<string>();
+  /** The brokers with a running fetch loop. */
   readonly #asking = new Set<number>();
-  readonly #queue = new Deque<Fetched | Reset>();
+  readonly #buffer = new FetchBuffer();
+  readonly #troubles: ReadTroubles;
   readonly #news = new Gate();
   readonly #room = new Gate();
-  #bufferedBytes = 0;
   #failure: Error | null = null;
   #closed = false;
   #lookingUp = false;
-  #failingSinceMs: number | null = null;
-  readonly #missing = new MissingTopics();
 
   constructor(cluster: Cluster, options: Partial<FetcherOptions> = {}) {
     this.#cluster = cluster;
     this.#options = { ...defaultFetcherOptions, ...options };
+    this.#troubles = new ReadTroubles(cluster.options, this.#options);
   }
 
   /**
-   * Starts reading a partition at `offset`. `fetchedEpoch` is the leader epoch of the preceding record; if it is given,
-   * the leader checks that its log has not diverged.
+   * Starts reading a partition at an offset or a position, and drops the records that were fetched from it before.
+   * `fetchedEpoch` is the leader epoch of the preceding record; if it is given, the leader checks that its log has not
+   * diverged.
    */
-  add({ topic, partition }: TopicPartition, offset: number, fetchedEpoch = -1): void {
-    const known = this.#cluster.known(topic);
-    const place = known?.partitions[partition];
-    this.#readings.set(keyOf({ topic, partition }), {
-      topic,
-      topicId: known?.topicId ?? ZERO_UUID,
-      partition,
-      offset,
-      leaderEpoch: place?.leaderEpoch ?? -1,
-      leaderId: place?.leaderId ?? -1,
-      lastFetchedEpoch: fetchedEpoch,
-      fetchedEpoch,
-      retries: this.#newRetries(),
-    });
-    this.#askAll();
+  add(place: TopicPartition, start: number | Position, fetchedEpoch = -1): void {
+    const reading = new Reading(place, this.#newRetries());
+    if (typeof start === "number") reading.offset = start;
+    else reading.wanted = start;
+    reading.fetchedEpoch = fetchedEpoch;
+    reading.follow(this.#cluster.known(place.topic));
+    this.#forget(place);
+    this.#readings.set(keyOf(place), reading);
+    this.#ask(reading);
   }
 
   /** Stops reading a partition, and drops its fetched records. */
   remove(place: TopicPartition): void {
+    this.#forget(place);
+    this.#paused.delete(keyOf(place));
+  }
+
+  #forget(place: TopicPartition): void {
+    const reading = this.#readings.get(keyOf(place));
+    if (reading !== undefined) this.#buffer.remove(reading);
     this.#readings.delete(keyOf(place));
   }
 
+  /** Returns no records of a partition until {@link resume}. Those that were already fetched are fetched again. */
+  pause(place: TopicPartition): void {
+    this.#paused.add(keyOf(place));
+    const reading = this.#readings.get(keyOf(place));
+    if (reading !== undefined) this.#buffer.pause(reading);
+  }
+
+  resume(place: TopicPartition): void {
+    const reading = this.#readings.get(keyOf(place));
+    if (!this.#paused.delete(keyOf(place)) || reading === undefined) return;
+    this.#buffer.resume(reading);
+    this.#ask(reading);
+    this.#tell();
+  }
+
+  /** Takes back the records from `offset` on, which the caller has just got. Other partitions have their turn first. */
+  putBack(records: FetchedRecords, offset: number): void {
+    const reading = this.#readings.get(keyOf(records))!;
+    records.skipTo(offset);
+    this.#buffer.putBack(reading, records);
+    if (this.#paused.has(keyOf(records))) this.#buffer.pause(reading);
+  }
+
   /**
-   * Waits for the next records of any partition. Null once the fetcher is closed. Rejects when a partition cannot be
-   * read: `BrokerError`, `UnreachableError`, or `DecodeError` for damaged batches.
+   * Returns the next records of any partition, or null if none have arrived. Throws when reading cannot continue:
+   * `BrokerError`, `UnreachableError`, or `DecodeError` for damaged batches.
    */
+  poll(): FetchedRecords | null {
+    if (this.#closed) return null;
+    for (let taken = this.#buffer.take(); taken !== null; taken = this.#buffer.take()) {
+      const { reading, result } = taken;
+      if (result instanceof FetchedRecords) {
+        // A caller that still has records sends few fetches, so the failures of one broker are no outage.
+        this.#troubles.onResponse();
+        this.#room.open();
+        return result;
+      }
+      this.#options.onReset?.(reading, result.from, result.to);
+    }
+    if (this.#failure !== null) throw this.#failure;
+    return null;
+  }
+
+  /** Like {@link poll}, but waits for records. Null once the fetcher is closed. */
   async next(): Promise<FetchedRecords | null> {
     while (true) {
-      if (this.#closed) return null;
-      const first = this.#queue.takeFirst();
-      if (first === undefined) {
-        if (this.#failure !== null) throw this.#failure;
-        await this.#news.wait();
-        continue;
-      }
-      const { reading } = first;
-      const isRead = this.#readings.get(keyOf(reading)) === reading;
-      if ("records" in first) {
-        this.#bufferedBytes -= first.records.sizeBytes;
-        this.#room.open();
-        if (isRead) return first.records;
-      } else if (isRead) this.#options.onReset?.(reading, first.from, first.to);
+      const records = this.poll();
+      if (records !== null || this.#closed) return records;
+      await this.#news.wait();
     }
   }
 
   close(): void {
     this.#closed = true;
-    this.#queue.clear();
-    this.#news.open();
+    for (const reading of this.#readings.values()) reading.results.clear();
+    this.#tell();
     this.#room.open();
   }
 
@@ -141,82 +145,178 @@ export class Fetcher {
     return new Retries(this.#cluster.options, { backoffMs: this.#options.retryBackoffMs });
   }
 
-  #fail(error: unknown): void {
-    this.#failure ??= asError(error);
-    this.#news.open();
-    this.#room.open();
-  }
-
-  /** Starts a fetch for each leader that has no fetch running. */
-  #askAll(): void {
-    if (this.#ended) return;
-    let needsLeaders = false;
-    for (const { leaderId } of this.#readings.values()) {
-      if (leaderId < 0) needsLeaders = true;
-      else if (!this.#asking.has(leaderId)) {
-        this.#asking.add(leaderId);
-        this.#askBroker(leaderId).catch((error) => this.#fail(error));
-      }
-    }
-    if (needsLeaders) this.#findLeaders();
-  }
-
-  /** Fetches from one broker in a loop, as long as that broker leads any partition of this fetcher. */
-  async #askBroker(brokerId: number): Promise<void> {
-    const { timers } = this.#cluster.options;
-    try {
-      while (!this.#ended) {
-        if (this.#bufferedBytes >= this.#options.maxBufferedBytes) {
-          await this.#room.wait();
-          continue;
-        }
-        const nowMs = this.#nowMs();
-        const led = [...this.#readings.values()].filter((one) => one.leaderId === brokerId);
-        if (led.length === 0) return;
-        const due = led.filter(({ retries }) => retries.notBeforeMs <= nowMs);
-        if (due.length > 0) await this.#fetchFrom(brokerId, due);
-        else await timers.sleep(Math.min(...led.map(({ retries }) => retries.notBeforeMs)) - nowMs);
-      }
-    } finally {
-      this.#asking.delete(brokerId);
-    }
-    this.#askAll();
-  }
-
   #nowMs(): number {
     return this.#cluster.options.clock.monotonicMs();
   }
 
-  async #fetchFrom(brokerId: number, places: readonly Reading[]): Promise<void> {
-    const { request, maxVersion } = fetchRequestOf(places, this.#options);
-    const asked = places.map((reading) => ({ reading, offset: reading.offset }));
-    let response;
+  #tell(): void {
+    this.#news.open();
+    this.#options.onNews?.();
+  }
+
+  #fail(error: unknown): void {
+    this.#failure ??= asError(error);
+    this.#tell();
+    this.#room.open();
+  }
+
+  /** Makes sure that the leader of a partition is looked up, or has a fetch loop. */
+  #ask({ leaderId, isStale }: Reading): void {
+    if (this.#ended) return;
+    this.#room.open();
+    if (isStale && !this.#lookingUp) this.#lookUpLeaders().catch((error) => this.#fail(error));
+    if (leaderId >= 0 && !this.#asking.has(leaderId)) {
+      this.#askBroker(leaderId).catch((error) => this.#fail(error));
+    }
+  }
+
+  /** Fetches from one broker in a loop, as long as that broker leads any partition that is read. */
+  async #askBroker(brokerId: number): Promise<void> {
+    this.#asking.add(brokerId);
     try {
-      response = await this.#cluster.send(brokerId, fetch, request, {
-        version: maxVersion,
-        timeoutMs: this.#options.maxWaitMs + this.#cluster.options.requestTimeoutMs,
-      });
-      this.#failingSinceMs = null;
+      // Lets the caller add its other partitions, which would otherwise wait for the end of the first long poll.
+      await Promise.resolve();
+      while (!this.#ended) {
+        const led = [...this.#readings.values()].filter((one) =>
+          one.leaderId === brokerId && this.#isWanted(one)
+        );
+        if (led.length === 0) return;
+        await this.#askOnce(brokerId, led);
+      }
+    } finally {
+      this.#asking.delete(brokerId);
+    }
+  }
+
+  /** Whether a partition needs requests. Its first position is looked up even while it is paused. */
+  #isWanted(reading: Reading): boolean {
+    return reading.offset === UNKNOWN_OFFSET || this.#paused.size === 0 || !this.#paused.has(keyOf(reading));
+  }
+
+  /** Sends the next request for the partitions of one leader, or waits until one of them may be due. */
+  async #askOnce(brokerId: number, led: readonly Reading[]): Promise<void> {
+    const nowMs = this.#nowMs();
+    const rested = led.filter(({ retries }) => retries.notBeforeMs <= nowMs);
+    const position = rested.find(({ wanted }) => wanted !== null)?.wanted;
+    if (position) return await this.#locate(brokerId, rested.filter(({ wanted }) => wanted === position));
+    const due = rested.filter((one) => this.#hasRoom(one, nowMs));
+    const full = due.length === rested.length ? [] : rested.filter((one) => !this.#hasRoom(one, nowMs));
+    // A long poll would delay the full partitions, which may have room again at any moment.
+    if (due.length > 0) await this.#fetch(brokerId, due, full.length > 0 ? 0 : this.#options.maxWaitMs);
+    if (due.length > 0 && (full.length === 0 || full.some((one) => this.#hasRoom(one, nowMs)))) return;
+    if (this.#ended) return;
+    const backoffsMs = led.map(({ retries }) => retries.notBeforeMs - nowMs).filter((ms) => ms > 0);
+    const pauseMs = backoffsMs.reduce((least, ms) => Math.min(least, ms), STARVED_MS / 2);
+    const timer = this.#cluster.options.timers.after(pauseMs, () => this.#room.open());
+    await this.#room.wait();
+    timer.cancel();
+  }
+
+  #hasRoom({ bufferedBytes, askedMs }: Reading, nowMs: number): boolean {
+    const { maxBufferedBytes, partitionMaxBytes } = this.#options;
+    const { sizeBytes } = this.#buffer;
+    if (sizeBytes < maxBufferedBytes) return bufferedBytes < partitionMaxBytes;
+    return sizeBytes < 2 * maxBufferedBytes && bufferedBytes === 0 && nowMs - askedMs >= STARVED_MS;
+  }
+
+  /**
+   * Runs a request about `readings`. Resolves with null if the broker does not respond. While the response is late, the
+   * leaders are looked up, because a frozen leader keeps its connections open.
+   */
+  async #request<R>(
+    brokerId: number,
+    readings: readonly Reading[],
+    send: () => Promise<R>,
+  ): Promise<R | null> {
+    const { timers, logger } = this.#cluster.options;
+    const stillAsked = () => readings.filter((one) => one.leaderId === brokerId && this.#isRead(one));
+    const onLate = () => {
+      for (const reading of stillAsked()) {
+        this.#troubles.onFailure(reading, `${keyOf(reading)}: broker ${brokerId} has not responded`);
+        reading.isStale = true;
+        this.#ask(reading);
+      }
+      if (!this.#ended) timer = timers.after(STALLED_MS, onLate);
+    };
+    let timer = timers.after(this.#options.maxWaitMs + STALLED_MS, onLate);
+    try {
+      const response = await send();
+      this.#troubles.onResponse();
+      return response;
     } catch (error) {
-      if (this.#ended) return;
+      if (this.#ended) return null;
       if (!isConnectionError(error)) throw error;
-      return this.#onLostBroker(brokerId, error);
+      this.#troubles.onNoResponse(error);
+      logger.warn("lost the connection to a broker", { broker: brokerId, reason: messageOf(error) });
+      const lost = [...this.#readings.values()].filter(({ leaderId }) => leaderId === brokerId);
+      for (const reading of lost) reading.loseLeader();
+      for (const reading of lost) this.#ask(reading);
+      return null;
+    } finally {
+      timer.cancel();
     }
-    mustSucceed("cannot fetch", response);
-    const stale: Reading[] = [];
-    for (const { reading, offset } of asked) {
+  }
+
+  #isRead(reading: Reading): boolean {
+    return this.#readings.get(keyOf(reading)) === reading;
+  }
+
+  /** Turns the position that `readings` want into their offsets. */
+  async #locate(brokerId: number, readings: readonly Reading[]): Promise<void> {
+    const position = readings[0]!.wanted!;
+    const query = { position, isolation: this.#options.isolation };
+    const answers = await this.#request(
+      brokerId,
+      readings,
+      () => askPosition(this.#cluster, brokerId, readings, query),
+    );
+    answers?.forEach((answer, index) => {
+      const reading = readings[index]!;
+      if (!this.#isRead(reading) || reading.wanted !== position || !this.#isWanted(reading)) return;
+      if (answer?.errorCode !== ErrorCode.NONE) return this.#onRefusal(reading, answer?.errorCode);
+      reading.wanted = null;
+      this.#continueAt(reading, answer.result);
+    });
+  }
+
+  async #fetch(brokerId: number, readings: readonly Reading[], maxWaitMs: number): Promise<void> {
+    const { maxBufferedBytes, partitionMaxBytes } = this.#options;
+    const { request, maxVersion } = fetchRequestOf(readings, {
+      ...this.#options,
+      maxWaitMs,
+      partitionMaxBytes: Math.min(
+        partitionMaxBytes,
+        this.#buffer.sizeBytes < maxBufferedBytes ? Infinity : STARVED_BYTES,
+      ),
+    });
+    const nowMs = this.#nowMs();
+    const offsets = readings.map((reading) => (reading.askedMs = nowMs, reading.offset));
+    const options = { version: maxVersion, timeoutMs: maxWaitMs + this.#cluster.options.requestTimeoutMs };
+    const response = await this.#request(
+      brokerId,
+      readings,
+      () => this.#cluster.send(brokerId, fetch, request, options),
+    );
+    if (response === null || this.#ended) return;
+    const { throttleTimeMs } = response;
+    this.#troubles.reminders.onThrottle(brokerId, throttleTimeMs);
+    readings.forEach((reading, index) => {
+      // The broker reads no request until the throttle time is over (KIP-219).
+      if (throttleTimeMs > 0) reading.retries.notBeforeMs = this.#nowMs() + throttleTimeMs;
+      const isAsAsked = reading.offset === offsets[index] && reading.wanted === null &&
+        reading.leaderId === brokerId;
+      if (!isAsAsked || !this.#isRead(reading) || !this.#isWanted(reading)) return;
       const answer = answerFor(reading, response);
-      const isStillRead = this.#readings.get(keyOf(reading)) === reading && reading.offset === offset;
-      if (answer === undefined || !isStillRead) continue;
-      if (answer.errorCode === ErrorCode.NONE) this.#take(reading, answer);
-      else if (answer.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) await this.#reset(reading);
-      else this.#onRefusal(reading, answer, stale);
-    }
-    if (stale.length > 0) this.#findLeaders();
+      const errorCode = response.errorCode || answer?.errorCode;
+      if (errorCode === ErrorCode.NONE) this.#take(reading, answer!);
+      else if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.#onOutOfRange(reading);
+      // A throttled response has no partitions.
+      else if (errorCode !== undefined || throttleTimeMs <= 0) this.#onRefusal(reading, errorCode);
+    });
   }
 
   #take(reading: Reading, answer: PartitionAnswer): void {
-    reading.retries.reset();
+    reading.onSuccess();
     const { epoch, endOffset } = answer.divergingEpoch ?? { epoch: -1, endOffset: -1 };
     // The new leader lacks some records of the former leader. Reading continues at the offset where the two logs
     // diverge.
@@ -240,112 +340,71 @@ export class Fetcher {
     // full, the broker omits the partitions that are listed last.
     this.#readings.delete(keyOf(reading));
     this.#readings.set(keyOf(reading), reading);
-    this.#queue.pushLast({ reading, records });
-    this.#bufferedBytes += records.sizeBytes;
-    this.#news.open();
+    this.#buffer.add(reading, records);
+    this.#tell();
   }
 
-  #onRefusal(reading: Reading, { errorCode }: PartitionAnswer, stale: Reading[]): void {
-    const refusal = new BrokerError(`cannot fetch ${keyOf(reading)}`, errorCode);
-    if (!refusal.retriable) throw refusal;
-    this.#cluster.options.logger.debug("a fetch request was rejected", { reason: refusal.message });
-    reading.retries.postpone();
-    reading.leaderId = -1;
-    stale.push(reading);
+  #onOutOfRange(reading: Reading): void {
+    reading.wanted = this.#options.resetTo;
+    // Backs off from the second time on, in case the new offset is out of range too.
+    if (reading.failingSinceMs !== null) reading.retries.postpone();
+    this.#troubles.onFailure(reading, `${keyOf(reading)}: the offset ${reading.offset} is out of range`);
   }
 
-  /**
-   * Resets a partition to its log start offset. Called when the offset was out of range or the topic was recreated.
-   * Returns false if looking up the log start offset must be retried, for example because a broker does not know the
-   * new topic yet.
-   */
-  async #reset(reading: Reading): Promise<boolean> {
-    const { isolation } = this.#options;
+  #onRefusal(reading: Reading, errorCode: number = ErrorCode.UNKNOWN_SERVER_ERROR): void {
+    this.#troubles.onRefusal(reading, errorCode, this.#readings.values());
+    reading.loseLeader();
+    this.#ask(reading);
+  }
+
+  /** Moves a partition's offset to `to`. A jump is reported after the records that were already fetched. */
+  #continueAt(reading: Reading, to: number): void {
+    const from = reading.offset;
+    reading.offset = to;
+    reading.lastFetchedEpoch = reading.fetchedEpoch = -1;
+    if (from === UNKNOWN_OFFSET) return this.#options.onLocated?.(reading, to);
+    this.#buffer.add(reading, { from, to });
+    this.#tell();
+  }
+
+  /** Looks up the leaders of the stale partitions, until every partition has a leader. */
+  async #lookUpLeaders(): Promise<void> {
+    this.#lookingUp = true;
+    const stale = () => this.#ended ? [] : [...this.#readings.values()].filter((one) => one.isStale);
     try {
-      const [start] = await findOffsets(this.#cluster, [reading], { timestamp: EARLIEST, isolation });
-      this.#continueAt(reading, start!);
+      // Lets the caller mark its other partitions, so that one lookup serves them all.
+      await Promise.resolve();
+      const retries = this.#newRetries();
+      for (let lost = stale(); lost.length > 0; lost = stale()) {
+        if (await this.#refresh(lost)) { for (const reading of lost) this.#follow(reading); }
+        if (!this.#ended && lost.some((one) => one.isStale)) await retries.next();
+      }
+    } finally {
+      this.#lookingUp = false;
+    }
+  }
+
+  /** Refreshes the metadata of the partitions' topics. Returns false if no broker responds. */
+  async #refresh(readings: readonly Reading[]): Promise<boolean> {
+    this.#cluster.askAnother();
+    try {
+      this.#troubles.onMetadata(await this.#cluster.refresh([...new Set(readings.map((one) => one.topic))]));
       return true;
     } catch (error) {
-      if (!isRetriable(error)) throw error;
-      reading.retries.postpone();
+      if (!(error instanceof UnreachableError)) throw error;
+      this.#troubles.onNoResponse(error);
       return false;
     }
   }
 
-  /**
-   * Moves a partition's fetch position to `to`. `onReset` is called later, after {@link next} has returned the records
-   * that were already fetched.
-   */
-  #continueAt(reading: Reading, to: number): void {
-    this.#queue.pushLast({ reading, from: reading.offset, to });
-    this.#news.open();
-    reading.offset = to;
-    reading.lastFetchedEpoch = reading.fetchedEpoch = -1;
-  }
-
-  #onLostBroker(brokerId: number, error: unknown): void {
-    const reason = messageOf(error);
-    this.#failingSinceMs ??= this.#nowMs();
-    if (this.#nowMs() - this.#failingSinceMs > this.#options.outageTimeoutMs) {
-      throw new UnreachableError(reason);
-    }
-    this.#cluster.options.logger.warn("lost the connection to a broker", { broker: brokerId, reason });
-    for (const reading of this.#readings.values()) {
-      if (reading.leaderId !== brokerId) continue;
-      reading.retries.postpone();
-      reading.leaderId = -1;
-    }
-    this.#findLeaders();
-  }
-
-  /** Looks up the leaders of partitions without a known leader, until every partition has a leader. */
-  #findLeaders(): void {
-    if (this.#lookingUp) return;
-    this.#lookingUp = true;
-    const lookedUp = this.#lookUpLeaders().finally(() => {
-      this.#lookingUp = false;
-      this.#askAll();
-    });
-    lookedUp.catch((error) => this.#fail(error));
-  }
-
-  async #lookUpLeaders(): Promise<void> {
-    const retries = this.#newRetries();
-    while (!this.#ended) {
-      const lost = [...this.#readings.values()].filter((one) => one.leaderId < 0);
-      if (lost.length === 0) return;
-      await this.#refresh(new Set(lost.map((one) => one.topic)));
-      for (const reading of lost) {
-        const topic = this.#cluster.known(reading.topic);
-        const found = topic?.partitions[reading.partition];
-        if (topic === undefined || found === undefined) continue;
-        const isAnother = reading.topicId !== ZERO_UUID && reading.topicId !== topic.topicId;
-        // The topic was deleted and created again, so reading restarts at its beginning.
-        if (isAnother && !await this.#reset(reading)) continue;
-        reading.topicId = topic.topicId;
-        // Clears the outage timer: although the partition has no leader, a broker has responded, so the cluster is
-        // reachable.
-        if (found.leaderId < 0) this.#failingSinceMs = null;
-        reading.leaderId = found.leaderId;
-        reading.leaderEpoch = found.leaderEpoch;
-        reading.lastFetchedEpoch = reading.fetchedEpoch;
-      }
-      if (lost.every((one) => one.leaderId >= 0)) return;
-      this.#askAll();
-      await retries.next();
-    }
-  }
-
-  async #refresh(topics: ReadonlySet<string>): Promise<void> {
-    this.#cluster.askAnother();
-    try {
-      for (const topic of this.#missing.update(await this.#cluster.refresh([...topics]))) {
-        if (this.#options.mayVanish?.(topic) !== true) throw topicDeleted(topic);
-      }
-    } catch (error) {
-      if (!(error instanceof UnreachableError)) throw error;
-      this.#failingSinceMs ??= this.#nowMs();
-      if (this.#nowMs() - this.#failingSinceMs > this.#options.outageTimeoutMs) throw error;
-    }
+  #follow(reading: Reading): void {
+    if (!this.#isRead(reading)) return;
+    const topic = this.#cluster.known(reading.topic);
+    reading.follow(topic);
+    if (reading.leaderId >= 0) return this.#ask(reading);
+    // Although the partition has no leader, a broker has responded, so the cluster is reachable.
+    this.#troubles.onResponse();
+    const why = topic?.partitions[reading.partition] === undefined ? "is not available" : "has no leader";
+    this.#troubles.onFailure(reading, `${keyOf(reading)} ${why}`);
   }
 }

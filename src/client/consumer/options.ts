@@ -2,6 +2,7 @@
 
 import type { TopicPartition } from "../leaders.ts";
 import type { Isolation } from "../offsets.ts";
+import type { Position } from "./positions.ts";
 
 export interface FetcherOptions {
   readonly isolation: Isolation;
@@ -17,9 +18,11 @@ export interface FetcherOptions {
   readonly retryBackoffMs: number;
   /** How long all brokers may be unreachable before reading fails, in milliseconds. */
   readonly outageTimeoutMs: number;
+  /** Where reading continues when an offset is out of range. */
+  readonly resetTo: Position;
   /**
-   * Decides what happens when a topic is deleted. If it returns true, the consumer waits for the topic to be created
-   * again. If it returns false, reading fails with an error.
+   * Decides what happens when a topic is deleted, or may no longer be read. If it returns true, the consumer waits for
+   * the topic to come back. If it returns false, reading fails with an error.
    */
   readonly mayVanish?: (topic: string) => boolean;
   /**
@@ -27,6 +30,10 @@ export interface FetcherOptions {
    * records have been returned.
    */
   readonly onReset?: (place: TopicPartition, from: number, to: number) => void;
+  /** Called when the position at which a partition was added has been turned into an offset. */
+  readonly onLocated?: (place: TopicPartition, offset: number) => void;
+  /** Called when `poll` may have something to return or throw. */
+  readonly onNews?: () => void;
 }
 
 export const defaultFetcherOptions: FetcherOptions = {
@@ -37,4 +44,5 @@ export const defaultFetcherOptions: FetcherOptions = {
   maxBufferedBytes: 33_554_432,
   retryBackoffMs: 50,
   outageTimeoutMs: 60_000,
+  resetTo: { at: "start" },
 };

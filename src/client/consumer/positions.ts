@@ -1,9 +1,10 @@
 /** Resolves a start position, such as "the last hour", to an offset in each partition. */
 
 import type { Long } from "../../core/bytes/long.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Cluster } from "../cluster.ts";
-import type { TopicPartition } from "../leaders.ts";
-import { EARLIEST, findOffsets, type Isolation, LATEST } from "../offsets.ts";
+import type { LeaderAnswer, TopicPartition } from "../leaders.ts";
+import { EARLIEST, findOffsets, type Isolation, LATEST, offsetCall } from "../offsets.ts";
 import { withTails } from "./tail.ts";
 
 /** A start position for all partitions. */
@@ -49,6 +50,26 @@ export async function startingPoints(
   return position.at === "tail"
     ? await withTails(cluster, points, { count: position.count, isolation })
     : points;
+}
+
+/** Asks one leader, once, for the offset of a position in each of its partitions. Each has its own error code. */
+export async function askPosition(
+  cluster: Cluster,
+  brokerId: number,
+  places: readonly TopicPartition[],
+  { position, isolation }: { readonly position: Position; readonly isolation: Isolation },
+): Promise<readonly (LeaderAnswer<number> | undefined)[]> {
+  const at = (timestamp: Long) => offsetCall(cluster, { timestamp, isolation }).ask(brokerId, places);
+  if (position.at === "start" || position.at === "end") {
+    return await at(position.at === "end" ? LATEST : EARLIEST);
+  }
+  if (position.at === "time") {
+    // The end is asked for first. A record that comes between the two requests is then not skipped.
+    const [ends, found] = [await at(LATEST), await at(position.timestampMs < 0 ? 0 : position.timestampMs)];
+    return found.map((one, index) => one?.errorCode === ErrorCode.NONE && one.result < 0 ? ends[index] : one);
+  }
+  const points = await startingPoints(cluster, places, position, isolation);
+  return points.map(({ offset }) => ({ errorCode: ErrorCode.NONE, result: offset }));
 }
 
 function offsetOf(position: Position, startOffset: number, endOffset: number, timed: number): number {

@@ -9,7 +9,7 @@ import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import { NetworkError } from "../../platform/network/network.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { consumerGroupHeartbeat } from "../../protocol/messages/68_consumer_group_heartbeat.ts";
-import { BrokerError, isRetriable } from "../errors.ts";
+import { BrokerError, mayPass } from "../errors.ts";
 import { Gate } from "../gate.ts";
 import { Repeater } from "../repeater.ts";
 import { NO_GENERATION, type TopicPartitions } from "./consumer_protocol.ts";
@@ -30,6 +30,12 @@ const NOTHING: Assignment = { byId: new Map(), names: new Map() };
 /** A static member leaves with this epoch, and keeps its partitions until its session times out. */
 const STATIC_LEAVE_EPOCH = -2;
 const LEAVE_TIMEOUT_MS = 5_000;
+/** A static member that was killed holds its instance id until its session ends, which takes up to a minute. */
+const UNRELEASED_WAIT_MS = 65_000;
+
+function isUnreleased(error: unknown): boolean {
+  return error instanceof BrokerError && error.code === ErrorCode.UNRELEASED_INSTANCE_ID;
+}
 
 export class ConsumerMembership implements GroupMembership {
   readonly isCooperative = true;
@@ -81,14 +87,15 @@ export class ConsumerMembership implements GroupMembership {
   /** Joins if needed, and resolves with the current assignment. Throws like `Membership.join`. */
   async join(): Promise<Joined> {
     const { cluster: { options: { clock, requestTimeoutMs } }, options: { groupId } } = this.#parts;
-    const deadlineMs = clock.monotonicMs() + requestTimeoutMs;
+    const startMs = clock.monotonicMs();
     while (this.generationId === NO_GENERATION) {
       if (this.#hasLeft) throw new NetworkError("closed", `join group "${groupId}": the member is leaving`);
       if (this.#isPaused) void this.#heartbeats.run();
       this.#isPaused = false;
       await this.#news.wait();
       if (this.failure !== null) throw this.failure;
-      if (this.#outage !== null && clock.monotonicMs() > deadlineMs) throw this.#outage;
+      const patienceMs = isUnreleased(this.#outage) ? UNRELEASED_WAIT_MS : requestTimeoutMs;
+      if (this.#outage !== null && clock.monotonicMs() - startMs > patienceMs) throw this.#outage;
     }
     this.rejoinReason = null;
     this.#given = this.#target;
@@ -160,7 +167,9 @@ export class ConsumerMembership implements GroupMembership {
       return this.#pauses.after(heartbeatIntervalMs, { isWaiting: !isKnown || this.#target.byId.size === 0 });
     } catch (error) {
       if (this.#hasLeft) return null;
-      if (isRetriable(error)) return this.#pauses.afterFailure(cluster.options.logger, this.#outage = error);
+      if (mayPass(error) || isUnreleased(error)) {
+        return this.#pauses.afterFailure(cluster.options.logger, this.#outage = error);
+      }
       this.failure = asError(error);
       onAttention();
       return null;
@@ -199,6 +208,7 @@ export class ConsumerMembership implements GroupMembership {
     const nameOf = (id: string) =>
       this.#target.names.get(id) ?? this.#topics().find((topic) => cluster.known(topic)?.topicId === id);
     if (!assigned.every(({ topicId }) => nameOf(topicId) !== undefined)) {
+      cluster.askAnother();
       await cluster.refresh(this.#topics());
     }
     if (losses !== this.losses) return false;

@@ -108,7 +108,7 @@ export async function fetchOffsets(
   const { timeoutMs = cluster.options.requestTimeoutMs, requireStable = true } = options;
   const retries = new Retries(cluster.options, { timeoutMs });
   while (true) {
-    const found = await fetchOnce(coordinator, groupId, places, { timeoutMs, requireStable });
+    const found = await fetchOffsetsOnce(coordinator, groupId, places, { timeoutMs, requireStable });
     const refused = found.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
     if (refused === undefined) {
       return found.filter(({ offset }) => offset >= 0).map(({ errorCode: _, ...committed }) => committed);
@@ -119,7 +119,8 @@ export async function fetchOffsets(
   }
 }
 
-async function fetchOnce(
+/** Like {@link fetchOffsets}, but each partition has its own error code, and -1 for no offset. */
+export async function fetchOffsetsOnce(
   coordinator: CoordinatorClient,
   groupId: string,
   places: readonly TopicPartition[] | null,

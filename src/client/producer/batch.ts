@@ -5,11 +5,12 @@
 
 import type { Long } from "../../core/bytes/long.ts";
 import { assert } from "../../core/assert.ts";
-import { BatchCursor, setProducer } from "../../records/batch.ts";
-import { BatchBuilder } from "../../records/batch_builder.ts";
+import { BatchView, setProducer } from "../../records/batch.ts";
+import { BatchBuilder, type BatchOptions } from "../../records/batch_builder.ts";
 import type { CompressionName } from "../../records/compression/codec.ts";
 import { RecordCursor } from "../../records/record.ts";
 import type { ProducerRecord, RecordCallback } from "./options.ts";
+import type { Withdrawal } from "./withdrawal.ts";
 
 /** Upper limit of a record's overhead in a batch, in bytes: its length, attributes, deltas and counts. */
 const RECORD_OVERHEAD_BYTES = 36;
@@ -28,6 +29,22 @@ export interface Sequence {
   readonly base: number;
 }
 
+/** The caller's interest in a record. */
+export interface Ticket {
+  readonly callback: RecordCallback;
+  readonly withdrawal: Withdrawal | undefined;
+  /** A number that increases with each record of the producer. */
+  readonly order: number;
+  /** The partition that the caller has named, if any. */
+  readonly partition: number | undefined;
+}
+
+/** A record that was read back from a batch. */
+export interface HeldRecord {
+  readonly record: ProducerRecord & { readonly timestamp: Long };
+  readonly ticket: Ticket | undefined;
+}
+
 export class ProducerBatch {
   readonly topic: string;
   readonly partition: number;
@@ -40,12 +57,18 @@ export class ProducerBatch {
   attempts = 0;
   /** The producer id, epoch and first sequence number. Set when an idempotent producer first sends the batch. */
   sequence: Sequence | null = null;
-  /** Whether the last attempt may have stored the batch, although no response confirmed it. */
+  /** Whether the batch has left the producer at least once. */
+  wasSent = false;
+  /** Whether the records have their results. */
+  isDone = false;
+  /** How many of the records their callers have withdrawn. */
+  withdrawn = 0;
+  /** Whether any attempt may have stored the batch, although no response confirmed it. */
   mayBeStored = false;
   /** The error of the last attempt. */
   lastError: Error | null = null;
-  /** The records' callbacks, in the same order as the records. Null until a record with a callback is added. */
-  callbacks: (RecordCallback | undefined)[] | null = null;
+  /** The records' tickets, in the same order as the records. Null until a record with a ticket is added. */
+  tickets: (Ticket | undefined)[] | null = null;
   #builder: BatchBuilder | null;
   #bytes: Uint8Array<ArrayBuffer> | null = null;
 
@@ -67,17 +90,17 @@ export class ProducerBatch {
 
   /** The size of the batch in memory, in bytes. */
   get sizeBytes(): number {
-    return this.#bytes?.length ?? this.#builder?.uncompressedBytes ?? 0;
+    return this.#builder?.uncompressedBytes ?? this.bytes.length;
   }
 
-  append(record: ProducerRecord, timestamp: Long, callback: RecordCallback | undefined): void {
+  append(record: ProducerRecord, timestamp: Long, ticket: Ticket | undefined): void {
     assert(this.#builder !== null, "a record comes to a batch that is open");
     const { key, value, headers } = record;
     this.#builder.append(
       headers === undefined ? { timestamp, key, value } : { timestamp, key, value, headers },
     );
-    if (callback !== undefined) this.callbacks ??= new Array(this.count).fill(undefined);
-    this.callbacks?.push(callback);
+    if (ticket !== undefined) this.tickets ??= new Array(this.count).fill(undefined);
+    this.tickets?.push(ticket);
     this.count++;
   }
 
@@ -103,28 +126,62 @@ export class ProducerBatch {
     return this.#bytes;
   }
 
+  /** Reads the records of a sealed batch back. */
+  records(): HeldRecord[] {
+    const cursor = new RecordCursor(new BatchView(this.bytes));
+    const held: HeldRecord[] = [];
+    while (cursor.next()) {
+      const { timestamp, key, value, headers } = cursor;
+      const ticket = this.tickets?.[held.length];
+      const record = {
+        timestamp,
+        key,
+        value,
+        headers,
+        partition: ticket?.partition,
+        sinceMs: this.createdMs,
+      };
+      held.push({ record, ticket });
+    }
+    return held;
+  }
+
+  /** Removes the withdrawn records from a sealed batch that was never sent, and returns their tickets. */
+  dropWithdrawn(compression: CompressionName): Ticket[] {
+    assert(!this.wasSent, "records are withdrawn before they are sent");
+    const records = this.records();
+    const kept = records.filter(({ ticket }) => !ticket?.withdrawal?.reason);
+    const dropped = records.filter(({ ticket }) => ticket?.withdrawal?.reason);
+    this.#fill(kept, { compression, isTransactional: new BatchView(this.bytes).isTransactional });
+    return dropped.map(({ ticket }) => ticket!);
+  }
+
   /** Splits the batch into two halves, after a broker has rejected it. Each record keeps its sequence number. */
   split(compression: CompressionName): readonly [ProducerBatch, ProducerBatch] {
-    const view = new BatchCursor(this.bytes);
-    assert(view.next() && this.count > 1, "a batch to split holds records");
-    const cursor = new RecordCursor(view);
-    const firstCount = this.count >> 1;
-    const half = (from: number, count: number): ProducerBatch => {
-      const builder = new BatchBuilder({ compression, isTransactional: view.isTransactional });
-      for (let left = count; left > 0 && cursor.next(); left--) {
-        const { timestamp, key, value, headers } = cursor;
-        builder.append({ timestamp, key, value, headers });
-      }
-      const batch = new ProducerBatch(this, builder);
-      batch.count = count;
-      batch.attempts = this.attempts;
-      batch.callbacks = this.callbacks?.slice(from, from + count) ?? null;
-      batch.seal();
+    const records = this.records();
+    const { isTransactional } = new BatchView(this.bytes);
+    const half = (from: number, to: number): ProducerBatch => {
+      const batch = new ProducerBatch(this, null);
+      batch.#fill(records.slice(from, to), { compression, isTransactional });
+      // The halves count as retries, which are sent one at a time, so no other batch can be stored between them.
+      batch.attempts = Math.max(this.attempts, 1);
+      batch.wasSent = true;
+      batch.mayBeStored = this.mayBeStored;
       const { sequence } = this;
       if (sequence !== null) batch.assignSequence({ ...sequence, base: sequenceAfter(sequence.base, from) });
       return batch;
     };
-    return [half(0, firstCount), half(firstCount, this.count - firstCount)];
+    return [half(0, this.count >> 1), half(this.count >> 1, this.count)];
+  }
+
+  /** Replaces the content of the batch, and seals it. */
+  #fill(records: readonly HeldRecord[], options: BatchOptions): void {
+    assert(records.length > 0, "a batch holds records");
+    this.#builder = new BatchBuilder(options);
+    this.count = this.withdrawn = 0;
+    this.tickets = null;
+    for (const { record, ticket } of records) this.append(record, record.timestamp, ticket);
+    this.seal();
   }
 }
 

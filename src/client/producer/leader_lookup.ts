@@ -2,7 +2,9 @@
 
 import { messageOf } from "../../core/errors.ts";
 import { Retries } from "../../platform/time/retries.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Cluster } from "../cluster.ts";
+import { BrokerError, topicDeleted } from "../errors.ts";
 import { MissingTopics } from "../missing_topics.ts";
 import type { PartitionQueue } from "./queue.ts";
 
@@ -14,18 +16,20 @@ export interface LookupOptions {
   readonly retryBackoffMs: number;
   /** Called after a metadata refresh, because leaders or partitions may have changed. */
   readonly onMetadata: () => void;
-  readonly onTopicGone: (topic: string) => void;
+  /** Called for a topic that was deleted, or that the client may no longer use. */
+  readonly onTopicGone: (topic: string, error: Error) => void;
 }
 
 export class LeaderLookup {
   /** Whether the metadata must be refreshed, because a partition's leader is unknown or outdated. */
   isStale = false;
+  /** When the metadata was last refreshed, on the monotonic clock. */
+  refreshedMs: number;
   readonly #cluster: Cluster;
   readonly #queues: ReadonlySet<PartitionQueue>;
   readonly #options: LookupOptions;
   readonly #missing = new MissingTopics();
   readonly #retries: Retries;
-  #refreshedMs: number;
   #isAsking = false;
 
   /** Finds the leaders of the partitions in `queues`, which may change over time. */
@@ -34,12 +38,12 @@ export class LeaderLookup {
     this.#queues = queues;
     this.#options = options;
     this.#retries = new Retries(cluster.options, { backoffMs: options.retryBackoffMs });
-    this.#refreshedMs = cluster.options.clock.monotonicMs();
+    this.refreshedMs = cluster.options.clock.monotonicMs();
   }
 
   /** Whether to {@link refresh} now. */
   isDue(nowMs: number): boolean {
-    return !this.#isAsking && (this.isStale || nowMs - this.#refreshedMs > METADATA_MAX_AGE_MS);
+    return !this.#isAsking && (this.isStale || nowMs - this.refreshedMs > METADATA_MAX_AGE_MS);
   }
 
   /**
@@ -51,11 +55,8 @@ export class LeaderLookup {
     this.#cluster.askAnother();
     const topics = new Set([...this.#queues].map((queue) => queue.topic));
     try {
-      if (topics.size > 0) {
-        const deleted = this.#missing.update(await this.#cluster.refresh([...topics]));
-        for (const topic of deleted) this.#options.onTopicGone(topic);
-      }
-      this.#refreshedMs = clock.monotonicMs();
+      if (topics.size > 0) await this.#lookUp([...topics]);
+      this.refreshedMs = clock.monotonicMs();
       this.isStale = false;
       this.#options.onMetadata();
       const isComplete = [...this.#queues].every((queue) => leaderOf(this.#cluster, queue) >= 0);
@@ -68,9 +69,19 @@ export class LeaderLookup {
       this.#isAsking = false;
     }
   }
+
+  async #lookUp(topics: readonly string[]): Promise<void> {
+    const response = await this.#cluster.refresh(topics);
+    for (const topic of this.#missing.update(response)) this.#options.onTopicGone(topic, topicDeleted(topic));
+    for (const { name, errorCode } of response.topics) {
+      if (name === null || errorCode !== ErrorCode.TOPIC_AUTHORIZATION_FAILED) continue;
+      this.#options.onTopicGone(name, new BrokerError(`topic "${name}"`, errorCode));
+    }
+  }
 }
 
-/** The broker that leads a partition; -1 when none is known. */
-export function leaderOf(cluster: Cluster, { topic, partition }: PartitionQueue): number {
-  return cluster.known(topic)?.partitions[partition]?.leaderId ?? -1;
+/** The broker that leads a partition; -1 when none is known, or when another topic has the name now. */
+export function leaderOf(cluster: Cluster, { topic, topicId, partition }: PartitionQueue): number {
+  const known = cluster.known(topic);
+  return known?.topicId === topicId ? known.partitions[partition]?.leaderId ?? -1 : -1;
 }

@@ -4,6 +4,8 @@ import type { Long } from "../../core/bytes/long.ts";
 import type { CompressionName } from "../../records/compression/codec.ts";
 import type { RecordHeader } from "../../records/record.ts";
 import type { Transaction } from "../transactions/transaction.ts";
+import type { SendBuffer } from "./send_buffer.ts";
+import type { Withdrawal } from "./withdrawal.ts";
 
 /** The options of a producer. Names and defaults follow Kafka's Java client. */
 export interface ProducerOptions {
@@ -36,7 +38,13 @@ export interface ProducerOptions {
    * the caller must await.
    */
   readonly bufferBytes: number;
-  /** The maximum bytes of records in one request. This also limits the size of one record. */
+  /** A limit that several producers may share. Records that exceed it fail at once with `BufferFullError`. */
+  readonly buffer?: SendBuffer;
+  /** Chooses the partition of a record that names none; null spreads records as if they had no key. */
+  readonly partitioner?:
+    | ((record: ProducerRecord, topic: string, count: number) => number | null)
+    | undefined;
+  /** The maximum size of one record. A request with several batches stays below this, and below 1 MiB. */
   readonly maxRequestBytes: number;
   /** How long the broker may wait for its replicas, in milliseconds. */
   readonly requestTimeoutMs: number;
@@ -50,8 +58,6 @@ export interface ProducerOptions {
   readonly transaction?: Transaction;
   /** Called for every batch that was stored or has failed. */
   readonly onDelivery?: (report: DeliveryReport) => void;
-  /** Called when a rejected batch is retried. `attempts` is the number of failed attempts so far. */
-  readonly onRetry?: (reason: Error, attempts: number) => void;
 }
 
 export const defaultProducerOptions: ProducerOptions = {
@@ -80,6 +86,10 @@ export interface ProducerRecord {
   readonly timestamp?: Long | undefined;
   /** The target partition. By default the key selects it. */
   readonly partition?: number | undefined;
+  /** When the delivery timeout began, on the monotonic clock. Default: now. */
+  readonly sinceMs?: number | undefined;
+  /** Lets the caller take the record back. It works only for a record with a callback. */
+  readonly withdrawal?: Withdrawal | undefined;
 }
 
 /** The result for one record. */

@@ -5,34 +5,30 @@
  */
 
 import { assert } from "../../core/assert.ts";
+import { sum } from "../../core/collections/lists.ts";
+import { asError } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { BatchBuilder } from "../../records/batch_builder.ts";
 import type { Cluster, TopicMetadata } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
-import { partitionOfKey, StickyPartitioner } from "../partitioner.ts";
-import { ProducerBatch, recordBytes } from "./batch.ts";
+import type { TopicPartition } from "../leaders.ts";
+import { type HeldRecord, ProducerBatch, recordBytes, type Ticket } from "./batch.ts";
 import {
   defaultProducerOptions,
   type ProducerOptions,
   type ProducerRecord,
   type RecordCallback,
 } from "./options.ts";
-import { PartitionQueue } from "./queue.ts";
-import type { BatchAnswer } from "./request.ts";
+import type { PartitionQueue } from "./queue.ts";
+import { type BatchAnswer, type Part, unanswered } from "./request.ts";
 import { Sender } from "./sender.ts";
-
-/** The state of a topic that records are sent to. */
-interface TopicWriter {
-  readonly name: string;
-  readonly queues: PartitionQueue[];
-  readonly sticky: StickyPartitioner;
-  partitionCount: number;
-  /** Partitions that have a leader. */
-  usable: readonly number[];
-}
+import { TopicWriter } from "./topic_writer.ts";
+import type { Withdrawal } from "./withdrawal.ts";
 
 /** Upper limit of unused batch builders that are kept for reuse. */
 const MAX_SPARE_BUILDERS = 16;
+/** A partition with this many waiting batches has a backlog. */
+const BACKLOG_BATCHES = 8;
 
 export class Producer {
   readonly #cluster: Cluster;
@@ -57,13 +53,12 @@ export class Producer {
     this.#sender = new Sender(cluster, this.#options, {
       seal: (batch) => this.#seal(batch),
       onSplit: (batch, halves) => {
-        for (const half of halves) this.#bufferedBytes += half.sizeBytes;
-        this.#bufferedBytes -= batch.sizeBytes;
+        this.#count(sum(halves.map((half) => half.sizeBytes)) - batch.sizeBytes);
         this.#pendingBatches += halves.length - 1;
       },
       onDone: (batch, error, answer) => this.#onDone(batch, error, answer),
       onMetadata: () => this.#onMetadata(),
-      onTopicGone: (topic) => this.#topics.delete(topic),
+      onTopicGone: (topic) => this.#topics.get(topic)!.exists = false,
     });
   }
 
@@ -85,7 +80,7 @@ export class Producer {
    * it returns.
    */
   isReadyFor(topic: string): boolean {
-    return this.#topics.has(topic) && this.#bufferedBytes < this.#options.bufferBytes;
+    return this.#topics.get(topic)?.exists === true && this.#bufferedBytes < this.#options.bufferBytes;
   }
 
   /**
@@ -96,34 +91,37 @@ export class Producer {
    */
   send(topic: string, record: ProducerRecord, callback?: RecordCallback): Promise<void> | undefined {
     assert(!this.#closed, "a record is sent before the producer is closed");
-    const writer = this.#topics.get(topic);
-    if (writer !== undefined && this.#bufferedBytes < this.#options.bufferBytes) {
-      this.#add(writer, record, callback);
-      return undefined;
-    }
-    return this.#sendLater(topic, record, callback);
+    if (!this.isReadyFor(topic)) return this.#sendLater(topic, record, callback);
+    this.#accept(topic, record, callback);
+    return undefined;
   }
 
-  async #sendLater(
-    topic: string,
-    record: ProducerRecord,
-    callback: RecordCallback | undefined,
-  ): Promise<void> {
-    if (!this.#topics.has(topic)) await this.#openTopic(topic);
-    while (this.#bufferedBytes >= this.#options.bufferBytes) {
-      await new Promise<void>((resolve) => {
-        this.#waitingForRoom.push(resolve);
-        this.#hurry();
-      });
-    }
-    this.#add(this.#topics.get(topic)!, record, callback);
+  #accept(topic: string, record: ProducerRecord, callback: RecordCallback | undefined): void {
+    const { withdrawal, partition } = record;
+    const ticket = callback && { callback, withdrawal, partition, order: this.#nextOrder++ };
+    const woken = this.#add(this.#topics.get(topic)!, record, ticket);
+    if (woken !== null) this.#sender.wake(woken);
   }
 
-  /** Starts using partitions that were added to a topic, if the cached metadata shows any. */
+  async #sendLater(topic: string, record: ProducerRecord, callback?: RecordCallback): Promise<void> {
+    while (!this.isReadyFor(topic)) {
+      if (this.#topics.get(topic)?.exists !== true) await this.open(topic);
+      else {
+        await new Promise<void>((resolve) => {
+          this.#waitingForRoom.push(resolve);
+          this.#hurry();
+        });
+      }
+    }
+    this.#accept(topic, record, callback);
+  }
+
+  /** Starts using the partitions in the cached metadata, if the topic has grown or was created again. */
   useNewPartitions(topic: string): void {
     const writer = this.#topics.get(topic);
     const metadata = this.#cluster.known(topic);
-    if (writer && metadata && metadata.partitions.length > writer.partitionCount) {
+    if (writer === undefined || metadata === undefined) return;
+    if (metadata.partitions.length > writer.partitionCount || metadata.topicId !== writer.topicId) {
       this.#update(writer, metadata);
     }
   }
@@ -154,7 +152,8 @@ export class Producer {
     this.#sender.pump();
   }
 
-  async #openTopic(name: string): Promise<void> {
+  /** Looks a topic up, so that {@link send} accepts its records at once. Rejects as `send` does. */
+  async open(name: string): Promise<void> {
     let opening = this.#opening.get(name);
     if (opening === undefined) {
       opening = this.#lookUp(name).finally(() => this.#opening.delete(name));
@@ -165,10 +164,11 @@ export class Producer {
 
   async #lookUp(name: string): Promise<void> {
     const metadata = await this.#cluster.topic(name, { allowAutoCreate: this.#options.createsTopics });
-    const sticky = new StickyPartitioner(this.#cluster.options.random, this.#options.batchBytes);
-    const writer: TopicWriter = { name, queues: [], sticky, partitionCount: 0, usable: [] };
-    this.#update(writer, metadata);
+    const writer = this.#topics.get(name) ??
+      new TopicWriter(name, this.#options, this.#cluster.options.random);
     this.#topics.set(name, writer);
+    writer.exists = true;
+    this.#update(writer, metadata);
   }
 
   #onMetadata(): void {
@@ -178,72 +178,117 @@ export class Producer {
     }
   }
 
-  #update(writer: TopicWriter, { partitions }: TopicMetadata): void {
-    writer.partitionCount = Math.max(writer.partitionCount, partitions.length);
-    writer.usable = partitions.filter((one) => one.leaderId >= 0).map((one) => one.index);
-    writer.sticky.moveOn();
-    const { idempotent, lingerMs, deliveryTimeoutMs, acks } = this.#options;
-    const options = { idempotent, lingerMs, deliveryTimeoutMs, answered: acks !== 0 };
-    while (writer.queues.length < writer.partitionCount) {
-      writer.queues.push(new PartitionQueue(writer.name, writer.queues.length, options));
+  /** Applies new metadata. If the topic was created again with other partitions, waiting records are placed anew. */
+  #update(writer: TopicWriter, metadata: TopicMetadata): void {
+    if (metadata.topicId === writer.topicId) return writer.update(metadata);
+    // Batches in flight come back first, to keep the order. The queues then have no leader, which causes a lookup.
+    if (writer.queues.some((queue) => queue.inFlight.length > 0)) return;
+    // Counts as a pending batch, so that a flush does not end while the records are outside of batches.
+    this.#pendingBatches++;
+    const held = metadata.partitions.length === writer.partitionCount
+      ? []
+      : writer.queues.flatMap((queue) => this.#takeBack(queue));
+    writer.update(metadata);
+    for (const { record, ticket } of held.sort((a, b) => a.ticket!.order - b.ticket!.order)) {
+      const woken = this.#add(writer, record, ticket);
+      if (woken !== null) this.#sender.pumpNextTurn(woken);
     }
+    this.#pendingBatches--;
+    this.#wakeWaiting();
   }
 
-  #add(writer: TopicWriter, record: ProducerRecord, callback: RecordCallback | undefined): void {
+  /** Empties the queue of a deleted topic. Returns the records that may go to the new topic, and fails the others. */
+  #takeBack(queue: PartitionQueue): HeldRecord[] {
+    return [...queue.waiting].flatMap((batch) => {
+      // Only a ticket tells whether the caller chose the partition. A transaction cannot restart its sequences.
+      const mayMove = !batch.mayBeStored && batch.tickets?.includes(undefined) === false &&
+        (!batch.wasSent || this.#options.transaction === undefined);
+      if (!mayMove) {
+        const reason = "the topic was deleted, and created again with other partitions";
+        const error = new BrokerError(`topic "${queue.topic}"`, ErrorCode.UNKNOWN_TOPIC_ID, reason);
+        this.#sender.outcomes.giveUp(queue, batch, error);
+        return [];
+      }
+      queue.waiting.takeFirst();
+      if (batch.sequence !== null) queue.restartSequences();
+      this.#seal(batch);
+      this.#release(batch);
+      return batch.records();
+    });
+  }
+
+  /** Adds a record to a batch, or fails it. Returns the partition's queue if it has a new batch. */
+  #add(writer: TopicWriter, record: ProducerRecord, ticket: Ticket | undefined): PartitionQueue | null {
     const bytes = recordBytes(record);
-    const { partitionCount } = writer;
-    const partition = record.partition ??
-      (record.key !== null
-        ? partitionOfKey(record.key, partitionCount)
-        : writer.sticky.next(bytes, writer.usable, partitionCount));
-    const queue = writer.queues[partition];
-    if (queue === undefined || bytes > this.#options.maxRequestBytes) {
-      return this.#refuse(writer, partition, bytes, callback);
+    let partition = -1;
+    try {
+      partition = writer.partitionOf(record, bytes);
+      this.#checkRoom(writer, partition, bytes);
+      if (ticket?.withdrawal?.reason) throw ticket.withdrawal.reason;
+    } catch (error) {
+      this.#refuse({ topic: writer.name, partition }, asError(error), ticket);
+      return null;
     }
+    const queue = writer.queues[partition]!;
     const open = queue.open;
     const fits = open !== undefined && open.sizeBytes + bytes <= this.#options.batchBytes;
     if (open !== undefined && !fits) this.#seal(open);
-    const batch = fits ? open : this.#newBatch(queue);
+    const batch = fits ? open : this.#newBatch(queue, record.sinceMs);
     const before = batch.sizeBytes;
-    batch.append(record, record.timestamp ?? this.#cluster.options.clock.wallMs(), callback);
-    this.#bufferedBytes += batch.sizeBytes - before;
-    if (!fits) this.#sender.wake(queue);
+    batch.append(record, record.timestamp ?? this.#cluster.options.clock.wallMs(), ticket);
+    this.#count(batch.sizeBytes - before);
+    if (ticket?.withdrawal !== undefined) this.#watchWithdrawal(ticket.withdrawal, { queue, batch });
+    return fits ? null : queue;
   }
 
-  #refuse(
-    { name, partitionCount }: TopicWriter,
-    partition: number,
-    bytes: number,
-    callback: RecordCallback | undefined,
-  ): void {
-    const { maxRequestBytes, transaction } = this.#options;
-    const error = partition >= partitionCount
-      ? new BrokerError(
-        `${name}-${partition}`,
-        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-        `there is no such partition; the topic has ${partitionCount}`,
-      )
-      : new BrokerError(
-        `${name}-${partition}`,
-        ErrorCode.MESSAGE_TOO_LARGE,
-        `a record of about ${bytes} bytes exceeds the maximum request size of ${maxRequestBytes} bytes`,
-      );
+  /** Throws if the partition does not exist, or a record of `bytes` does not fit into a request or the buffer. */
+  #checkRoom({ name, partitionCount, queues }: TopicWriter, partition: number, bytes: number): void {
+    const { maxRequestBytes, buffer } = this.#options;
+    if (partition >= partitionCount) {
+      const reason = `there is no such partition; the topic has ${partitionCount}`;
+      throw new BrokerError(`${name}-${partition}`, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, reason);
+    }
+    if (bytes > maxRequestBytes) {
+      const reason =
+        `a record of about ${bytes} bytes exceeds the maximum request size of ${maxRequestBytes} bytes`;
+      throw new BrokerError(`${name}-${partition}`, ErrorCode.MESSAGE_TOO_LARGE, reason);
+    }
+    const refusal = buffer?.refusal(bytes, queues[partition]!.waiting.size >= BACKLOG_BATCHES);
+    if (refusal) throw refusal;
+  }
+
+  #refuse({ topic, partition }: TopicPartition, error: Error, ticket: Ticket | undefined): void {
+    const { transaction } = this.#options;
     if (transaction !== undefined) transaction.failure ??= error;
-    this.#options.onDelivery?.({ topic: name, partition, count: 1, baseOffset: -1, error });
-    callback?.({ partition, offset: -1, logAppendTimeMs: -1, error });
+    this.#options.onDelivery?.({ topic, partition, count: 1, baseOffset: -1, error });
+    ticket?.callback({ partition, offset: -1, logAppendTimeMs: -1, error });
   }
 
-  #newBatch(queue: PartitionQueue): ProducerBatch {
+  /** Drops a batch at once when its last record is withdrawn. A batch with other records is rebuilt before it is sent. */
+  #watchWithdrawal(withdrawal: Withdrawal, { queue, batch }: Part): void {
+    withdrawal.onWithdrawn(() => {
+      if (batch.wasSent || batch.isDone || ++batch.withdrawn < batch.count) return;
+      queue.remove(batch);
+      this.#onDone(batch, withdrawal.reason, unanswered);
+    });
+  }
+
+  #count(bytes: number): void {
+    this.#bufferedBytes += bytes;
+    const { buffer } = this.#options;
+    if (buffer !== undefined) buffer.usedBytes += bytes;
+  }
+
+  #newBatch(queue: PartitionQueue, createdMs = this.#cluster.options.clock.monotonicMs()): ProducerBatch {
     const { topic, partition } = queue;
     const { compression, transaction } = this.#options;
     const builder = this.#spareBuilders.pop() ?? new BatchBuilder();
     builder.reset({ compression, isTransactional: transaction !== undefined });
-    const createdMs = this.#cluster.options.clock.monotonicMs();
     const batch = new ProducerBatch(
       { topic, partition, createdMs, createdOrder: this.#nextOrder++ },
       builder,
     );
-    this.#bufferedBytes += batch.sizeBytes;
+    this.#count(batch.sizeBytes);
     this.#pendingBatches++;
     queue.waiting.pushLast(batch);
     return batch;
@@ -251,22 +296,32 @@ export class Producer {
 
   #seal(batch: ProducerBatch): void {
     const before = batch.sizeBytes;
-    const builder = batch.seal();
-    this.#bufferedBytes += batch.sizeBytes - before;
-    if (this.#spareBuilders.length < MAX_SPARE_BUILDERS) this.#spareBuilders.push(builder);
+    const builder = batch.isOpen ? batch.seal() : null;
+    if (builder !== null && this.#spareBuilders.length < MAX_SPARE_BUILDERS) {
+      this.#spareBuilders.push(builder);
+    }
+    const dropped = batch.withdrawn > 0 ? batch.dropWithdrawn(this.#options.compression) : [];
+    this.#count(batch.sizeBytes - before);
+    for (const ticket of dropped) this.#refuse(batch, ticket.withdrawal!.reason!, ticket);
+  }
+
+  #release(batch: ProducerBatch): void {
+    assert(!batch.isDone, "a batch has one result");
+    batch.isDone = true;
+    this.#count(-batch.sizeBytes);
+    this.#pendingBatches--;
   }
 
   #onDone(batch: ProducerBatch, error: Error | null, answer: BatchAnswer): void {
-    this.#bufferedBytes -= batch.sizeBytes;
-    this.#pendingBatches--;
+    this.#release(batch);
     const { topic, partition, count } = batch;
     const { baseOffset, logAppendTimeMs, recordErrors } = answer;
     this.#options.onDelivery?.({ topic, partition, count, baseOffset, error });
-    batch.callbacks?.forEach((callback, index) => {
+    batch.tickets?.forEach((ticket, index) => {
       const own = recordErrors.get(index);
       const why = error !== null && own ? withDetail(error, `${topic}-${partition}`, own) : error;
       const offset = why === null && baseOffset >= 0 ? baseOffset + index : -1;
-      callback?.({ partition, offset, logAppendTimeMs, error: why });
+      ticket?.callback({ partition, offset, logAppendTimeMs, error: why });
     });
     this.#wakeWaiting();
   }

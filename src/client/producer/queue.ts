@@ -3,8 +3,10 @@
  * when the next batch may be sent without breaking the order, and assigns sequence numbers (KIP-98, KIP-360).
  */
 
+import { assert } from "../../core/assert.ts";
 import { Deque } from "../../core/collections/deque.ts";
 import { type ProducerBatch, sequenceAfter } from "./batch.ts";
+import type { ProducerOptions } from "./options.ts";
 
 /** The id and epoch of a producer. */
 export interface ProducerIdentity {
@@ -18,26 +20,29 @@ const MAX_EPOCH = 32767;
  * duplicate.
  */
 const BATCHES_REMEMBERED = 5;
+/** How long after an acknowledgement the broker certainly still knows the producer, in milliseconds. */
+const KNOWN_MS = 1_000;
 
-export interface QueueOptions {
-  readonly idempotent: boolean;
-  readonly lingerMs: number;
-  readonly deliveryTimeoutMs: number;
-  /**
-   * Whether brokers respond to Produce requests; false if acks is 0. With acks=0 a batch is never retried, so batches
-   * cannot be reordered.
-   */
-  readonly answered: boolean;
-}
+type QueueOptions = Pick<ProducerOptions, "idempotent" | "lingerMs" | "acks">;
 
 export class PartitionQueue {
   readonly topic: string;
   readonly partition: number;
   readonly waiting = new Deque<ProducerBatch>();
   readonly inFlight: ProducerBatch[] = [];
+  /** The broker to which the batches in flight were sent. */
+  sentTo = -1;
   /** No batch is sent before this time, on the monotonic clock. It marks the end of a back-off. */
   notBeforeMs = 0;
+  /** When the last batch was stored, on the monotonic clock. */
+  storedMs = -Infinity;
+  /**
+   * Whether the broker may have, or may still get, sequence numbers that the producer has given up. A later batch that
+   * may be stored must then keep its numbers: with new ones, the broker could not tell that it is a duplicate.
+   */
+  isUnresolved = false;
   readonly #options: QueueOptions;
+  #topicId = "";
   #identity: ProducerIdentity | null = null;
   #nextSequence = 0;
   /**
@@ -45,11 +50,25 @@ export class PartitionQueue {
    * flight.
    */
   #mustRestart = false;
+  /** Until when the broker is known to check this producer's sequence numbers, on the monotonic clock. */
+  #knownUntilMs = -Infinity;
 
   constructor(topic: string, partition: number, options: QueueOptions) {
     this.topic = topic;
     this.partition = partition;
     this.#options = options;
+  }
+
+  /** The id of the topic for which the records' partition was chosen. */
+  get topicId(): string {
+    return this.#topicId;
+  }
+
+  useTopicId(topicId: string): void {
+    if (topicId === this.#topicId) return;
+    assert(this.inFlight.length === 0, "a queue changes its topic while no batch is in flight");
+    this.#topicId = topicId;
+    this.#knownUntilMs = -Infinity;
   }
 
   /** The batch that accepts records, or undefined. */
@@ -58,37 +77,47 @@ export class PartitionQueue {
     return last?.isOpen === true ? last : undefined;
   }
 
+  /** The oldest batch whose records have no result yet. */
+  get oldest(): ProducerBatch | undefined {
+    const head = this.waiting.first();
+    const sent = this.inFlight.find((batch) => !batch.isDone);
+    return sent !== undefined && sent.createdOrder <= (head?.createdOrder ?? Infinity) ? sent : head;
+  }
+
   /**
    * Returns the time at which the next batch may be sent, on the monotonic clock. Returns Infinity if the batch must
    * wait for a response. With `hurry`, batches do not wait for more records.
    */
-  dueMs(hurry: boolean): number {
+  dueMs(nowMs: number, hurry: boolean): number {
     const head = this.waiting.first();
-    if (head === undefined || this.#isHeldBack(head)) return Infinity;
+    if (head === undefined || this.#isHeldBack(head, nowMs)) return Infinity;
     const fullMs = hurry || !head.isOpen || this.waiting.size > 1
       ? 0
       : head.createdMs + this.#options.lingerMs;
     return Math.max(fullMs, this.notBeforeMs);
   }
 
-  /**
-   * Whether the next batch must wait for the responses to the batches in flight. In particular, a retried batch must be
-   * the only batch in flight. Otherwise later batches could be stored before it.
-   */
-  #isHeldBack(head: ProducerBatch): boolean {
+  /** Whether the next batch must wait for the responses to the batches in flight, because it could overtake them. */
+  #isHeldBack(head: ProducerBatch, nowMs: number): boolean {
     const { inFlight } = this;
-    if (inFlight.length === 0 || !this.#options.answered) return false;
+    // With acks=0 a batch is never retried, so batches cannot be reordered.
+    if (inFlight.length === 0 || this.#options.acks === 0) return false;
     if (!this.#options.idempotent || this.#mustRestart || head.attempts > 0) return true;
+    // A broker accepts any sequence number from a producer that it does not know. If it refused the first batch, it
+    // would store the second.
+    if (nowMs > this.#knownUntilMs) return true;
     // A broker can detect duplicates only among a producer's last few batches, so no more batches may be in flight.
     // After a leader change, all batches in flight are resent, and the new leader must detect each duplicate.
     if (inFlight.length >= BATCHES_REMEMBERED) return true;
     return inFlight[0]!.attempts > 0;
   }
 
-  /** The time at which the oldest waiting batch exceeds its delivery timeout. */
-  get expiresMs(): number {
-    const head = this.waiting.first();
-    return head === undefined ? Infinity : head.createdMs + this.#options.deliveryTimeoutMs;
+  /**
+   * Whether the next batch may go to this broker. Batches in flight to a former leader must be answered first. Later
+   * batches would otherwise be stored before them, or make the new leader forget that it has them.
+   */
+  maySendTo(brokerId: number): boolean {
+    return this.inFlight.length === 0 || this.sentTo === brokerId;
   }
 
   /** Whether the producer needs a new id, because `identity` has used up its epochs. */
@@ -100,7 +129,7 @@ export class PartitionQueue {
    * Removes the next batch from the queue for sending. The batch must be sealed. If it has no sequence number yet, it
    * gets one.
    */
-  take(identity: ProducerIdentity | null): ProducerBatch {
+  take(identity: ProducerIdentity | null, brokerId: number): ProducerBatch {
     // The restart of the sequence numbers must wait if an earlier attempt may have delivered the next batch. If that
     // batch got a new sequence number, the broker would not detect the duplicate and would store the batch twice.
     if (this.#mustRestart && !this.waiting.first()!.mayBeStored) this.#restart();
@@ -111,35 +140,45 @@ export class PartitionQueue {
       batch.assignSequence({ producerId, epoch, base: this.#nextSequence });
       this.#nextSequence = sequenceAfter(this.#nextSequence, batch.count);
     }
+    batch.wasSent = true;
     this.inFlight.push(batch);
+    this.sentTo = brokerId;
     return batch;
   }
 
-  /** Removes a batch from those in flight after its response. */
-  answered(batch: ProducerBatch): void {
-    const at = this.inFlight.indexOf(batch);
-    if (at >= 0) this.inFlight.splice(at, 1);
+  /** Removes a batch from those in flight, after an error or a lost connection. */
+  refused(batch: ProducerBatch): void {
+    this.inFlight.splice(this.inFlight.indexOf(batch), 1);
+    this.#knownUntilMs = -Infinity;
   }
 
-  /**
-   * Called when the broker has stored a batch. Removes the batch from the in-flight list.
-   *
-   * Also cancels a pending restart of the sequence numbers, because the broker has just accepted the current sequence.
-   */
-  stored(batch: ProducerBatch): void {
-    this.answered(batch);
-    this.#mustRestart = false;
+  /** Removes a stored batch from those in flight. The broker has accepted the current sequence, so it continues. */
+  stored(batch: ProducerBatch, nowMs: number): void {
+    this.inFlight.splice(this.inFlight.indexOf(batch), 1);
+    this.#mustRestart = this.isUnresolved = false;
+    this.storedMs = nowMs;
+    this.#knownUntilMs = nowMs + KNOWN_MS;
   }
 
   /** Puts batches back for a retry, in their original order. */
   putBack(batches: readonly ProducerBatch[]): void {
-    const earlier: ProducerBatch[] = [];
-    const order = batches[0]!.createdOrder;
+    this.#replace(batches[0]!.createdOrder, 0, batches);
+  }
+
+  /** Removes a waiting batch that was never sent. */
+  remove(batch: ProducerBatch): void {
+    if (this.waiting.last() === batch) this.waiting.takeLast();
+    else this.#replace(batch.createdOrder, 1, []);
+  }
+
+  /** Replaces `count` waiting batches, from the first that is not older than `order`, by `batches`. */
+  #replace(order: number, count: number, batches: readonly ProducerBatch[]): void {
+    const front: ProducerBatch[] = [];
     while (this.waiting.size > 0 && this.waiting.first()!.createdOrder < order) {
-      earlier.push(this.waiting.takeFirst()!);
+      front.push(this.waiting.takeFirst()!);
     }
-    for (const batch of batches.toReversed()) this.waiting.pushFirst(batch);
-    for (const batch of earlier.reverse()) this.waiting.pushFirst(batch);
+    for (let left = count; left > 0; left--) this.waiting.takeFirst();
+    for (const batch of [...front, ...batches].reverse()) this.waiting.pushFirst(batch);
   }
 
   /**
@@ -162,12 +201,17 @@ export class PartitionQueue {
   }
 
   #restart(): void {
-    this.#mustRestart = false;
+    assert(this.inFlight.length === 0, "sequence numbers restart while no batch is in flight");
+    this.#mustRestart = this.isUnresolved = false;
+    this.#knownUntilMs = -Infinity;
     this.#nextSequence = 0;
     const identity = this.#identity;
     this.#identity = identity === null || identity.epoch >= MAX_EPOCH
       ? null
       : { ...identity, epoch: identity.epoch + 1 };
-    for (const batch of this.waiting) batch.sequence = null;
+    for (const batch of this.waiting) {
+      batch.sequence = null;
+      batch.mayBeStored = false;
+    }
   }
 }

@@ -1,11 +1,11 @@
 /** Builds Produce requests, and finds the results for each batch in the response. */
 
-import { addTo } from "../../core/collections/lists.ts";
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { produce } from "../../protocol/messages/00_produce.ts";
 import type { Decoded, Encodable } from "../../protocol/schema.ts";
 import type { ProducerBatch } from "./batch.ts";
+import type { PartitionQueue } from "./queue.ts";
 
 /** The last Produce version that identifies topics by name. Later versions use topic ids (KIP-516). */
 const LAST_VERSION_WITH_NAMES = 12;
@@ -15,14 +15,26 @@ const LAST_VERSION_WITH_NAMES = 12;
  */
 const LAST_TRANSACTION_VERSION = 11;
 
+/** Upper limit of the bytes that a request needs around a batch, apart from the topic's name. */
+const BATCH_OVERHEAD_BYTES = 40;
+
+/** A batch in a request, and the queue of its partition. */
+export interface Part {
+  readonly queue: PartitionQueue;
+  readonly batch: ProducerBatch;
+}
+
+/** Returns an upper bound of what a batch adds to a request, in bytes. */
+export function bytesInRequest({ sizeBytes, topic }: ProducerBatch): number {
+  return sizeBytes + topic.length + BATCH_OVERHEAD_BYTES;
+}
+
 export interface RequestSettings {
   readonly acks: number;
   readonly timeoutMs: number;
   readonly transactionalId: string | null;
   /** Whether the client itself adds partitions to the transaction. */
   readonly addsPartitions: boolean;
-  /** The id of a topic, or undefined when it is not known. */
-  topicIdOf(topic: string): string | undefined;
 }
 
 /** A request, and the highest API version that may be used to send it. */
@@ -32,19 +44,18 @@ export interface BuiltRequest {
   readonly sizeBytes: number;
 }
 
-/** Builds the Produce request for `batches`, which must contain at most one batch per partition. */
-export function produceRequestOf(batches: readonly ProducerBatch[], settings: RequestSettings): BuiltRequest {
-  const byTopic = new Map<string, { index: number; records: Uint8Array }[]>();
-  let sizeBytes = 0;
-  for (const { topic, partition, bytes } of batches) {
-    sizeBytes += bytes.length + 16;
-    addTo(byTopic, topic, { index: partition, records: bytes });
-  }
+/** Builds the Produce request for `parts`, which must contain at most one batch per partition. */
+export function produceRequestOf(parts: readonly Part[], settings: RequestSettings): BuiltRequest {
   const { transactionalId, addsPartitions } = settings;
   let maxVersion = addsPartitions ? LAST_TRANSACTION_VERSION : produce.request.versions.max;
-  const topicData = [...byTopic].map(([name, partitionData]) => {
-    const topicId = settings.topicIdOf(name) ?? ZERO_UUID;
+  let sizeBytes = 0;
+  const topicData = [...Map.groupBy(parts, ({ batch }) => batch.topic)].map(([name, ofTopic]) => {
+    const topicId = ofTopic[0]!.queue.topicId || ZERO_UUID;
     if (topicId === ZERO_UUID) maxVersion = Math.min(maxVersion, LAST_VERSION_WITH_NAMES);
+    const partitionData = ofTopic.map(({ batch }) => {
+      sizeBytes += bytesInRequest(batch);
+      return { index: batch.partition, records: batch.bytes };
+    });
     return { name, topicId, partitionData };
   });
   return {
@@ -79,14 +90,13 @@ export const unanswered: BatchAnswer = {
   recordErrors: NO_RECORD_ERRORS,
 };
 
-/** The results for `batches`, in their order; null where the response has none. */
+/** The results for `parts`, in their order; null where the response has none. With acks=0 the response is null. */
 export function answersIn(
-  response: Decoded<typeof produce.response>,
-  batches: readonly ProducerBatch[],
-  settings: RequestSettings,
+  response: Decoded<typeof produce.response> | null,
+  parts: readonly Part[],
 ): (BatchAnswer | null)[] {
-  return batches.map((batch) => {
-    const topicId = settings.topicIdOf(batch.topic);
+  return parts.map(({ queue: { topicId }, batch }) => {
+    if (response === null) return unanswered;
     const topic = response.responses.find((one) =>
       one.name === batch.topic || (one.topicId === topicId && one.topicId !== ZERO_UUID)
     );

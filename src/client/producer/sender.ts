@@ -1,93 +1,59 @@
 /**
- * Sends the batches of a producer. It finds the leaders, and limits the requests in flight to each leader. It also
- * handles the responses, and takes care of ordering, sequence numbers and retries.
+ * Sends the batches of a producer. It finds the leaders, limits the requests in flight to each leader, and watches the
+ * time limits. {@link Outcomes} decides what becomes of a batch after its response.
  */
 
-import { asError, messageOf } from "../../core/errors.ts";
+import { addTo } from "../../core/collections/lists.ts";
+import { asError } from "../../core/errors.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { produce } from "../../protocol/messages/00_produce.ts";
-import { retryWaitMs } from "../../platform/time/backoff.ts";
 import { Retries } from "../../platform/time/retries.ts";
 import type { Cluster } from "../cluster.ts";
 import type { ClientConnection } from "../connection/connection.ts";
-import { BrokerError, isConnectionError, topicDeleted } from "../errors.ts";
+import { BrokerError, isConnectionError } from "../errors.ts";
+import { keyOf } from "../group/topic_partitions.ts";
+import { Reminders, SILENT_MS, STALLED_MS } from "../reminders.ts";
 import type { ProducerBatch } from "./batch.ts";
 import type { ProducerOptions } from "./options.ts";
 import { type IdentityFailure, IdentitySource } from "./identity.ts";
+import { LeaderLink } from "./leader_link.ts";
 import { LeaderLookup, leaderOf } from "./leader_lookup.ts";
+import { type BatchEvents, Outcomes } from "./outcomes.ts";
 import type { PartitionQueue } from "./queue.ts";
-import {
-  answersIn,
-  type BatchAnswer,
-  produceRequestOf,
-  type RequestSettings,
-  unanswered,
-} from "./request.ts";
+import { staleLeaderCodes } from "./refusals.ts";
+import { answersIn, bytesInRequest, type Part, produceRequestOf, type RequestSettings } from "./request.ts";
 
 /** The callbacks through which a sender notifies its producer. */
-export interface SenderEvents {
-  /** Closes and compresses a batch, and frees its builder for reuse. */
+export interface SenderEvents extends BatchEvents {
+  /** Closes and compresses a batch, if it is open, and drops its withdrawn records. */
   seal(batch: ProducerBatch): void;
-  /** A batch was too large and has been split. */
-  onSplit(batch: ProducerBatch, halves: readonly ProducerBatch[]): void;
-  /** Called when a batch is stored or has failed. If `error` is null, `answer` contains the batch's offset. */
-  onDone(batch: ProducerBatch, error: Error | null, answer: BatchAnswer): void;
   /** Called after a metadata refresh, because leaders or partitions may have changed. */
   onMetadata(): void;
-  /** A topic was deleted, and its waiting records have failed. */
+  /** A topic was deleted or may not be used, and its waiting records have failed. */
   onTopicGone(topic: string): void;
 }
 
-/** Errors after which the leaders must be looked up again. */
-const staleLeaderCodes: ReadonlySet<number> = new Set([
-  ErrorCode.NOT_LEADER_OR_FOLLOWER,
-  ErrorCode.LEADER_NOT_AVAILABLE,
-  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-  ErrorCode.UNKNOWN_TOPIC_ID,
-  ErrorCode.INCONSISTENT_TOPIC_ID,
-  ErrorCode.FENCED_LEADER_EPOCH,
-  ErrorCode.KAFKA_STORAGE_ERROR,
-  ErrorCode.REPLICA_NOT_AVAILABLE,
-]);
-
-/**
- * If the oldest pending batch of a partition gets one of these errors, the producer restarts the partition's sequence
- * numbers (KIP-360).
- */
-const lostSequenceCodes: ReadonlySet<number> = new Set([
-  ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
-  ErrorCode.UNKNOWN_PRODUCER_ID,
-  ErrorCode.INVALID_PRODUCER_EPOCH,
-]);
-
-/** Errors that can be caused by a single record in a batch. */
-const wrongRecordCodes: ReadonlySet<number> = new Set([
-  ErrorCode.INVALID_RECORD,
-  ErrorCode.INVALID_TIMESTAMP,
-]);
-
-/** The producer's connection to one broker, with its retry state and its number of requests in flight. */
-interface Leader {
-  connection: ClientConnection | null;
-  opening: boolean;
-  readonly retries: Retries;
-  inFlight: number;
-}
+/** Only a single batch makes a request larger than this, which is `max.request.size` of Kafka's producer. */
+const REQUEST_BYTES = 1_048_576;
+/** A batch takes no records after this long, or they would get too little of the delivery timeout. */
+const OPEN_MS = 1_000;
+/** A batch that has failed this often is worth a warning, however young it is. */
+const SILENT_ATTEMPTS = 5;
 
 export class Sender {
+  readonly outcomes: Outcomes;
   readonly #cluster: Cluster;
   readonly #options: ProducerOptions;
   readonly #events: SenderEvents;
   readonly #settings: RequestSettings;
-  /** The queues that have waiting batches. The queue that has waited longest is first. */
+  /** The queues with batches that wait or are in flight. The queue that has waited longest is first. */
   readonly #active = new Set<PartitionQueue>();
-  /** Maps each batch in flight to the queue of its partition. */
-  readonly #queues = new Map<ProducerBatch, PartitionQueue>();
-  readonly #leaders = new Map<number, Leader>();
+  readonly #links = new Map<number, LeaderLink>();
   readonly #identity: IdentitySource;
   readonly #identityRetries: Retries;
   readonly #lookup: LeaderLookup;
+  readonly #reminders: Reminders;
   #askingIdentity = false;
   #isEntering = false;
   #pumpIsComing = false;
@@ -101,19 +67,20 @@ export class Sender {
     this.#cluster = cluster;
     this.#options = options;
     this.#events = events;
+    this.outcomes = new Outcomes(cluster.options, options, events);
+    this.#reminders = new Reminders(cluster.options);
     this.#identity = new IdentitySource(cluster, options.idempotent, options.transaction?.identity);
-    this.#identityRetries = this.#newRetries();
+    this.#identityRetries = new Retries(cluster.options, { backoffMs: options.retryBackoffMs });
     this.#lookup = new LeaderLookup(cluster, this.#active, {
       retryBackoffMs: options.retryBackoffMs,
       onMetadata: () => events.onMetadata(),
-      onTopicGone: (topic) => this.#giveUpTopic(topic),
+      onTopicGone: (topic, error) => this.#giveUpTopic(topic, error),
     });
     this.#settings = {
       acks: options.acks,
       timeoutMs: options.requestTimeoutMs,
       transactionalId: options.transaction?.id ?? null,
       addsPartitions: options.transaction?.protocol === 1,
-      topicIdOf: (topic) => cluster.known(topic)?.topicId,
     };
   }
 
@@ -123,9 +90,10 @@ export class Sender {
    */
   wake(queue: PartitionQueue): void {
     this.#active.add(queue);
-    const dueMs = queue.dueMs(this.hurry);
-    if (dueMs > this.#nowMs()) this.#arm(dueMs);
-    else if (this.#options.isShared) this.#pumpNextTurn();
+    const nowMs = this.#nowMs();
+    const dueMs = queue.dueMs(nowMs, this.hurry);
+    if (dueMs > nowMs) this.#arm(Math.min(dueMs, nowMs + Math.min(OPEN_MS, this.#options.deliveryTimeoutMs)));
+    else if (this.#options.isShared) this.pumpNextTurn(queue);
     else this.pump();
   }
 
@@ -133,7 +101,8 @@ export class Sender {
    * Sends in the next iteration of the event loop, so that all records of the current iteration can still be added to
    * the batches.
    */
-  #pumpNextTurn(): void {
+  pumpNextTurn(queue: PartitionQueue): void {
+    this.#active.add(queue);
     if (this.#pumpIsComing) return;
     this.#pumpIsComing = true;
     void this.#cluster.options.timers.yield().then(() => {
@@ -143,7 +112,7 @@ export class Sender {
   }
 
   close(): void {
-    this.#closed = true;
+    this.#closed = this.outcomes.isClosed = true;
     this.#timer?.cancel();
   }
 
@@ -155,18 +124,13 @@ export class Sender {
   pump(): void {
     if (this.#closed) return;
     const failure = this.#options.transaction?.failure ?? null;
-    if (failure !== null) return this.#onNoIdentity({ reason: failure, isFinal: true });
+    if (failure !== null) this.#onNoIdentity({ reason: failure, isFinal: true });
     const nowMs = this.#nowMs();
     const ready = new Map<number, PartitionQueue[]>();
     let wakeMs = Infinity;
     for (const queue of this.#active) {
-      this.#expire(queue, nowMs);
-      if (queue.waiting.size === 0) {
-        this.#active.delete(queue);
-        continue;
-      }
-      const dueMs = queue.dueMs(this.hurry);
-      wakeMs = Math.min(wakeMs, queue.expiresMs);
+      wakeMs = Math.min(wakeMs, this.#watch(queue, nowMs));
+      const dueMs = queue.dueMs(nowMs, this.hurry);
       if (dueMs > nowMs) {
         wakeMs = Math.min(wakeMs, dueMs);
         continue;
@@ -174,8 +138,7 @@ export class Sender {
       if (queue.exhausts(this.#identity.current)) this.#identity.renew();
       const leaderId = leaderOf(this.#cluster, queue);
       if (leaderId < 0) this.#lookup.isStale = true;
-      else if (ready.has(leaderId)) ready.get(leaderId)!.push(queue);
-      else ready.set(leaderId, [queue]);
+      else if (queue.maySendTo(leaderId)) addTo(ready, leaderId, queue);
     }
     if (this.#lookup.isDue(nowMs)) void this.#lookup.refresh().then(() => this.pump());
     if (ready.size > 0 && this.#identity.isMissing) void this.#askIdentity();
@@ -186,6 +149,43 @@ export class Sender {
       }
     }
     this.#arm(wakeMs);
+  }
+
+  /** Fails the batches that are too old, and deals with a queue that makes no progress. Returns when to look again. */
+  #watch(queue: PartitionQueue, nowMs: number): number {
+    const { deliveryTimeoutMs, lingerMs } = this.#options;
+    let oldest = queue.oldest;
+    for (; oldest !== undefined && oldest.createdMs + deliveryTimeoutMs <= nowMs; oldest = queue.oldest) {
+      const action = `${keyOf(queue)}: delivery timed out after ${deliveryTimeoutMs} ms`;
+      const reason = oldest.lastError?.message ?? this.#whyWaiting(queue);
+      this.outcomes.giveUp(queue, oldest, new BrokerError(action, ErrorCode.REQUEST_TIMED_OUT, reason));
+    }
+    if (oldest === undefined) {
+      if (queue.inFlight.length === 0) this.#active.delete(queue);
+      return Infinity;
+    }
+    const { open } = queue;
+    if (open !== undefined && nowMs - open.createdMs > OPEN_MS + lingerMs) this.#events.seal(open);
+    const waitedMs = nowMs - Math.max(oldest.createdMs + lingerMs, queue.storedMs);
+    if (waitedMs >= STALLED_MS) this.#onStalled(queue, nowMs);
+    if (waitedMs >= SILENT_MS || oldest.attempts >= SILENT_ATTEMPTS) {
+      const reason = oldest.lastError?.message ?? `${keyOf(queue)}: ${this.#whyWaiting(queue)}`;
+      this.#reminders.warn(queue.topic, "failed to produce records; retrying", reason);
+    }
+    return Math.min(oldest.createdMs + deliveryTimeoutMs, nowMs + OPEN_MS);
+  }
+
+  /** Checks whether a partition has a new leader. A frozen leader keeps its connections open, so nothing else tells. */
+  #onStalled(queue: PartitionQueue, nowMs: number): void {
+    if (nowMs - this.#lookup.refreshedMs >= STALLED_MS) this.#lookup.isStale = true;
+    if (!queue.maySendTo(leaderOf(this.#cluster, queue))) this.#links.get(queue.sentTo)!.abandon();
+  }
+
+  #whyWaiting(queue: PartitionQueue): string {
+    const leaderId = leaderOf(this.#cluster, queue);
+    if (leaderId < 0) return "no leader was found";
+    const isThrottled = (this.#links.get(leaderId)?.throttledUntilMs ?? 0) > this.#nowMs();
+    return `broker ${leaderId} ${isThrottled ? "throttles this client" : "has not responded"}`;
   }
 
   /** Whether partitions must first be added to the transaction. */
@@ -205,21 +205,25 @@ export class Sender {
 
   /** Sends requests to one broker, up to its in-flight limit. Returns the time at which to continue. */
   #feed(leaderId: number, queues: readonly PartitionQueue[], nowMs: number): number {
-    let leader = this.#leaders.get(leaderId);
-    if (leader === undefined) {
-      leader = { connection: null, opening: false, retries: this.#newRetries(), inFlight: 0 };
-      this.#leaders.set(leaderId, leader);
+    let link = this.#links.get(leaderId);
+    if (link === undefined) {
+      this.#links.set(leaderId, link = new LeaderLink(this.#cluster, leaderId, this.#options.retryBackoffMs));
     }
-    if (leader.connection === null || leader.connection.closed) {
-      if (leader.retries.notBeforeMs > nowMs) return leader.retries.notBeforeMs;
-      if (!leader.opening) void this.#open(leaderId, leader);
+    if (link.throttledUntilMs > nowMs) return link.throttledUntilMs;
+    const { connection } = link;
+    if (connection === null) {
+      if (link.retries.notBeforeMs > nowMs) return link.retries.notBeforeMs;
+      if (!link.isOpening) void this.#open(link);
       return Infinity;
     }
-    let ready = [...queues];
-    while (leader.inFlight < this.#options.maxInFlight && ready.length > 0) {
-      const batches = this.#takeBatches(ready);
-      void this.#transmit(leader, leader.connection, batches);
-      ready = ready.filter((queue) => queue.dueMs(this.hurry) <= nowMs);
+    let ready = queues;
+    while (
+      link.inFlight < this.#options.maxInFlight && ready.length > 0 && link.isWritable(() => this.pump())
+    ) {
+      const parts = this.#takeBatches(ready, leaderId);
+      void this.#transmit(link, connection, parts);
+      ready = [...ready.slice(parts.length), ...ready.slice(0, parts.length)]
+        .filter((queue) => queue.dueMs(nowMs, this.hurry) <= nowMs);
     }
     return Infinity;
   }
@@ -228,187 +232,59 @@ export class Sender {
    * Takes one batch from each queue until the request is full. Queues that supplied a batch move to the end of the
    * order, so that no partition starves.
    */
-  #takeBatches(queues: readonly PartitionQueue[]): ProducerBatch[] {
-    const batches: ProducerBatch[] = [];
-    let bytes = 0;
+  #takeBatches(queues: readonly PartitionQueue[], leaderId: number): Part[] {
+    const parts: Part[] = [];
+    let leftBytes = Math.min(REQUEST_BYTES, this.#options.maxRequestBytes);
     for (const queue of queues) {
       const head = queue.waiting.first()!;
-      if (batches.length > 0 && bytes + head.sizeBytes > this.#options.maxRequestBytes) break;
-      if (head.isOpen) this.#events.seal(head);
-      bytes += head.sizeBytes;
-      batches.push(queue.take(this.#identity.current));
+      if (parts.length > 0 && bytesInRequest(head) > leftBytes) break;
+      this.#events.seal(head);
+      leftBytes -= bytesInRequest(head);
+      parts.push({ queue, batch: queue.take(this.#identity.current, leaderId) });
       this.#active.delete(queue);
-      if (queue.waiting.size > 0) this.#active.add(queue);
-      this.#queues.set(head, queue);
+      this.#active.add(queue);
     }
-    return batches;
+    return parts;
   }
 
-  async #transmit(
-    leader: Leader,
-    connection: ClientConnection,
-    batches: readonly ProducerBatch[],
-  ): Promise<void> {
-    leader.inFlight++;
-    try {
-      const { request, maxVersion, sizeBytes } = produceRequestOf(batches, this.#settings);
-      const response = await connection.send(produce, request, {
-        version: maxVersion,
-        sizeHintBytes: sizeBytes,
-        noResponse: this.#options.acks === 0,
+  async #transmit(link: LeaderLink, connection: ClientConnection, parts: readonly Part[]): Promise<void> {
+    link.inFlight++;
+    const { request, maxVersion, sizeBytes } = produceRequestOf(parts, this.#settings);
+    const options = { version: maxVersion, sizeHintBytes: sizeBytes, noResponse: this.#options.acks === 0 };
+    await connection.send(produce, request, options).then((response) => {
+      link.retries.reset();
+      const throttleTimeMs = response?.throttleTimeMs ?? 0;
+      if (throttleTimeMs > 0) link.throttledUntilMs = this.#nowMs() + throttleTimeMs;
+      this.#reminders.onThrottle(link.brokerId, throttleTimeMs);
+      answersIn(response, parts).forEach((answer, index) => {
+        if (answer !== null && staleLeaderCodes.has(answer.errorCode)) this.#lookup.isStale = true;
+        this.outcomes.onAnswer(parts[index]!, answer);
       });
-      leader.retries.reset();
-      const answers = this.#options.acks === 0 ? null : answersIn(response, batches, this.#settings);
-      batches.forEach((batch, index) => {
-        const answer = answers === null ? unanswered : answers[index];
-        if (answer) this.#onAnswer(batch, answer);
-        else {
-          this.#onRefusal(batch, new Error("the partition is missing from the broker's response"), {
-            retriable: true,
-          });
-        }
-      });
-    } catch (error) {
-      this.#onLostConnection(leader, batches, error);
-    } finally {
-      leader.inFlight--;
-    }
+    }, (error) => this.#onLostConnection(link, parts, asError(error)));
+    link.inFlight--;
     this.pump();
   }
 
-  #onLostConnection(leader: Leader, batches: readonly ProducerBatch[], error: unknown): void {
-    const reason = asError(error);
-    const retriable = isConnectionError(error);
-    if (retriable) {
+  #onLostConnection(link: LeaderLink, parts: readonly Part[], reason: Error): void {
+    const isRetriable = isConnectionError(reason);
+    if (isRetriable && !this.#closed) {
       this.#cluster.options.logger.warn("lost the connection to a broker", { reason: reason.message });
-      this.#backOff(leader);
+      link.retries.postpone();
+      this.#lookup.isStale = true;
     }
-    for (const batch of batches) this.#onRefusal(batch, reason, { retriable });
+    for (const part of parts) this.outcomes.onNoAnswer(part, reason, { isRetriable });
   }
 
-  #backOff(leader: Leader): void {
-    leader.retries.postpone();
-    this.#lookup.isStale = true;
-  }
-
-  #newRetries(): Retries {
-    return new Retries(this.#cluster.options, { backoffMs: this.#options.retryBackoffMs });
-  }
-
-  #onAnswer(batch: ProducerBatch, answer: BatchAnswer): void {
-    const { errorCode } = answer;
-    // DUPLICATE_SEQUENCE_NUMBER counts as success: an earlier attempt stored the batch, but its response was lost.
-    if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
-      this.#queueOf(batch).stored(batch);
-      this.#events.onDone(batch, null, answer);
-      return;
-    }
-    if (batch.count > 1 && this.#mayHelpToSplit(errorCode)) return this.#split(batch);
-    if (staleLeaderCodes.has(errorCode)) this.#lookup.isStale = true;
-    const error = new BrokerError(`${batch.topic}-${batch.partition}`, errorCode, answer.errorMessage);
-    const lostSequence = this.#options.idempotent && lostSequenceCodes.has(errorCode);
-    this.#onRefusal(batch, error, { retriable: error.retriable || lostSequence, lostSequence, answer });
-  }
-
-  /**
-   * Whether splitting a rejected batch in two may help. If the batch was too large, the halves may fit. If it has an
-   * invalid record, the half without that record can be stored.
-   */
-  #mayHelpToSplit(errorCode: number): boolean {
-    return errorCode === ErrorCode.MESSAGE_TOO_LARGE ||
-      (this.#options.isShared && wrongRecordCodes.has(errorCode));
-  }
-
-  #queueOf(batch: ProducerBatch): PartitionQueue {
-    const queue = this.#queues.get(batch)!;
-    this.#queues.delete(batch);
-    return queue;
-  }
-
-  #onRefusal(
-    batch: ProducerBatch,
-    error: Error,
-    why: { readonly retriable: boolean; readonly lostSequence?: boolean; readonly answer?: BatchAnswer },
-  ): void {
-    const queue = this.#queueOf(batch);
-    queue.answered(batch);
-    batch.lastError = error;
-    batch.attempts++;
-    batch.mayBeStored = why.lostSequence !== true;
-    const isLost = why.lostSequence === true && !queue.hasEarlier(batch);
-    // In a transaction, lost sequence numbers are a fatal error. Restarting the numbers needs a new producer epoch, and
-    // the epoch cannot change during a transaction.
-    const isFinal = !why.retriable || (isLost && this.#options.transaction !== undefined);
-    if (isFinal || this.#closed) return this.#fail(queue, batch, error, why.answer);
-    // Restarts the sequence numbers if the broker rejected the sequence number of the oldest pending batch (`isLost`).
-    // Any later batch is simply retried, because it is out of order only as a result of an earlier batch's failure.
-    if (isLost) queue.restartSequences();
-    const { retryBackoffMs } = this.#options;
-    queue.notBeforeMs = this.#nowMs() +
-      retryWaitMs(batch.attempts, retryBackoffMs, this.#cluster.options.random);
-    this.#options.onRetry?.(error, batch.attempts);
-    this.#putBack(queue, [batch]);
-  }
-
-  #putBack(queue: PartitionQueue, batches: readonly ProducerBatch[]): void {
-    queue.putBack(batches);
-    this.#active.add(queue);
-  }
-
-  #split(batch: ProducerBatch): void {
-    const queue = this.#queueOf(batch);
-    queue.answered(batch);
-    const halves = batch.split(this.#options.compression);
-    // Marks the two halves of the batch as retries. Retries are sent one at a time, so no other batch can be stored
-    // between the halves.
-    for (const half of halves) half.attempts = Math.max(half.attempts, 1);
-    this.#events.onSplit(batch, halves);
-    this.#putBack(queue, halves);
-  }
-
-  #fail(queue: PartitionQueue, batch: ProducerBatch, error: Error, answer: BatchAnswer = unanswered): void {
-    const { transaction } = this.#options;
-    if (transaction !== undefined) transaction.failure ??= error;
-    // Restarts the sequence numbers, because the failed batch leaves a gap in them.
-    if (batch.sequence !== null) queue.restartSequences();
-    this.#events.onDone(batch, error, answer);
-  }
-
-  /** Fails batches that have exceeded their delivery timeout. */
-  #expire(queue: PartitionQueue, nowMs: number): void {
-    while (queue.expiresMs <= nowMs) {
-      const { lastError } = queue.waiting.first()!;
-      const reason = lastError === null ? "no leader was found" : messageOf(lastError);
-      const { deliveryTimeoutMs } = this.#options;
-      const action = `${queue.topic}-${queue.partition}: delivery timed out after ${deliveryTimeoutMs} ms`;
-      this.#failFirst(queue, new BrokerError(action, ErrorCode.REQUEST_TIMED_OUT, reason));
-    }
-  }
-
-  /** Fails the first waiting batch of a queue. */
-  #failFirst(queue: PartitionQueue, error: Error): void {
-    const batch = queue.waiting.takeFirst()!;
-    if (batch.isOpen) this.#events.seal(batch);
-    this.#fail(queue, batch, error);
-  }
-
-  async #open(leaderId: number, leader: Leader): Promise<void> {
-    leader.opening = true;
-    try {
-      leader.connection = await this.#cluster.connectionTo(leaderId);
-    } catch (error) {
-      const reason = asError(error);
-      this.#cluster.options.logger.warn("cannot connect to a broker", {
-        broker: leaderId,
-        reason: reason.message,
-      });
+  async #open(link: LeaderLink): Promise<void> {
+    const reason = await link.open();
+    if (reason !== null && !this.#closed) {
+      const fields = { broker: link.brokerId, reason: reason.message };
+      this.#cluster.options.logger.warn("cannot connect to a broker", fields);
       for (const queue of this.#active) {
         const head = queue.waiting.first();
-        if (head !== undefined && leaderOf(this.#cluster, queue) === leaderId) head.lastError = reason;
+        if (head !== undefined && leaderOf(this.#cluster, queue) === link.brokerId) head.lastError = reason;
       }
-      this.#backOff(leader);
-    } finally {
-      leader.opening = false;
+      this.#lookup.isStale = true;
     }
     this.pump();
   }
@@ -430,16 +306,17 @@ export class Sender {
     for (const queue of [...this.#active]) {
       const head = queue.waiting.first();
       if (head !== undefined) head.lastError = reason;
-      while (isFinal && queue.waiting.size > 0) this.#failFirst(queue, reason);
+      if (isFinal) this.#giveUpWaiting(queue, reason);
     }
   }
 
-  #giveUpTopic(topic: string): void {
+  #giveUpTopic(topic: string, error: Error): void {
     this.#events.onTopicGone(topic);
-    const error = topicDeleted(topic);
-    for (const queue of [...this.#active]) {
-      while (queue.topic === topic && queue.waiting.size > 0) this.#failFirst(queue, error);
-    }
+    for (const queue of [...this.#active]) if (queue.topic === topic) this.#giveUpWaiting(queue, error);
+  }
+
+  #giveUpWaiting(queue: PartitionQueue, error: Error): void {
+    while (queue.waiting.size > 0) this.outcomes.giveUp(queue, queue.waiting.first()!, error);
   }
 
   #arm(atMs: number): void {

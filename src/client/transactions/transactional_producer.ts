@@ -53,6 +53,11 @@ export class TransactionalProducer {
     return this.#producer.isReadyFor(topic);
   }
 
+  /** Looks a topic up. See `Producer.open`. */
+  open(topic: string): Promise<void> {
+    return this.#producer.open(topic);
+  }
+
   /** Starts using partitions that were added to a topic. See `Producer.useNewPartitions`. */
   useNewPartitions(topic: string): void {
     this.#producer.useNewPartitions(topic);
@@ -96,6 +101,12 @@ export class TransactionalProducer {
     this.#transaction = await Transaction.begin(this.#cluster, { ...this.#options, previous });
     this.#restartSequences();
     this.#isOpen = false;
+  }
+
+  /** Makes the open transaction fail with `reason`. Its records that are not sent yet fail at once. */
+  fail(reason: Error): void {
+    this.#transaction.failure ??= reason;
+    void this.#producer.flush();
   }
 
   /** Replaces the inner producer, because sequence numbers must start at 0 in each new epoch. */

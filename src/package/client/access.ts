@@ -13,20 +13,39 @@ import { VERSION } from "../../core/version.ts";
 import { visible } from "../../core/text/visible.ts";
 import { currentPlatform, currentProcess } from "../../platform/adapters/current.ts";
 import { parseAddresses } from "../../platform/network/address.ts";
+import type { Clock, Platform } from "../../platform/platform.ts";
+import { within } from "../../platform/time/within.ts";
+import type { ClientLogin } from "../../security/sasl/client_login.ts";
 import { msOf } from "../../stream/dsl/groups/windows.ts";
 import { ANY, checkOptions, checkValue, FUNCTION, oneOf, type Rule, SIGNAL, TEXT } from "./calls.ts";
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 30_000;
+/** The same warning is not repeated within this time. */
+const REPEAT_MS = 30_000;
+
+const OBJECT: Rule = [
+  "an object",
+  (value) => typeof value === "object" && value !== null && !Array.isArray(value),
+];
 
 const OPTIONS: Readonly<Record<keyof ConnectOptions, Rule>> = {
   clientId: TEXT,
   tls: ANY,
   sasl: ANY,
-  configs: ["an object", (value) => typeof value === "object" && value !== null && !Array.isArray(value)],
+  configs: OBJECT,
   registry: TEXT,
   compression: oneOf("none", "gzip", "snappy", "lz4", "zstd"),
+  acks: ["all, 1 or 0", (value) => value === "all" || value === 1 || value === 0],
+  linger: ANY,
+  partitioner: [
+    "java, librdkafka or a function",
+    (value) => value === "java" || value === "librdkafka" || typeof value === "function",
+  ],
+  sendBuffer: ANY,
   timeout: ANY,
+  requestTimeout: ANY,
+  deliveryTimeout: ANY,
   transactionTimeout: ANY,
   onWarning: FUNCTION,
   signal: SIGNAL,
@@ -55,7 +74,13 @@ export async function clientAccess(
 ): Promise<ClientAccess> {
   checkOptions("connect", options, OPTIONS);
   for (const one of [brokers].flat()) checkValue("connect: the address of a broker", one, TEXT);
-  const { clientId = "sluice-client", timeout = CONNECT_TIMEOUT_MS, registry } = options;
+  const {
+    clientId = "sluice-client",
+    timeout = CONNECT_TIMEOUT_MS,
+    requestTimeout = REQUEST_TIMEOUT_MS,
+    registry,
+    sasl,
+  } = options;
   const flags = {
     bootstrap: parseAddresses(String(brokers)),
     timeout: msOf(timeout, "connect: timeout", 1),
@@ -65,22 +90,46 @@ export async function clientAccess(
     ...{ clientConfig: undefined, ca: undefined, cert: undefined, user: undefined, passwordFile: undefined },
   };
   const platform = await currentPlatform();
+  const logger = warningLogger(options.onWarning, platform.clock);
   const { network, login } = flags.set.length === 0
     ? { network: platform.network, login: null }
-    : await (await import("../../cli/shared/connection/access.ts")).accessOf(flags, await commandContext());
+    : await (await import("../../cli/shared/connection/access.ts"))
+      .accessOf(flags, await commandContext(), (text) => logger.warn(text));
   const cluster = {
     ...platform,
     network,
-    login,
-    logger: warningLogger(options.onWarning),
+    login: hasToken(sasl) ? await tokenLogin(sasl, platform, flags.timeout) : login,
+    logger,
     bootstrap: flags.bootstrap,
     clientId,
     softwareVersion: VERSION,
-    requestTimeoutMs: REQUEST_TIMEOUT_MS,
+    requestTimeoutMs: msOf(requestTimeout, "connect: requestTimeout", 1),
     connectTimeoutMs: flags.timeout,
   };
   // An empty `clientConfig` prevents the use of the file named in SLUICE_CLIENT_CONFIG.
   return { cluster, flags: { ...flags, clientConfig: "" } };
+}
+
+type TokenOptions = Extract<ConnectOptions["sasl"], { token(): unknown }>;
+
+function hasToken(sasl: ConnectOptions["sasl"]): sasl is TokenOptions {
+  return Object(sasl).token !== undefined;
+}
+
+/** Creates an OAUTHBEARER login with the program's tokens. A token that takes longer than `timeoutMs` fails a login. */
+async function tokenLogin(sasl: TokenOptions, platform: Platform, timeoutMs: number): Promise<ClientLogin> {
+  const { bearerLogin } = await import("../../security/sasl/oauth/oauth_login.ts");
+  const retrieve = async () => {
+    const answer = await within(
+      platform.timers,
+      timeoutMs,
+      Promise.resolve(sasl.token()).then((token) => ({ token })),
+    );
+    if (answer === null) throw new Error(`sasl.token has returned no token within ${timeoutMs} ms`);
+    if (typeof answer.token === "string") return answer.token;
+    throw new Error(`sasl.token has returned a value of type ${typeof answer.token}; expected a string`);
+  };
+  return bearerLogin(retrieve, platform, new Map(Object.entries(sasl.extensions ?? {})));
 }
 
 /** The client starts no helper process, because a bundled program has no `sluice` command beside it. */
@@ -97,7 +146,15 @@ async function configsOf({ tls = false, sasl, configs = {} }: ConnectOptions): P
       if (value !== undefined) own.set(TLS_CONFIGS[name as keyof typeof tls], value);
     }
   }
-  if (sasl !== undefined) {
+  if (hasToken(sasl)) {
+    checkOptions("connect: sasl", sasl, { token: FUNCTION, extensions: OBJECT });
+    const other = Object.keys(configs).find((name) =>
+      name.startsWith("sasl.") || name === "security.protocol"
+    );
+    if (other !== undefined) {
+      throw new UsageError(`connect: the config ${other} cannot be used with sasl.token`);
+    }
+  } else if (sasl !== undefined) {
     const mechanism = oneOf("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512");
     checkOptions("connect: sasl", sasl, { username: ANY, password: ANY, mechanism });
     for (const name of ["username", "password"] as const) {
@@ -151,16 +208,17 @@ async function checkUsed(configs: ReadonlyMap<string, string>): Promise<void> {
  * Creates a logger that passes warnings to `onWarning` and skips immediate repeats. An exception in `onWarning` is
  * caught, so that it cannot stop the client.
  */
-function warningLogger(onWarning: ConnectOptions["onWarning"]): Logger {
+function warningLogger(onWarning: ConnectOptions["onWarning"], clock: Clock): Logger {
   const print = (text: string) =>
     void currentProcess().then(({ stderr }) =>
       stderr.writeNow(encodeUtf8(`sluice/client: ${visible(text)}\n`))
     );
-  let last = "";
+  let last = { text: "", atMs: 0 };
   const warn: Logger["warn"] = (message, fields = {}) => {
     const text = [message, fields["reason"]].filter((part) => part !== undefined).join(": ");
-    if (text === last) return;
-    last = text;
+    const atMs = clock.monotonicMs();
+    if (text === last.text && atMs - last.atMs < REPEAT_MS) return;
+    last = { text, atMs };
     try {
       (onWarning ?? print)(text);
     } catch (error) {

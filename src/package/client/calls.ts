@@ -5,6 +5,7 @@
 
 import type { Sent, Signal } from "./index.d.cts";
 import { BrokerError, NotServedError, UnreachableError } from "../../client/errors.ts";
+import { BufferFullError } from "../../client/producer/send_buffer.ts";
 import { DecodeError, messageOf, UsageError } from "../../core/errors.ts";
 import { NetworkError } from "../../platform/network/network.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
@@ -29,6 +30,8 @@ export function integer(least: number, most: number): Rule {
   return [`an integer from ${least} to ${most}`, accepts as Rule[1]];
 }
 
+export const PARTITION = integer(0, 2 ** 31 - 1);
+
 /**
  * Checks a value against a rule, and throws {@link UsageError} if it is invalid. The message never shows the content of
  * an object or the value of a secret.
@@ -47,8 +50,14 @@ export function checkOptions(call: string, options: object, rules: Readonly<Reco
   if (typeof options === "string") {
     throw new UsageError(`${call}: the options must be an object, not a string`);
   }
-  for (const [name, value] of Object.entries(checked(call, options, Object.keys(rules)))) {
-    if (value !== undefined) checkValue(`${call}: ${name}`, value, rules[name]!);
+  // `checked` words the errors. It is called only then, because this runs for every record.
+  if (typeof options !== "object" || options === null || Array.isArray(options)) {
+    checked(call, options, Object.keys(rules));
+  }
+  for (const name of Object.keys(options)) {
+    if (!Object.hasOwn(rules, name)) checked(call, { [name]: undefined }, Object.keys(rules));
+    const value = options[name as keyof object];
+    if (value !== undefined && !rules[name]![1](value)) checkValue(`${call}: ${name}`, value, rules[name]!);
   }
 }
 
@@ -71,16 +80,25 @@ export function orAborted<T>(signal: Signal | undefined, run: () => Promise<T>):
   });
 }
 
-class KafkaError extends Error {
+/** How an error is known to programs. */
+interface Kind {
+  readonly code: string;
+  readonly errorCode: number;
+  readonly retriable: boolean;
+}
+
+/** No broker returns this error, so it has no number of Kafka's. */
+const BUFFER_FULL: Kind = { code: "BUFFER_FULL", errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, retriable: true };
+
+class KafkaError extends Error implements Kind {
   override readonly name = "KafkaError";
   readonly code: string;
   readonly errorCode: number;
   readonly retriable: boolean;
 
-  constructor(errorCode: number, cause: unknown) {
+  constructor({ code, errorCode, retriable }: Kind, cause: unknown) {
     super(messageOf(cause), { cause });
-    const { name, retriable } = errorInfo(errorCode);
-    this.code = name;
+    this.code = code;
     this.errorCode = errorCode;
     this.retriable = retriable;
     Object.assign(this, planFactsOf(cause));
@@ -97,18 +115,38 @@ export function planFactsOf(error: unknown): object {
 /** Throws a client error in its public form. Other errors, such as the program's own, are rethrown unchanged. */
 export function throwPublic(error: unknown): never {
   if (error instanceof UsageError) throw new TypeError(error.message);
-  const code = codeOf(error);
-  throw code === null ? error : new KafkaError(code, error);
+  const kind = kindOf(error);
+  throw kind === null ? error : new KafkaError(kind, error);
+}
+
+/** Returns the result of `run`, and throws its error in the public form. */
+export function publicly<T>(run: () => T): T {
+  try {
+    return run();
+  } catch (error) {
+    return throwPublic(error);
+  }
 }
 
 /**
  * Builds the error for a `send` of several records when some of the records have failed. `cause` is the first failure.
  */
 export function partlySent(cause: Error, sent: readonly (Sent | null)[]): Error {
-  const error = new KafkaError(codeOf(cause) ?? ErrorCode.UNKNOWN_SERVER_ERROR, cause);
+  const error = new KafkaError(kindOf(cause) ?? kindOfCode(ErrorCode.UNKNOWN_SERVER_ERROR), cause);
   const failed = sent.filter((one) => one === null).length;
   error.message += `; ${failed} of ${sent.length} records failed, the first at index ${sent.indexOf(null)}`;
   return Object.assign(error, { sent });
+}
+
+function kindOf(error: unknown): Kind | null {
+  if (error instanceof BufferFullError) return BUFFER_FULL;
+  const errorCode = codeOf(error);
+  return errorCode === null ? null : kindOfCode(errorCode);
+}
+
+function kindOfCode(errorCode: number): Kind {
+  const { name: code, retriable } = errorInfo(errorCode);
+  return { code, errorCode, retriable };
 }
 
 function codeOf(error: unknown): number | null {

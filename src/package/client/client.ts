@@ -23,6 +23,7 @@ import {
   integer,
   onAbort,
   orAborted,
+  publicly,
   type Rule,
   SIGNAL,
   TEXT,
@@ -32,7 +33,8 @@ import { RecordConsumer } from "./consumer.ts";
 import { ClientFormats, decodeRecord, schemasFor } from "./formats.ts";
 import { PartitionCounts } from "./partitions.ts";
 import { closeOwner, runAsJobOf } from "./running_jobs.ts";
-import { PRODUCER_OPTIONS, RecordSender } from "./sender.ts";
+import { sendSettingsOf } from "./send_settings.ts";
+import { RecordSender } from "./sender.ts";
 import { Transactions } from "./transactions.ts";
 
 const TRANSACTION_TIMEOUT_MS = 60_000;
@@ -50,7 +52,11 @@ export async function connect(
   bootstrap: string | readonly string[],
   options: ConnectOptions = {},
 ): Promise<Client> {
-  const access = await clientAccess(bootstrap, options).catch(throwPublic);
+  return await connectWith(await clientAccess(bootstrap, options).catch(throwPublic), options);
+}
+
+/** Connects with a given platform and login, which may be simulated. */
+export async function connectWith(access: ClientAccess, options: ConnectOptions): Promise<Client> {
   const cluster = new Cluster(access.cluster);
   try {
     const client = clientOf(cluster, access, options);
@@ -63,17 +69,16 @@ export async function connect(
 }
 
 function clientOf(cluster: Cluster, access: ClientAccess, options: ConnectOptions): Client {
-  const { compression = "none", transactionTimeout = TRANSACTION_TIMEOUT_MS } = options;
+  const { acks = "all", transactionTimeout = TRANSACTION_TIMEOUT_MS } = options;
   const timeoutMs = msOf(transactionTimeout, "connect: transactionTimeout", 1);
   const formats = new ClientFormats(access);
-  const producer = new Producer(cluster, { ...PRODUCER_OPTIONS, compression });
+  const settings = sendSettingsOf(options, cluster.options.requestTimeoutMs);
+  const producer = new Producer(cluster, { ...settings, acks: acks === "all" ? -1 : acks });
   const partitions = new PartitionCounts(cluster);
-  const sender = new RecordSender(producer, { formats, partitions, clock: cluster.options.clock });
-  const transactions = new Transactions(cluster, {
-    formats,
-    partitions,
-    producer: { ...PRODUCER_OPTIONS, compression, timeoutMs },
-  });
+  const { buffer, deliveryTimeoutMs } = settings;
+  const parts = { platform: cluster.options, formats, partitions, buffer, deliveryTimeoutMs };
+  const sender = new RecordSender(producer, parts);
+  const transactions = new Transactions(cluster, { ...parts, producer: { ...settings, timeoutMs } });
   // Admin operations get their own connections. On a shared connection, an admin request that waits for the controller
   // would delay the records behind it.
   const adminCluster = new Cluster(access.cluster);
@@ -81,14 +86,11 @@ function clientOf(cluster: Cluster, access: ClientAccess, options: ConnectOption
   let closing: Promise<void> | null = null;
   let isClosed = false;
 
-  const now = <T>(run: () => T, isRefused = closing !== null): T => {
-    try {
+  const now = <T>(run: () => T, isRefused = closing !== null): T =>
+    publicly(() => {
       if (isRefused) throw new UsageError("the client is closed");
       return run();
-    } catch (error) {
-      return throwPublic(error);
-    }
-  };
+    });
   // Runs an asynchronous call. Calls are still allowed while the client is closing, because a worker's last jobs may
   // still send records. They are rejected once the client is fully closed.
   const later = async <T>(run: () => Promise<T>): Promise<T> => await now(run, isClosed).catch(throwPublic);
@@ -96,8 +98,7 @@ function clientOf(cluster: Cluster, access: ClientAccess, options: ConnectOption
   async function closeAll(): Promise<void> {
     await Promise.all([...readers.open].map((reader) => reader.close()));
     isClosed = true;
-    await Promise.all([transactions.close(), sender.settled()]);
-    await producer.close();
+    await Promise.all([transactions.close(deliveryTimeoutMs), sender.settled().then(() => producer.close())]);
     for (const part of [formats, adminCluster, cluster]) part.close();
   }
 

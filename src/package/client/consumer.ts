@@ -1,53 +1,42 @@
 /**
- * Implements `client.consume`: an async iterator over records. It reads as a group member, or from all partitions if
- * there is no group.
+ * Implements `client.consume`: an async iterator over records or batches. It reads as a group member, or from all or
+ * chosen partitions if there is no group.
  */
 
-import type { ConsumeOptions, Consumer, ReceivedRecord } from "./index.d.cts";
-import { featureLevel } from "../../client/features.ts";
+import type {
+  Batch,
+  ConsumeOptions,
+  Consumer,
+  PartitionOffset,
+  Pausable,
+  ReceivedRecord,
+  Subscribed,
+  TopicPartition,
+} from "./index.d.cts";
 import { Cluster, type ClusterOptions } from "../../client/cluster.ts";
-import type { FetchedRecords } from "../../client/consumer/fetched.ts";
-import type { FetcherOptions } from "../../client/consumer/options.ts";
-import type { Position } from "../../client/consumer/positions.ts";
-import { TopicsReader } from "../../client/consumer/topics_reader.ts";
+import type { RecordSource } from "../../client/consumer/record_source.ts";
+import { BrokerError } from "../../client/errors.ts";
+import type { TopicPartitions } from "../../client/group/consumer_protocol.ts";
 import { GroupConsumer } from "../../client/group/member/group_consumer.ts";
-import { keyOf } from "../../client/group/topic_partitions.ts";
+import { flatten, keyOf } from "../../client/group/topic_partitions.ts";
 import { UsageError } from "../../core/errors.ts";
+import { within } from "../../platform/time/within.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Serdes } from "../../stream/serdes/serde.ts";
-import { typeOf } from "../../schemas/typed.ts";
-import {
-  ANY,
-  BOOLEAN,
-  checkOptions,
-  checkValue,
-  onAbort,
-  oneOf,
-  type Rule,
-  SIGNAL,
-  TEXT,
-  throwPublic,
-} from "./calls.ts";
-import { type ClientFormats, decodeRecord, schemasFor } from "./formats.ts";
+import { checkOptions, checkValue, integer, onAbort, publicly, TEXT, throwPublic } from "./calls.ts";
+import { checkConsumeOptions, prepareReader } from "./consume_settings.ts";
+import type { ClientFormats } from "./formats.ts";
+import { checkPlace, COMMIT_FIELDS, Pauses, positionOf, SEEK_FIELDS } from "./places.ts";
+import { RecordRun } from "./record_run.ts";
+import { closeOwner, runAsJobOf } from "./running_jobs.ts";
+import { Subscription } from "./subscription.ts";
 
-const OPTIONS: Readonly<Record<keyof ConsumeOptions, Rule>> = {
-  group: TEXT,
-  from: [
-    "start, end or a Date",
-    (value) => value === "start" || value === "end" || (typeOf(value) === "Date" && !isNaN(Number(value))),
-  ],
-  autoCommit: BOOLEAN,
-  isolation: oneOf("read_committed", "read_uncommitted"),
-  protocol: oneOf("consumer", "classic"),
-  key: ANY,
-  value: ANY,
-  signal: SIGNAL,
-};
 /**
- * While the application processes the records of one fetch, the consumer commits and handles rebalances at this
- * interval, in milliseconds. Otherwise a slow application would delay commits and rebalances until the end of the
- * fetch.
+ * After this many milliseconds of the program's work, the event loop, the group and the other partitions have their
+ * turn. A program that never waits would otherwise send no heartbeat, and a slow one would starve other partitions.
  */
-const KEEP_UP_MS = 250;
+const TURN_MS = 100;
+const BATCH_SIZE = 500;
 
 interface ConsumerParts {
   readonly cluster: ClusterOptions;
@@ -57,36 +46,51 @@ interface ConsumerParts {
 }
 
 export class RecordConsumer<V, K> implements Consumer<V, K> {
-  readonly #topics: readonly string[];
   readonly #options: ConsumeOptions<V, K>;
   readonly #parts: ConsumerParts;
   readonly #serdes: Serdes;
   /** The consumer's own connections. A waiting fetch would block other requests on a shared connection. */
   readonly #cluster: Cluster;
-  #reader: GroupConsumer | TopicsReader | null = null;
-  /** `#fetched` is the fetch result that contains the current record. `#nextOffset` is the offset after that record. */
-  #fetched: FetchedRecords | null = null;
-  #nextOffset = 0;
+  readonly #subscription: Subscription;
+  readonly #pauses = new Pauses();
+  /** The partitions that the program was told of, by their keys. */
+  readonly #assigned = new Map<string, TopicPartition>();
+  #reader: RecordSource | null = null;
+  #run: RecordRun<V, K> | null = null;
+  #turnEndMs = 0;
   #hasLoop = false;
   #closing: Promise<void> | null = null;
 
-  constructor(topics: string | readonly string[], options: ConsumeOptions<V, K>, parts: ConsumerParts) {
-    this.#topics = [...new Set([topics].flat())];
-    if (this.#topics.length === 0) throw new UsageError("consume: the list of topics is empty");
-    for (const topic of this.#topics) checkValue("consume: the topic", topic, TEXT);
-    checkOptions("consume", options, OPTIONS);
-    for (const name of ["autoCommit", "protocol"] as const) {
-      if (options[name] === undefined || options.group !== undefined) continue;
-      throw new UsageError(`consume: the option "${name}" requires the option "group"`);
-    }
+  constructor(
+    topics: Subscribed | readonly Subscribed[],
+    options: ConsumeOptions<V, K>,
+    parts: ConsumerParts,
+  ) {
+    checkConsumeOptions(options);
     this.#options = { ...options };
     this.#parts = parts;
     this.#serdes = parts.formats.serdes(options, "deserialize");
     this.#cluster = new Cluster(parts.cluster);
+    this.#subscription = new Subscription(this.#cluster, topics, positionOf(options.from ?? "start"));
+    if (options.group !== undefined && this.#subscription.chosen.length > 0) {
+      throw new UsageError(
+        'consume: partitions cannot be chosen with the option "group", which assigns them',
+      );
+    }
     parts.open.add(this);
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<ReceivedRecord<V, K>, void> {
+  [Symbol.asyncIterator](): AsyncGenerator<ReceivedRecord<V, K>, void> {
+    return this.#loop((run) => run.take());
+  }
+
+  batches(options: { readonly size?: number | undefined } = {}): AsyncGenerator<Batch<V, K>, void> {
+    publicly(() => checkOptions("batches", options, { size: integer(1, 2 ** 31 - 1) }));
+    const { size = BATCH_SIZE } = options;
+    return this.#loop((run) => run.takeBatch(size));
+  }
+
+  async *#loop<T>(take: (run: RecordRun<V, K>) => T): AsyncGenerator<T, void> {
     if (this.#hasLoop) {
       throw new TypeError("consume: a consumer can be iterated only once; call consume again for a new one");
     }
@@ -98,103 +102,219 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     // only after that record, so that the last commit includes the record.
     const stopListening = onAbort(signal, () => void (isInBody || this.close()));
     try {
-      const reader = await this.#open();
-      const member = reader instanceof GroupConsumer ? reader : null;
-      for (let fetched = await reader?.next(); fetched; fetched = await reader?.next()) {
-        let keepUpMs = clock.monotonicMs() + KEEP_UP_MS;
-        for (const record of fetched.records()) {
-          const loading = schemasFor(this.#serdes, fetched, record);
+      await this.#open();
+      for (let run = await this.#nextRun(); run !== null; run = await this.#nextRun()) {
+        while (!run.isInterrupted && this.#closing === null) {
+          const loading = run.prepare();
           if (loading !== null) await loading;
-          if (this.#closing !== null) return;
-          const decoded = decodeRecord<V, K>(this.#serdes, fetched, record);
-          [this.#fetched, this.#nextOffset] = [fetched, record.offset + 1];
-          isInBody = true;
-          yield decoded;
-          isInBody = false;
-          this.#markProcessed();
-          if (signal?.aborted) return;
-          if (member === null || clock.monotonicMs() < keepUpMs) continue;
-          if (!await member.keepUp()) break;
-          keepUpMs = clock.monotonicMs() + KEEP_UP_MS;
+          else if (run.isOver) break;
+          else {
+            const item = take(run);
+            isInBody = true;
+            yield item;
+            isInBody = false;
+            run.processedTo = run.takenTo;
+            if (signal?.aborted) return;
+            if (clock.monotonicMs() >= this.#turnEndMs) break;
+          }
         }
       }
     } catch (error) {
       if (this.#closing === null) throwPublic(error);
     } finally {
       stopListening();
-      await this.close();
+      await this.#close().catch(throwPublic);
     }
   }
 
-  async commit(): Promise<void> {
-    try {
-      const member = this.#member("commit");
-      await member.commit(member.progress().offsets);
-    } catch (error) {
-      throwPublic(error);
-    }
+  /** Ends the current run, and waits for the next one. Resolves with null when the consumer is closed. */
+  async #nextRun(): Promise<RecordRun<V, K> | null> {
+    if (this.#closing !== null) return null;
+    const { clock, timers } = this.#cluster.options;
+    this.#reportProcessed();
+    if (this.#run?.isOver === false) this.#reader!.putBack(this.#run.processedTo);
+    this.#run = null;
+    const fetched = await this.#reader!.next();
+    if (fetched === null || this.#closing !== null) return null;
+    const run = this.#run = new RecordRun<V, K>(fetched, this.#serdes);
+    // The program may have paused or moved the partition since the reader chose the records.
+    run.isInterrupted = this.#pauses.has(fetched);
+    if (this.#reader!.given !== fetched) this.#dropRun();
+    if (clock.monotonicMs() < this.#turnEndMs) return run;
+    await timers.yield();
+    this.#turnEndMs = clock.monotonicMs() + TURN_MS;
+    return run;
   }
 
-  /** Returns the processed offsets and the group membership, which `Transaction.commitOffsets` needs. */
-  progress(): ReturnType<GroupConsumer["progress"]> {
-    if (this.#options.autoCommit === false) return this.#member("commitOffsets").progress();
+  async commit(offsets?: readonly PartitionOffset[]): Promise<void> {
+    await publicly(() => this.#member("commit", offsets).commit(offsets?.map(offsetToCommit))).catch(
+      throwPublic,
+    );
+  }
+
+  /** Returns the offsets and the group membership that `Transaction.commitOffsets` needs. */
+  progress(offsets?: readonly PartitionOffset[]): ReturnType<GroupConsumer["progress"]> {
+    if (this.#options.autoCommit === false) {
+      return this.#member("commitOffsets", offsets).progress(offsets?.map(offsetToCommit));
+    }
     throw new UsageError(
       'commitOffsets: this consumer does not allow manual commits; pass the options "group" and ' +
         '"autoCommit: false" to consume()',
     );
   }
 
-  close(): Promise<void> {
-    return this.#closing ??= Promise.resolve(this.#reader?.close()).finally(() => {
-      this.#cluster.close();
-      this.#parts.open.delete(this);
+  pause(targets?: Pausable | readonly Pausable[]): void {
+    publicly(() => this.#setPaused("pause", targets));
+  }
+
+  resume(targets?: Pausable | readonly Pausable[]): void {
+    publicly(() => this.#setPaused("resume", targets));
+  }
+
+  seek(to: Parameters<Consumer["seek"]>[0]): void {
+    publicly(() => {
+      const place = this.#assigned.get(keyOf(checkPlace("seek", to, SEEK_FIELDS)));
+      if (place === undefined) {
+        throw new UsageError(
+          `seek: ${keyOf(to)} is not assigned to this consumer; seek in onAssigned, or later`,
+        );
+      }
+      this.#reportProcessed();
+      if (this.#run !== null && keyOf(this.#run.fetched) === keyOf(place)) this.#dropRun();
+      this.#reader!.seek(place, positionOf(to.offset));
     });
+  }
+
+  close(): Promise<void> {
+    // Ignores the error here, because the loop reports it.
+    return closeOwner(this, () => this.#close().catch(() => {}));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
-  /** Returns the group member, and marks the current record as processed. */
-  #member(call: string): GroupConsumer {
-    if (this.#options.group === undefined) {
+  #close(): Promise<void> {
+    return this.#closing ??= this.#closeReader().finally(() => {
+      this.#cluster.close();
+      this.#parts.open.delete(this);
+    });
+  }
+
+  async #closeReader(): Promise<void> {
+    const { timers, requestTimeoutMs, logger } = this.#cluster.options;
+    const reader = this.#reader;
+    this.#subscription.stop();
+    if (reader === null) return;
+    this.#reportProcessed();
+    this.#dropRun();
+    // Waits for a moment, so that `#closing` is set before `onRevoked` can call `close`.
+    const closed = Promise.resolve().then(() => reader.close()).then(() => true);
+    try {
+      if (await within(timers, requestTimeoutMs, closed) !== null) return await this.#onRevoked(null, true);
+      logger.warn("a consumer was closed without its last commit", {
+        reason: `timeout after ${requestTimeoutMs} ms`,
+      });
+      if (reader instanceof GroupConsumer) reader.disconnect();
+    } finally {
+      this.#reader = null;
+      this.#assigned.clear();
+    }
+  }
+
+  async #open(): Promise<void> {
+    const listener = {
+      onAssigned: (partitions: TopicPartitions) => this.#onAssigned(partitions),
+      onRevoked: (partitions: TopicPartitions) => this.#onRevoked(partitions, false),
+      onLost: (partitions: TopicPartitions) => this.#onRevoked(partitions, true),
+    };
+    const create = await prepareReader(this.#cluster, this.#options, {
+      subscription: this.#subscription,
+      listener,
+    });
+    if (this.#closing !== null) return;
+    const reader = this.#reader = create();
+    this.#subscription.follow((topics) => reader.subscribe(topics));
+  }
+
+  async #onAssigned(partitions: TopicPartitions): Promise<void> {
+    for (const place of flatten(partitions)) {
+      this.#assigned.set(keyOf(place), place);
+      if (this.#pauses.has(place)) this.#reader?.pause(place);
+    }
+    const { onAssigned } = this.#options;
+    if (onAssigned !== undefined && partitions.size > 0) {
+      await this.#tell(() => onAssigned(flatten(partitions)));
+    }
+  }
+
+  /** Tells the program that `partitions` go, or all that are left. */
+  async #onRevoked(partitions: TopicPartitions | null, lost: boolean): Promise<void> {
+    const places = partitions === null ? [...this.#assigned.values()] : flatten(partitions);
+    const forget = () => places.forEach((place) => this.#assigned.delete(keyOf(place)));
+    const { onRevoked } = this.#options;
+    if (lost) forget();
+    if (onRevoked === undefined || places.length === 0) return forget();
+    await this.#tell(() => onRevoked(places.map((place) => ({ ...place })), { lost })).finally(forget);
+  }
+
+  /** Runs a callback of the program. Closing waits for the callback, so a `close` inside it must not wait. */
+  #tell(callback: () => unknown): Promise<unknown> {
+    return runAsJobOf([this, this.#parts.open], async () => await callback());
+  }
+
+  #setPaused(call: "pause" | "resume", targets: Pausable | readonly Pausable[] | undefined): void {
+    const all = targets === undefined ? [undefined] : [targets].flat();
+    for (const one of targets === undefined ? [] : all) {
+      if (typeof one === "string") checkValue(`${call}: the topic`, one, TEXT);
+      else checkPlace(call, one!);
+    }
+    for (const one of all) this.#pauses.set(one, call === "pause");
+    for (const place of this.#assigned.values()) {
+      this.#reader?.[this.#pauses.has(place) ? "pause" : "resume"](place);
+    }
+    if (this.#run !== null && this.#pauses.has(this.#run.fetched)) this.#run.isInterrupted = true;
+  }
+
+  /** Returns the group member for a commit of `offsets`. Without them, the current record counts as processed. */
+  #member(call: string, offsets: readonly PartitionOffset[] | undefined): GroupConsumer {
+    const { group } = this.#options;
+    if (group === undefined) {
       throw new UsageError(`${call}: the consumer has no group; pass the option "group" to consume()`);
     }
-    if (!(this.#reader instanceof GroupConsumer) || this.#closing !== null) {
+    if (!(this.#reader instanceof GroupConsumer)) {
       throw new UsageError(`${call}: the consumer is not running; call this inside its for await loop`);
     }
-    this.#markProcessed();
+    if (offsets !== undefined) checkValue(`${call}: the offsets`, offsets, ["an array", Array.isArray]);
+    const foreign = offsets?.find((one) => !this.#assigned.has(keyOf(checkPlace(call, one, COMMIT_FIELDS))));
+    if (foreign !== undefined) {
+      const action = `cannot commit the offset of ${keyOf(foreign)} for group "${group}"`;
+      throw new BrokerError(
+        action,
+        ErrorCode.ILLEGAL_GENERATION,
+        "the partition is not assigned to this consumer",
+      );
+    }
+    if (offsets === undefined && this.#run !== null) this.#run.processedTo = this.#run.takenTo;
+    this.#reportProcessed();
     return this.#reader;
   }
 
-  #markProcessed(): void {
-    if (this.#fetched !== null && this.#reader instanceof GroupConsumer) {
-      this.#reader.processed(this.#fetched, this.#nextOffset);
-    }
-    this.#fetched = null;
+  #reportProcessed(): void {
+    const run = this.#run;
+    if (run === null || run.reportedTo === run.processedTo) return;
+    run.reportedTo = run.processedTo;
+    if (this.#reader instanceof GroupConsumer) this.#reader.processed(run.fetched, run.processedTo);
   }
 
-  /** Creates the reader for the group or the topics. Returns null if the consumer was closed meanwhile. */
-  async #open(): Promise<GroupConsumer | TopicsReader | null> {
-    const [cluster, topics] = [this.#cluster, this.#topics];
-    const { group: groupId, from = "start", autoCommit = true, isolation = "read_committed" } = this.#options;
-    const startAt: Position = typeof from === "string"
-      ? { at: from }
-      : { at: "time", timestampMs: Number(from) };
-    const fetcher: Partial<FetcherOptions> = {
-      isolation,
-      onReset: (place, offset, to) =>
-        cluster.options.logger.warn("the fetch offset is out of range and was reset", {
-          reason: `${keyOf(place)} continues at ${to} instead of ${offset}`,
-        }),
-    };
-    for (const topic of topics) await cluster.topic(topic, { allowAutoCreate: true });
-    const protocol = this.#options.protocol ??
-      (groupId !== undefined && await featureLevel(cluster, "group.version") >= 1 ? "consumer" : "classic");
-    if (this.#closing !== null) return null;
-    const commits = autoCommit ? {} : { autoCommitIntervalMs: null };
-    return this.#reader = groupId === undefined
-      ? new TopicsReader(cluster, { topics, startAt, fetcher })
-      : new GroupConsumer(cluster, { groupId, topics, protocol, startAt, fetcher, ...commits });
+  /** Ends the current run without telling the reader of it again. */
+  #dropRun(): void {
+    if (this.#run !== null) this.#run.isInterrupted = true;
+    this.#run = null;
   }
+}
+
+/** Copies an offset, because the commit may wait for an earlier one. */
+function offsetToCommit({ topic, partition, offset, metadata }: PartitionOffset) {
+  return { topic, partition, offset, metadata: metadata ?? null };
 }

@@ -23,6 +23,7 @@ import {
 import { textOfBytes } from "../../stream/serdes/small_bytes.ts";
 import { exactValueOf } from "../../stream/serdes/values.ts";
 import { type ClientAccess, commandContext } from "./access.ts";
+import { headersWithSource } from "./source.ts";
 
 const NO_HEADERS = Object.freeze({});
 const JSON_START = /^\s*["[{\-\dtfn]/;
@@ -121,14 +122,15 @@ export function schemasFor(
 
 /** Throws `BrokerError` with INVALID_RECORD when the key or value does not have its format. */
 export function decodeRecord<V, K>(
-  { keySerde, valueSerde }: Serdes,
+  serdes: Serdes,
   place: TopicPartition,
   record: FetchedRecord,
 ): ReceivedRecord<V, K> {
   const { topic, partition } = place;
   const { offset, key, value, headers } = record;
+  const { keySerde, valueSerde } = serdes;
   try {
-    return {
+    const decoded = {
       topic,
       partition,
       offset,
@@ -138,8 +140,9 @@ export function decodeRecord<V, K>(
       headers: headers.length === 0
         ? NO_HEADERS
         : Object.fromEntries(headers.map((one) => [one.key, one.value && textOfBytes(one.value)])),
-      rawHeaders: headers,
+      rawHeaders: headersWithSource(headers, { topic, partition, key, value, serdes }),
     };
+    return value === null ? { ...decoded, tombstone: true } : decoded;
   } catch (error) {
     throw unreadable(place, record, error);
   }

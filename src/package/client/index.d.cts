@@ -22,11 +22,40 @@ type RuntimeSignal = typeof globalThis extends { AbortSignal: { prototype: infer
 
 export interface CallOptions {
   /**
-   * Aborting this signal rejects the call with the signal's reason. A request that was already sent may still take
-   * effect.
+   * Aborting this signal rejects the call with the signal's reason. Records that have not left the client are dropped.
+   * A request that was already sent may still take effect.
    */
   readonly signal?: Signal | undefined;
 }
+
+export interface PasswordLogin {
+  readonly username: string;
+  readonly password: string;
+  /** By default, the client uses the best mechanism that the brokers offer and that the user has a password for. */
+  readonly mechanism?: "PLAIN" | "SCRAM-SHA-256" | "SCRAM-SHA-512";
+}
+
+/** A login with OAUTHBEARER. */
+export interface TokenLogin {
+  /** Supplies a token. A JWT is used for most of its lifetime, and any other token for one login. */
+  token(): string | Promise<string>;
+  /** SASL extensions, such as `logicalCluster` of Confluent Cloud. */
+  readonly extensions?: Readonly<Record<string, string>> | undefined;
+}
+
+/**
+ * Chooses the partition, from 0 to `partitionCount - 1`, of a record that names none. It gets the record after its
+ * serialization. With undefined, the client chooses as usual.
+ */
+export type Partitioner = (
+  record: {
+    readonly topic: string;
+    readonly key: Uint8Array | null;
+    readonly value: Uint8Array | null;
+    readonly headers: readonly Header[];
+  },
+  partitionCount: number,
+) => number | undefined;
 
 export interface ConnectOptions extends CallOptions {
   /** The name of this client in logs and quotas; "sluice-client" by default. */
@@ -39,19 +68,37 @@ export interface ConnectOptions extends CallOptions {
     | boolean
     | { readonly ca?: string; readonly cert?: string; readonly key?: string; readonly passphrase?: string }
     | undefined;
-  /** The SASL credentials. Without `mechanism`, the client uses the best mechanism that the brokers offer. */
-  readonly sasl?: {
-    readonly username: string;
-    readonly password: string;
-    readonly mechanism?: "PLAIN" | "SCRAM-SHA-256" | "SCRAM-SHA-512";
-  } | undefined;
+  /** The SASL credentials: a password, or OAuth tokens. */
+  readonly sasl?: PasswordLogin | TokenLogin | undefined;
   /** Kafka's `security.protocol`, `ssl.*` and `sasl.*` client configs, for key stores, OAuth and delegation tokens. */
   readonly configs?: Readonly<Record<string, string>> | undefined;
   /** The URL of the schema registry. By default, the client uses the cluster's built-in registry. */
   readonly registry?: string | undefined;
   readonly compression?: "none" | "gzip" | "snappy" | "lz4" | "zstd" | undefined;
+  /**
+   * Who must have a record before `send` resolves: all in-sync replicas by default, the leader, or nobody. With 1 and
+   * 0, records may be lost, and retries may store duplicates. Transactions always use "all".
+   */
+  readonly acks?: "all" | 1 | 0 | undefined;
+  /** How long a record may wait for others to share its batch; by default until the next turn of the event loop. */
+  readonly linger?: Duration | undefined;
+  /**
+   * How keys select partitions. "java", the default, hashes with murmur2, as Kafka's Java client and kafkajs 2 do.
+   * "librdkafka" hashes with CRC32, as kcat and Confluent's clients do.
+   */
+  readonly partitioner?: "java" | "librdkafka" | Partitioner | undefined;
+  /**
+   * How many bytes of records may wait for the brokers, as a number or a text such as "64MiB"; 256 MiB by default.
+   * Each record counts 128 bytes more than its size. Further records fail at once with the code "BUFFER_FULL". The last
+   * eighth is kept for partitions without a backlog.
+   */
+  readonly sendBuffer?: number | string | undefined;
   /** How long to try to reach any broker; 10 s by default. */
   readonly timeout?: Duration | undefined;
+  /** How long a broker may take to respond to one request, and a consumer to close; 30 s by default. */
+  readonly requestTimeout?: Duration | undefined;
+  /** How long `send` may take, with all retries; 2 minutes by default. */
+  readonly deliveryTimeout?: Duration | undefined;
   /** How long a transaction may be open before the brokers abort it; 1 minute by default. */
   readonly transactionTimeout?: Duration | undefined;
   /**
@@ -122,7 +169,11 @@ export interface RecordToSend<V = unknown, K = unknown> {
   readonly key?: K | null | undefined;
   /** The record's value. Null writes a tombstone. */
   readonly value: V | null;
-  readonly headers?: Readonly<Record<string, string | Uint8Array | null>> | readonly Header[] | undefined;
+  /** A header whose value is undefined is left out. */
+  readonly headers?:
+    | Readonly<Record<string, string | Uint8Array | null | undefined>>
+    | readonly Header[]
+    | undefined;
   /** The target partition. By default, the key determines the partition, in the same way as in Kafka's Java client. */
   readonly partition?: number | undefined;
   /** Milliseconds since 1970; now by default. */
@@ -141,7 +192,7 @@ export interface Sent {
   readonly partition: number;
   /**
    * The record's offset. It is -1 if the broker recognized a retry as a duplicate but no longer knew the original
-   * offset.
+   * offset, and with `acks: 0`.
    */
   readonly offset: number;
 }
@@ -150,6 +201,10 @@ export interface Sender {
   /**
    * Sends one record, and resolves when all in-sync replicas have it. Records are stored in the order of the calls, and
    * retries create no duplicates.
+   *
+   * The record may be one that was read, or a copy such as `{ ...record, key }`. It keeps its timestamp, and the bytes
+   * of each part that is unchanged, unless a format is named for that part. Its key selects the partition anew, unless
+   * `partition` was changed.
    */
   send<V, K>(topic: string, record: RecordToSend<V, K>, options?: SendOptions<V, K>): Promise<Sent>;
   /**
@@ -163,18 +218,50 @@ export interface Sender {
   ): Promise<Sent[]>;
 }
 
-export interface ReceivedRecord<V = unknown, K = string> {
+export interface TopicPartition {
   readonly topic: string;
   readonly partition: number;
+}
+
+/** An offset to commit. */
+export interface PartitionOffset extends TopicPartition {
+  /** The offset of the next record to read, which is one more than that of the last processed record. */
+  readonly offset: number;
+  /** Any text to store with the offset. */
+  readonly metadata?: string | undefined;
+}
+
+/** A place in a partition: its start, its end, or the first record at or after a time. */
+export type Start = "start" | "end" | Date;
+
+/**
+ * What a consumer reads: a topic, the topics that match a pattern now or later, or one partition. Patterns skip internal
+ * topics. A partition begins at `offset`, or else at {@link ConsumeOptions.from}, and cannot be chosen with a group.
+ */
+export type Subscribed = string | RegExp | TopicPartition & { readonly offset?: number | Start | undefined };
+
+/** A topic or a partition. */
+export type Pausable = string | TopicPartition;
+
+export interface ReceivedRecord<V = unknown, K = string> extends TopicPartition {
   readonly offset: number;
   /** Milliseconds since 1970. */
   readonly timestamp: number;
   readonly key: K | null;
   /** The record's value; null for a tombstone. If the topic has tombstones, add `| null` to the type `V`. */
   readonly value: V;
+  /** Set only for a tombstone. The JSON text `null` also has the value null, but is no tombstone. */
+  readonly tombstone?: true;
   /** The headers as text. If a header name occurs several times, the last value is used. */
   readonly headers: Readonly<Record<string, string | null | undefined>>;
   readonly rawHeaders: readonly Header[];
+}
+
+/** Consecutive records of one partition; at least one. */
+export interface Batch<V = unknown, K = string> extends TopicPartition {
+  readonly records: readonly ReceivedRecord<V, K>[];
+  /** The offset up to which the partition could be read when the records were fetched. */
+  readonly endOffset: number;
 }
 
 export interface ConsumeOptions<V = unknown, K = string> extends Formats<V, K> {
@@ -183,16 +270,45 @@ export interface ConsumeOptions<V = unknown, K = string> extends Formats<V, K> {
    * all partitions.
    */
   readonly group?: string | undefined;
-  /** Where to start reading a partition that has no committed offset; "start" by default. */
-  readonly from?: "start" | "end" | Date | undefined;
+  /** Where to start reading a partition that has no committed offset, or one that is out of range; "start" by default. */
+  readonly from?: Start | undefined;
   /**
    * Set this to false to commit offsets manually, with {@link Consumer.commit} or {@link Transaction.commitOffsets}.
    */
   readonly autoCommit?: boolean | undefined;
   /** "read_committed" by default. */
   readonly isolation?: "read_committed" | "read_uncommitted" | undefined;
-  /** The group protocol. The default is "consumer" (KIP-848) if the cluster supports it, and "classic" otherwise. */
+  /**
+   * The group protocol. The default is "consumer" (KIP-848), unless the cluster lacks it, the group's members use
+   * "classic", or `assignors` or `sessionTimeout` is set.
+   */
   readonly protocol?: "consumer" | "classic" | undefined;
+  /**
+   * The assignors that the member offers in a classic group, in order of preference; all by default. The member keeps
+   * its partitions during a rebalance only if it offers "cooperative-sticky" alone.
+   */
+  readonly assignors?: readonly ("range" | "roundrobin" | "cooperative-sticky" | "kafkajs")[] | undefined;
+  /**
+   * Makes the member a static one (KIP-345). If it comes back with this id before its session ends, it gets its
+   * partitions again without a rebalance. Each running instance needs its own id.
+   */
+  readonly instanceId?: string | undefined;
+  /** After how long without a heartbeat a classic group removes the member; 45 s by default. */
+  readonly sessionTimeout?: Duration | undefined;
+  /** The member leaves its group while one record, batch or callback takes longer than this; 5 minutes by default. */
+  readonly processingTimeout?: Duration | undefined;
+  /**
+   * Called with newly assigned partitions, before the loop gets their records; also without a group. The loop waits for
+   * the result, and throws its error. This is the place for {@link Consumer.seek}.
+   */
+  readonly onAssigned?: ((partitions: TopicPartition[]) => unknown) | undefined;
+  /**
+   * Called between two records with partitions that go, also when the consumer closes. Their offsets can still be
+   * committed, unless they are `lost`: the group has then removed this member, and others may read them already.
+   */
+  readonly onRevoked?:
+    | ((partitions: TopicPartition[], how: { readonly lost: boolean }) => unknown)
+    | undefined;
   /** Aborting this signal ends the `for await` loop after the current record, without an error. */
   readonly signal?: Signal | undefined;
 }
@@ -203,8 +319,24 @@ export interface ConsumeOptions<V = unknown, K = string> extends Formats<V, K> {
  */
 export interface Consumer<V = unknown, K = string>
   extends AsyncIterable<ReceivedRecord<V, K>>, AsyncDisposable {
-  /** Commits the offsets of all records so far, including the current one. */
-  commit(): Promise<void>;
+  /**
+   * Reads batches instead of single records, of up to `size` records each; 500 by default. A batch does not wait for
+   * more records, and counts as processed when the loop asks for the next one.
+   */
+  batches(options?: { readonly size?: number | undefined }): AsyncIterable<Batch<V, K>>;
+  /**
+   * Commits the offsets of all records so far, including the current record or batch; or else the given offsets of
+   * assigned partitions. Commits take effect in the order of the calls.
+   */
+  commit(offsets?: readonly PartitionOffset[]): Promise<void>;
+  /**
+   * Gives the loop no more records of these topics or partitions, or of any, until {@link resume}. The member stays in
+   * its group for any length of time, and the pause outlasts rebalances.
+   */
+  pause(targets?: Pausable | readonly Pausable[]): void;
+  resume(targets?: Pausable | readonly Pausable[]): void;
+  /** Continues an assigned partition at `offset`; with a received record, at that record. The next commit has the offset. */
+  seek(to: TopicPartition & { readonly offset: number | Start }): void;
   /**
    * Ends the `for await` loop and leaves the group. Exiting the loop, for example with `break`, also closes the
    * consumer.
@@ -246,8 +378,11 @@ export interface Worker extends AsyncDisposable {
 }
 
 export interface Transaction extends Sender {
-  /** Like {@link Consumer.commit}, as part of the transaction. The consumer needs `autoCommit: false`. */
-  commitOffsets(consumer: Consumer<unknown, unknown>): Promise<void>;
+  /**
+   * Like {@link Consumer.commit}, as part of the transaction. The consumer needs `autoCommit: false`. Without `offsets`,
+   * the call fails from the time that a partition was revoked whose processed records were not committed.
+   */
+  commitOffsets(consumer: Consumer<unknown, unknown>, offsets?: readonly PartitionOffset[]): Promise<void>;
 }
 
 /** The operations of the REST API, by their ids in its OpenAPI document. */
@@ -255,7 +390,7 @@ export type Admin = Operations<CallOptions>;
 
 export interface Client extends Sender, AsyncDisposable {
   consume<V = unknown, K = string>(
-    topics: string | readonly string[],
+    topics: Subscribed | readonly Subscribed[],
     options?: ConsumeOptions<V, K>,
   ): Consumer<V, K>;
   /**
@@ -280,7 +415,10 @@ export interface Client extends Sender, AsyncDisposable {
     options?: CallOptions,
   ): Promise<T>;
   readonly admin: Admin;
-  /** Closes the client's consumers and workers, waits for pending transactions and records, and disconnects. */
+  /**
+   * Closes the client's consumers and workers, waits for pending transactions and records for at most
+   * {@link ConnectOptions.deliveryTimeout}, and disconnects.
+   */
   close(): Promise<void>;
 }
 

@@ -1,184 +1,185 @@
 /**
- * Implements `send` for clients and transactions. Validates and encodes records, and passes them to a producer in
- * order.
+ * Implements `send` for clients and transactions. It passes the records of each topic to a producer in the order of the
+ * calls. A call that must first wait for metadata or a schema holds a copy of its records, within the send buffer and
+ * the delivery timeout.
  */
 
 import type { RecordToSend, SendOptions, Sent } from "./index.d.cts";
-import type { ProducerOptions, ProducerRecord, RecordCallback } from "../../client/producer/options.ts";
+import { BrokerError } from "../../client/errors.ts";
+import { Gate } from "../../client/gate.ts";
+import { recordBytes } from "../../client/producer/batch.ts";
+import type { ProducerRecord } from "../../client/producer/options.ts";
 import type { Producer } from "../../client/producer/producer.ts";
-import { dueAt } from "../../client/share/due_time.ts";
-import { UsageError } from "../../core/errors.ts";
-import type { Clock } from "../../platform/platform.ts";
-import type { RecordHeader } from "../../records/record.ts";
-import { msOf } from "../../stream/dsl/groups/windows.ts";
-import { type AnySerde, isBytes, type Serdes } from "../../stream/serdes/serde.ts";
-import { bytesOfText } from "../../stream/serdes/small_bytes.ts";
-import { typeOf } from "../../schemas/typed.ts";
-import {
-  ANY,
-  checkOptions,
-  checkValue,
-  integer,
-  orAborted,
-  partlySent,
-  type Rule,
-  SIGNAL,
-  TEXT,
-} from "./calls.ts";
+import type { SendBuffer } from "../../client/producer/send_buffer.ts";
+import { assert } from "../../core/assert.ts";
+import { sum } from "../../core/collections/lists.ts";
+import type { Platform } from "../../platform/platform.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { Serdes } from "../../stream/serdes/serde.ts";
+import { ANY, checkOptions, checkValue, type Rule, SIGNAL, TEXT } from "./calls.ts";
+import { encodeRecord, type Encoding, snapshotOf } from "./encoding.ts";
 import type { ClientFormats } from "./formats.ts";
 import type { PartitionCounts } from "./partitions.ts";
-
-/**
- * The producer options. Records that are sent in the same iteration of the event loop share a batch. The size limit is
- * set high, so that only the brokers' limit has an effect.
- */
-export const PRODUCER_OPTIONS = {
-  isShared: true,
-  lingerMs: 0,
-  batchBytes: 32_768,
-  maxRequestBytes: 33_554_432,
-} as const satisfies Partial<ProducerOptions>;
+import { SendCall } from "./send_call.ts";
 
 const OPTIONS: Readonly<Record<keyof SendOptions, Rule>> = { key: ANY, value: ANY, signal: SIGNAL };
-const FIELDS: Readonly<Record<keyof RecordToSend, Rule>> = {
-  key: ANY,
-  value: ANY,
-  headers: ["an object or an array", (value) => typeOf(value) === "Object" || Array.isArray(value)],
-  partition: integer(0, 2 ** 31 - 1),
-  timestamp: integer(0, Number.MAX_SAFE_INTEGER),
-  delay: ANY,
-};
-const HEADER_NAME: Rule = ["a string", (name) => typeof name === "string"];
-const HEADER_VALUE: Rule = ["a string, a Uint8Array or null", (value) => value === null || isBytes(value)];
+const NO_OPTIONS: SendOptions = {};
+/** What a record counts in the send buffer while its schema is not known, in bytes. */
+const UNENCODED_BYTES = 256;
+/** The waiting calls of a topic have a backlog from this number on. */
+const BACKLOG_CALLS = 8;
+
+type TopicProducer = Pick<Producer, "send" | "open" | "isReadyFor" | "useNewPartitions">;
+
+/** What the senders of a client share. */
+export interface SenderParts {
+  readonly platform: Pick<Platform, "clock" | "timers">;
+  readonly formats: ClientFormats;
+  readonly partitions: PartitionCounts;
+  readonly buffer: SendBuffer;
+  readonly deliveryTimeoutMs: number;
+}
+
+/** A call that has not passed its records to the producer yet. */
+interface Waiting {
+  readonly call: SendCall;
+  readonly serdes: Serdes;
+  /** The refresh of the partition count that the call has started, if any. */
+  readonly lookup: Promise<unknown> | undefined;
+  readonly sinceMs: number;
+  records(): readonly ProducerRecord[];
+  /** Ends the wait, and frees its share of the send buffer. */
+  leave(): void;
+}
 
 export class RecordSender {
-  readonly #producer: Pick<Producer, "send" | "useNewPartitions">;
-  readonly #formats: ClientFormats;
-  readonly #clock: Clock;
-  readonly #partitions: PartitionCounts;
-  /** For each topic, the latest `send` call that has not yet passed its records to the producer. */
-  readonly #waiting = new Map<string, Promise<void>>();
+  readonly #producer: TopicProducer;
+  readonly #parts: SenderParts;
+  /** By topic, the waiting calls in their order. */
+  readonly #lines = new Map<string, Set<Waiting>>();
+  readonly #left = new Gate();
 
-  constructor(
-    producer: Pick<Producer, "send" | "useNewPartitions">,
-    parts: { readonly formats: ClientFormats; readonly clock: Clock; readonly partitions: PartitionCounts },
-  ) {
+  constructor(producer: TopicProducer, parts: SenderParts) {
     this.#producer = producer;
-    this.#formats = parts.formats;
-    this.#clock = parts.clock;
-    this.#partitions = parts.partitions;
+    this.#parts = parts;
   }
 
   async send(
     topic: string,
     given: RecordToSend | readonly RecordToSend[],
-    options?: SendOptions,
+    options = NO_OPTIONS,
   ): Promise<Sent | Sent[]> {
     checkValue("send: the topic", topic, TEXT);
-    if (options !== undefined) checkOptions("send", options, OPTIONS);
-    const serdes = this.#formats.serdes(options ?? {}, "serialize");
-    const isList = Array.isArray(given);
-    const sent = await orAborted(options?.signal, () => this.#store(topic, isList ? given : [given], serdes));
-    return isList ? sent : sent[0]!;
+    checkOptions("send", options, OPTIONS);
+    const serdes = this.#parts.formats.serdes(options, "serialize");
+    if (options.signal?.aborted) throw options.signal.reason;
+    const records: readonly RecordToSend[] = Array.isArray(given) ? given : [given];
+    if (records.length === 0) return [];
+    const encoding = { topic, serdes, formats: options, clock: this.#parts.platform.clock };
+    const sent = await this.#store(records, encoding, options);
+    return records === given ? sent : sent[0]!;
   }
 
-  /** Resolves when all `send` calls so far have passed their records to the producer. */
+  /** Resolves when all `send` calls so far have passed their records to the producer, or have failed. */
   async settled(): Promise<void> {
-    await Promise.all(this.#waiting.values());
+    while ([...this.#lines.values()].some((calls) => calls.size > 0)) await this.#left.wait();
   }
 
-  #store(topic: string, records: readonly RecordToSend[], serdes: Serdes): Promise<Sent[]> {
-    return new Promise((resolve, reject) => {
-      const sent = new Array<Sent | null>(records.length);
-      const errors = new Array<Error>();
-      let left = records.length;
-      if (left === 0) return resolve([]);
-      const callbackOf = (index: number): RecordCallback => ({ partition, offset, error }) => {
-        sent[index] = error === null ? { partition, offset } : null;
-        if (error !== null) errors[index] = error;
-        if (--left > 0) return;
-        if (errors.length === 0) resolve(sent as Sent[]);
-        else reject(sent.length === 1 ? errors[0] : partlySent(errors[sent.indexOf(null)]!, sent));
-      };
-      const encode = () => Array.from(records, (record) => this.#encode(topic, record, serdes));
-      const { keySerde, valueSerde } = serdes;
-      // If the serdes need no schema, the records are encoded immediately. The caller may then modify its objects right
-      // after calling `send`.
-      const encoded = (keySerde.beforeWriting ?? valueSerde.beforeWriting) === undefined ? encode() : null;
-      const pass = (): Promise<void> | undefined =>
-        (keySerde.beforeWriting?.(topic) ?? valueSerde.beforeWriting?.(topic))?.then(pass) ??
-          this.#refreshAndPass(topic, encoded ?? encode(), callbackOf);
-      const waiting = (this.#waiting.get(topic)?.then(pass) ?? pass())?.catch(reject).then(() => {
-        if (this.#waiting.get(topic) === waiting) this.#waiting.delete(topic);
-      });
-      if (waiting !== undefined) this.#waiting.set(topic, waiting);
+  #store(given: readonly RecordToSend[], encoding: Encoding, { signal }: SendOptions): Promise<Sent[]> {
+    const { topic, serdes } = encoding;
+    const { buffer, partitions } = this.#parts;
+    const encode = (all: readonly RecordToSend[]) => Array.from(all, (one) => encodeRecord(one, encoding));
+    const loading = schemaFor(serdes, topic);
+    // The line of the topic waits for the schema, and reports a failure.
+    loading?.catch(() => {});
+    const records = loading === null ? encode(given) : null;
+    const highest = (records ?? given).reduce((most, one) => Math.max(most, one?.partition ?? 0), 0);
+    const lookup = partitions.refresh(topic, highest);
+    if (
+      records !== null && lookup === undefined && !this.#lines.has(topic) && this.#producer.isReadyFor(topic)
+    ) {
+      const call = new SendCall(given.length, signal, buffer);
+      this.#pass(topic, records, { call });
+      return call.result;
+    }
+    const bytes = records === null ? given.length * UNENCODED_BYTES : sum(records.map(recordBytes));
+    const refusal = buffer.refusal(bytes, (this.#lines.get(topic)?.size ?? 0) >= BACKLOG_CALLS);
+    if (refusal !== null) throw refusal;
+    const copy = snapshotOf(records ?? given);
+    const call = new SendCall(given.length, signal, buffer);
+    const held = () => records === null ? encode(copy as RecordToSend[]) : copy as ProducerRecord[];
+    this.#enqueue(topic, { call, serdes, lookup, records: held }, bytes);
+    return call.result;
+  }
+
+  #enqueue(topic: string, held: Omit<Waiting, "leave" | "sinceMs">, bytes: number): void {
+    const { buffer, deliveryTimeoutMs, platform: { clock, timers } } = this.#parts;
+    const calls = this.#lines.get(topic) ?? new Set();
+    const timer = timers.after(deliveryTimeoutMs, () => {
+      const action = `topic "${topic}": delivery timed out after ${deliveryTimeoutMs} ms`;
+      held.call.fail(
+        new BrokerError(action, ErrorCode.REQUEST_TIMED_OUT, "its metadata or schema did not arrive"),
+      );
     });
-  }
-
-  #refreshAndPass(
-    topic: string,
-    records: readonly ProducerRecord[],
-    callbackOf: (index: number) => RecordCallback,
-  ): Promise<void> | undefined {
-    const pass = () => {
-      this.#producer.useNewPartitions(topic);
-      return this.#pass(topic, records, { callbackOf, from: 0 });
+    const leave = () => {
+      if (calls.delete(waiting)) buffer.usedBytes -= bytes;
+      timer.cancel();
+      this.#left.open();
     };
-    const highest = records.reduce((most, { partition = 0 }) => Math.max(most, partition), 0);
-    return this.#partitions.refresh(topic, highest)?.then(pass) ?? pass();
+    const waiting = { ...held, leave, sinceMs: clock.monotonicMs() };
+    held.call.onFailed = leave;
+    buffer.usedBytes += bytes;
+    calls.add(waiting);
+    if (this.#lines.has(topic)) return;
+    this.#lines.set(topic, calls);
+    void this.#passInOrder(topic, calls);
   }
 
-  /**
-   * Passes the records to the producer, starting at index `from`. Returns a promise if the producer must first wait for
-   * metadata or buffer space.
-   */
+  /** Passes the waiting calls of a topic to the producer, including those that come meanwhile. Never rejects. */
+  async #passInOrder(topic: string, calls: ReadonlySet<Waiting>): Promise<void> {
+    for (const waiting of calls) {
+      // An error also fails the calls behind that need the same lookup. Each would otherwise wait for its own attempt.
+      let isAffected = (other: Waiting) =>
+        other.serdes.keySerde === waiting.serdes.keySerde &&
+        other.serdes.valueSerde === waiting.serdes.valueSerde;
+      try {
+        for (let loading; (loading = schemaFor(waiting.serdes, topic)) !== null;) await loading;
+        await waiting.lookup;
+        isAffected = () => true;
+        while (calls.has(waiting) && !this.#producer.isReadyFor(topic)) await this.#producer.open(topic);
+        isAffected = (other) => other === waiting;
+        if (!calls.has(waiting)) continue;
+        const records = waiting.records();
+        waiting.leave();
+        this.#pass(topic, records, waiting);
+      } catch (error) {
+        for (const other of new Set([waiting, ...calls])) if (isAffected(other)) other.call.fail(error);
+      }
+    }
+    this.#lines.delete(topic);
+  }
+
+  /** Passes records to a producer that is ready for their topic. The producer copies their bytes at once. */
   #pass(
     topic: string,
     records: readonly ProducerRecord[],
-    { callbackOf, from }: { readonly callbackOf: (index: number) => RecordCallback; readonly from: number },
-  ): Promise<void> | undefined {
-    for (let index = from; index < records.length; index++) {
-      const taken = this.#producer.send(topic, records[index]!, callbackOf(index));
-      if (taken !== undefined) {
-        return taken.then(() => this.#pass(topic, records, { callbackOf, from: index + 1 }));
-      }
-    }
-    return undefined;
-  }
-
-  #encode(topic: string, record: RecordToSend, { keySerde, valueSerde }: Serdes): ProducerRecord {
-    checkOptions("send: a record", record, FIELDS);
-    const { key = null, value, headers, partition, timestamp, delay } = record;
-    if (value === undefined) {
-      throw new UsageError("send: missing value in a record; use null for a tombstone");
-    }
-    const encoded = {
-      key: bytesOf(key, keySerde, topic),
-      value: bytesOf(value, valueSerde, topic),
-      headers: headers === undefined ? [] : headersOf(headers),
-      partition,
-      timestamp,
-    };
-    if (delay === undefined) return encoded;
-    // Rounds a numeric delay up, because callers that add jitter pass fractions.
-    const delayMs = msOf(typeof delay === "number" ? Math.ceil(delay) : delay, "send: delay");
-    return dueAt(encoded, this.#clock.wallMs() + delayMs);
+    { call, sinceMs }: { readonly call: SendCall; readonly sinceMs?: number },
+  ): void {
+    const { withdrawal } = call;
+    const isPlain = withdrawal === undefined && sinceMs === undefined;
+    this.#producer.useNewPartitions(topic);
+    records.forEach((record, index) => {
+      const later = this.#producer.send(
+        topic,
+        isPlain ? record : { ...record, withdrawal, sinceMs },
+        call.callbackOf(index),
+      );
+      assert(later === undefined, "a producer with a send buffer takes or refuses a record at once");
+    });
   }
 }
 
-function bytesOf(value: unknown, serde: AnySerde, topic: string): Uint8Array | null {
-  if (value === null) return null;
-  const bytes = serde.serialize(value, topic);
-  if (bytes instanceof Uint8Array || isBytes(bytes)) return bytes;
-  throw new UsageError(`send: serialize returned a value of type ${typeOf(bytes)}; expected a Uint8Array`);
-}
-
-function headersOf(given: NonNullable<RecordToSend["headers"]>): RecordHeader[] {
-  const pairs = Array.isArray(given) ? given.map((one) => [one?.key, one?.value]) : Object.entries(given);
-  return pairs.map(([key, one]) => {
-    const value = typeof one === "string" ? bytesOfText(one) : one;
-    checkValue("send: the name of a header", key, HEADER_NAME);
-    checkValue(`send: header "${key}"`, value, HEADER_VALUE);
-    return { key, value };
-  });
+/** Loads the schemas with which a topic's records are written. Returns null if they are loaded, or none is needed. */
+function schemaFor({ keySerde, valueSerde }: Serdes, topic: string): Promise<void> | null {
+  return keySerde.beforeWriting?.(topic) ?? valueSerde.beforeWriting?.(topic) ?? null;
 }

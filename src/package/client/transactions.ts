@@ -2,26 +2,24 @@
  * Implements `client.transaction`. There is one producer per transactional id, and each runs one transaction at a time.
  */
 
-import type { CallOptions, Transaction } from "./index.d.cts";
+import type { CallOptions, PartitionOffset, Transaction } from "./index.d.cts";
 import { featureLevel } from "../../client/features.ts";
 import type { Cluster } from "../../client/cluster.ts";
+import { UnreachableError } from "../../client/errors.ts";
 import { faultOf } from "../../client/transactions/faults.ts";
 import {
   TransactionalProducer,
   type TransactionalProducerOptions,
 } from "../../client/transactions/transactional_producer.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
+import { within } from "../../platform/time/within.ts";
 import { checkOptions, checkValue, FUNCTION, orAborted, SIGNAL, TEXT, throwPublic } from "./calls.ts";
 import { RecordConsumer } from "./consumer.ts";
-import type { ClientFormats } from "./formats.ts";
-import type { PartitionCounts } from "./partitions.ts";
-import { RecordSender } from "./sender.ts";
+import { RecordSender, type SenderParts } from "./sender.ts";
 
 type Run<T> = (transaction: Transaction) => T | Promise<T>;
 
-interface TransactionsParts {
-  readonly formats: ClientFormats;
-  readonly partitions: PartitionCounts;
+interface TransactionsParts extends SenderParts {
   readonly producer: Omit<TransactionalProducerOptions, "transactionalId">;
 }
 
@@ -36,6 +34,10 @@ export class Transactions {
   readonly #fenced = new Map<string, unknown>();
   /** For each transactional id, a promise that settles when its last transaction ends. */
   readonly #last = new Map<string, Promise<unknown>>();
+  /** Rejects the calls that have not ended. */
+  readonly #pending = new Set<(reason: Error) => void>();
+  /** Set when the client has closed without waiting for all transactions. */
+  #abandoned: Error | null = null;
 
   constructor(cluster: Cluster, parts: TransactionsParts) {
     this.#cluster = cluster;
@@ -49,24 +51,35 @@ export class Transactions {
     return orAborted(options.signal, () => {
       const result = (this.#last.get(id) ?? Promise.resolve()).then(() => this.#run(id, run, options));
       this.#last.set(id, result.catch(() => {}));
-      return result;
+      return new Promise((resolve, reject) => {
+        this.#pending.add(reject);
+        result.then(resolve, reject).finally(() => this.#pending.delete(reject));
+      });
     });
   }
 
-  async close(): Promise<void> {
-    await Promise.all(this.#last.values());
-    await Promise.all([...this.#producers.values()].map((producer) => producer.close()));
+  /** Waits for the transactions, and fails those that have not ended after `timeoutMs`. */
+  async close(timeoutMs: number): Promise<void> {
+    const closed = Promise.all(this.#last.values())
+      .then(() => Promise.all([...this.#producers.values()].map((producer) => producer.close())));
+    if (await within(this.#cluster.options.timers, timeoutMs, closed) !== null) return;
+    const reason = "the client was closed before the transaction had ended";
+    this.#abandoned = new UnreachableError(reason);
+    for (const reject of this.#pending) reject(this.#abandoned);
+    for (const producer of this.#producers.values()) producer.fail(this.#abandoned);
   }
 
   async #run<T>(id: string, run: Run<T>, { signal }: CallOptions): Promise<T> {
+    if (this.#abandoned !== null) throw this.#abandoned;
     if (this.#fenced.has(id)) throw this.#fenced.get(id);
     const producer = this.#producers.get(id) ?? await this.#init(id);
-    const { transaction, end } = this.#begin(id, producer);
+    const { transaction, end, onCommitted } = this.#begin(id, producer);
     try {
       const result = await orAborted(signal, async () => await run(transaction)).finally(() => end());
       for (const call of await end()) if (call.status === "rejected") throw call.reason;
       if (signal?.aborted) throw signal.reason;
       await producer.commit();
+      onCommitted();
       return result;
     } catch (error) {
       await this.#abort(id, producer);
@@ -89,12 +102,10 @@ export class Transactions {
    */
   #begin(id: string, producer: TransactionalProducer) {
     producer.begin();
-    const sender = new RecordSender(producer, {
-      formats: this.#parts.formats,
-      partitions: this.#parts.partitions,
-      clock: this.#cluster.options.clock,
-    });
+    const sender = new RecordSender(producer, this.#parts);
+    const commits: { onCommitted(): void }[] = [];
     const calls: Promise<unknown>[] = [];
+    let offsetsSent = Promise.resolve();
     let ended: Promise<PromiseSettledResult<unknown>[]> | null = null;
     const track = <R>(call: () => Promise<R>): Promise<R> => {
       if (ended !== null) return Promise.reject(new TypeError(`transaction "${id}" has ended`));
@@ -107,18 +118,25 @@ export class Transactions {
     };
     const transaction = {
       send: (...args: Parameters<RecordSender["send"]>) => track(() => sender.send(...args)),
-      commitOffsets: (consumer: unknown) =>
+      commitOffsets: (consumer: unknown, chosen?: readonly PartitionOffset[]) =>
         track(async () => {
           if (!(consumer instanceof RecordConsumer)) {
             throw new UsageError(
               "commitOffsets: invalid argument; pass the consumer that consume() returned",
             );
           }
-          const { committer, offsets } = consumer.progress();
-          await producer.sendOffsets(committer, offsets);
+          const commit = consumer.progress(chosen);
+          commits.push(commit);
+          // Each call waits for the one before, so that a retry does not undo later offsets.
+          const sent = offsetsSent.then(() => producer.sendOffsets(commit.committer, commit.offsets));
+          await (offsetsSent = sent);
         }),
     } as Transaction;
-    return { transaction, end: () => ended ??= Promise.allSettled(calls).finally(() => sender.settled()) };
+    return {
+      transaction,
+      end: () => ended ??= Promise.allSettled(calls),
+      onCommitted: () => commits.forEach((commit) => commit.onCommitted()),
+    };
   }
 
   /**

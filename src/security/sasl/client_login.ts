@@ -46,6 +46,8 @@ export interface ClientLogin {
 export interface RefusedMechanism {
   readonly mechanism: string;
   readonly offered: readonly string[];
+  /** Whether the server supports the mechanism, but has rejected the credentials. */
+  readonly isOffered?: boolean;
 }
 
 /** A user name and its password. */

@@ -3,7 +3,7 @@
 import type { Platform } from "../../platform/platform.ts";
 import { type ClientLogin, type PasswordLogin, plainLogin, scramLogin } from "./client_login.ts";
 import type { JaasEntry } from "./jaas.ts";
-import { oauthLogin, type TokenSettings } from "./oauth/oauth_login.ts";
+import { isOauthOption, oauthLogin, type TokenSettings } from "./oauth/oauth_login.ts";
 import { scramMechanism } from "./scram/scram_keys.ts";
 
 /** Creates a PLAIN or SCRAM login from a user name and password. Returns null for any other `mechanism`. */
@@ -26,6 +26,13 @@ export function configuredLogin(
   if (mechanism === "OAUTHBEARER") return oauthLogin(tokens, jaas, platform);
   const who = passwordOf(jaas);
   return who === null ? null : passwordLogin(mechanism, who, platform);
+}
+
+/** Returns the names of the options of a JAAS entry that a login with `mechanism` does not use. */
+export function unusedOptions(jaas: JaasEntry, mechanism: string): string[] {
+  const isUsed = (name: string) =>
+    mechanism === "OAUTHBEARER" ? isOauthOption(name) : ["username", "password", "tokenauth"].includes(name);
+  return [...jaas.options.keys()].filter((name) => !isUsed(name));
 }
 
 /** Returns the user name and password of a JAAS entry, or null if either is missing. */

@@ -34,7 +34,8 @@ export class OfferedLogin implements ClientLogin {
     return this.#login.begin();
   }
 
-  choose({ mechanism, offered }: RefusedMechanism, address: Address): boolean {
+  choose({ mechanism, offered, isOffered }: RefusedMechanism, address: Address): boolean {
+    if (isOffered) return this.#tryOtherScram(mechanism, offered);
     // Another connection that shares this login may already have switched to a different mechanism.
     if (mechanism !== this.mechanism) return offered.includes(this.mechanism);
     const next = MECHANISMS.slice(MECHANISMS.findIndex((one) => one === mechanism) + 1)
@@ -48,5 +49,17 @@ export class OfferedLogin implements ClientLogin {
     }
     this.#login = passwordLogin(next, this.who, this.#platform)!;
     return true;
+  }
+
+  /**
+   * A user may have a password for only one of the two SCRAM mechanisms, and the server does not tell which. If both
+   * fail, the next login begins with the first again. A rejected password is never sent with PLAIN.
+   */
+  #tryOtherScram(rejected: string, offered: readonly string[]): boolean {
+    const [first, second] = MECHANISMS;
+    const next = rejected === first ? second : first;
+    if (rejected === "PLAIN" || !offered.includes(next)) return false;
+    if (next !== this.mechanism) this.#login = passwordLogin(next, this.who, this.#platform)!;
+    return next === second;
   }
 }

@@ -213,6 +213,7 @@ export class Session {
         : assignors,
       startAt: { at: options.startAt },
       rebalanceTimeoutMs: options.rebalanceTimeoutMs,
+      requiresPositions: true,
       autoCommitIntervalMs: null,
       metadataMaxAgeMs: options.metadataMaxAgeMs,
       sessionTimeoutMs,

@@ -1,8 +1,10 @@
-/** The cases of `sluice/client` that Sluice and Apache Kafka must both pass. The brokers need `QUICK_GROUPS`. */
+/** The cases of `sluice/client` that Sluice and Apache Kafka must both pass. The brokers need `CASE_CONFIGS`. */
 
 import assert from "node:assert/strict";
 import type { Job } from "../../../src/package/client/index.d.cts";
 import { eventually, until } from "../eventually.ts";
+import { readingCases } from "./reading.ts";
+import { sendingCases } from "./sending.ts";
 import {
   clientAt,
   createTopic,
@@ -191,4 +193,7 @@ export async function checkClient(t: Deno.TestContext, target: Target): Promise<
   await t.step("transactions commit records and offsets, abort, and are fenced", () => transactions(target));
   await t.step("a worker accepts, retries and rejects the backlog", () => workers(target));
   await t.step("a worker holds only its running job, and renews the lock", () => longJob(target));
+  for (const [name, run] of Object.entries({ ...sendingCases, ...readingCases })) {
+    await t.step(name, () => run(target));
+  }
 }

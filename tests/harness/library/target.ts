@@ -12,6 +12,9 @@ export const QUICK_GROUPS = {
   "group.share.min.record.lock.duration.ms": "1000",
 };
 
+/** What the common cases need of the brokers. */
+export const CASE_CONFIGS = { ...QUICK_GROUPS, "socket.request.max.bytes": "5000000" };
+
 export interface Target {
   readonly bootstrap: string;
   readonly options?: ConnectOptions;
@@ -31,8 +34,8 @@ export async function clientAt(
 }
 
 /** Kafka's broker learns of a topic some time after its controller. */
-export async function createTopic(kafka: Client, topic: string, partitions = 1): Promise<void> {
-  await kafka.admin.createTopic({ topic, partitions });
+export async function createTopic(kafka: Client, topic: string, partitions = 1, configs = {}): Promise<void> {
+  await kafka.admin.createTopic({ topic, partitions, configs });
   await eventually(async () => void await kafka.admin.describeTopic({ topic }));
 }
 

@@ -11,7 +11,7 @@ import { startDashboard } from "../../harness/dashboard_process.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { kafkaTools } from "../../harness/kafka_tools.ts";
 import { checkClient } from "../../harness/library/cases.ts";
-import { QUICK_GROUPS } from "../../harness/library/target.ts";
+import { CASE_CONFIGS } from "../../harness/library/target.ts";
 import { checkOperations } from "../../harness/operations.ts";
 import { checkPlansOfFiles, checkResultsOfFailures } from "../../harness/plan_properties.ts";
 import { checkExports, checkSearches } from "../../harness/record_properties.ts";
@@ -35,7 +35,7 @@ Deno.test("the dashboard and the client work with Apache Kafka", { ignore: tools
     listener: `SASL_SSL://${secure}`,
     properties: {
       ...smallBroker,
-      ...QUICK_GROUPS,
+      ...CASE_CONFIGS,
       "super.users": "User:ANONYMOUS;User:admin",
       "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_SSL:SASL_SSL",
       "ssl.keystore.type": "PEM",

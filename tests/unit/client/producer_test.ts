@@ -5,12 +5,14 @@ import { BrokerError } from "../../../src/client/errors.ts";
 import type { DeliveryReport, ProducerOptions, RecordResult } from "../../../src/client/producer/options.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
+import type { Clock } from "../../../src/platform/platform.ts";
 import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { produce } from "../../../src/protocol/messages/00_produce.ts";
 import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";
 import { BatchView } from "../../../src/records/batch.ts";
 import { FakeCluster, type Misbehaviour } from "./fake_cluster.ts";
 import { until } from "../../harness/eventually.ts";
+import { runningTime } from "../../harness/running_time.ts";
 
 interface World {
   readonly fake: FakeCluster;
@@ -20,11 +22,11 @@ interface World {
 }
 
 async function withProducer(
-  options: Partial<ProducerOptions>,
+  { clock, ...options }: Partial<ProducerOptions> & { readonly clock?: Clock },
   run: (world: World) => Promise<void>,
   fake = new FakeCluster(),
 ): Promise<void> {
-  const cluster = fake.client();
+  const cluster = fake.client(clock && { clock });
   const reports: DeliveryReport[] = [];
   const producer = new Producer(cluster, {
     retryBackoffMs: 1,
@@ -57,6 +59,12 @@ const numbers = (count: number) => Array.from({ length: count }, (_, index) => `
 
 /** Batches of a few records each. */
 const smallBatches = { batchBytes: 300 };
+
+/** Several batches are in flight only soon after an acknowledgement. On this clock, that time outlasts a test. */
+const slowClock: Clock = {
+  wallMs: () => runningTime.clock.wallMs(),
+  monotonicMs: () => runningTime.clock.monotonicMs() / 100,
+};
 
 Deno.test("records arrive in the order they were sent, in batches with dense sequences", async () => {
   await withProducer(smallBatches, async ({ fake, producer, send, reports }) => {
@@ -118,8 +126,10 @@ Deno.test("a batch that was stored before its connection was lost is not stored 
 });
 
 Deno.test("a batch that may be stored is not stored twice when the one before it fails", async () => {
-  await withProducer({}, async ({ fake, producer, send, reports }) => {
+  await withProducer({ clock: slowClock }, async ({ fake, producer, send, reports }) => {
     fake.createTopic("t");
+    await send("first");
+    await producer.flush();
     fake.onRequest = (api) => api === produce ? "store and never answer" : undefined;
     for (const value of ["a", "b"]) {
       await send(value);
@@ -127,19 +137,21 @@ Deno.test("a batch that may be stored is not stored twice when the one before it
     }
     fake.onRequest = () => undefined;
     // As after its delivery timeout.
-    fake.onProduce = ({ batch }) => batch.baseSequence === 0 ? ErrorCode.INVALID_RECORD : undefined;
+    fake.onProduce = ({ batch }) => batch.baseSequence === 1 ? ErrorCode.INVALID_RECORD : undefined;
     fake.breakConnections();
     await producer.flush();
-    assert.deepEqual(reports.map((one) => one.error === null), [false, true]);
+    assert.deepEqual(reports.map((one) => one.error === null), [true, false, true]);
     await send("c");
     await producer.flush();
-    assert.deepEqual(fake.values("t"), ["a", "b", "c"]);
+    assert.deepEqual(fake.values("t"), ["first", "a", "b", "c"]);
   });
 });
 
 Deno.test("no more batches are in flight to two leaders than the second one recognises", async () => {
-  await withProducer({}, async ({ fake, producer, send }) => {
+  await withProducer({ clock: slowClock }, async ({ fake, producer, send }) => {
     fake.createTopic("t", [1, 0]);
+    await send("first", { partition: 0 });
+    await producer.flush();
     fake.onRequest = (api, id) => api === produce && id === 1 ? "store and never answer" : undefined;
     for (const value of numbers(5)) {
       await send(value, { partition: 0 });
@@ -157,7 +169,7 @@ Deno.test("no more batches are in flight to two leaders than the second one reco
     await until(() => fake.values("t", 1).length === 2, "the new leader has answered");
     fake.breakConnections();
     await producer.flush();
-    assert.deepEqual(fake.values("t"), numbers(6));
+    assert.deepEqual(fake.values("t"), ["first", ...numbers(6)]);
   }, new FakeCluster(2));
 });
 

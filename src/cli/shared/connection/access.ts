@@ -17,7 +17,8 @@ import { type SslConfigs, tlsMaterial } from "../../../security/ssl_configs.ts";
 import { pemContent } from "../../../security/certificates/key_store.ts";
 import type { AccessOptions } from "./access_flags.ts";
 import type { ClientLogin } from "../../../security/sasl/client_login.ts";
-import { jaasOfUser, loginOf } from "./login.ts";
+import { unusedOptions } from "../../../security/sasl/login_choice.ts";
+import { jaasOf, jaasOfUser, loginOf } from "./login.ts";
 import { type CliContext, sayLine } from "../../context.ts";
 import { readTextFile } from "../terminal/files.ts";
 
@@ -35,15 +36,24 @@ export interface Access {
 
 /**
  * Parses the connection settings. Throws {@link UsageError} for an invalid setting. The error message names the
- * setting, but never contains a secret.
+ * setting, but never contains a secret. `warn` is told of JAAS options that have no effect.
  */
-export async function accessOf(options: AccessOptions, context: CliContext): Promise<Access> {
+export async function accessOf(
+  options: AccessOptions,
+  context: CliContext,
+  warn: (text: string) => unknown = (text) => sayLine(context, text),
+): Promise<Access> {
   const { platform } = context;
   const config = await clientConfig(options, context);
   const bootstrap = config.get("bootstrap.servers");
   const protocol = protocolOf(config);
   const isEncrypted = protocol.endsWith("SSL");
   const login = protocol.startsWith("SASL_") ? await loginOf(config, options, context, isEncrypted) : null;
+  const jaas = login === null || config.isMskIam ? null : jaasOf(config);
+  const unused = jaas === null ? [] : unusedOptions(jaas, login!.mechanism);
+  if (unused.length > 0) {
+    await warn(`sasl.jaas.config: the login ignores these options: ${unused.join(", ")}`);
+  }
   if (!isEncrypted) {
     return { network: platform.network, login, bootstrap, hasCertificate: false };
   }

@@ -9,7 +9,7 @@ import type { ClientLogin } from "../../../security/sasl/client_login.ts";
 import { type JaasEntry, parseJaas } from "../../../security/sasl/jaas.ts";
 import { configuredLogin, passwordOf } from "../../../security/sasl/login_choice.ts";
 import { isSaslMechanism, SASL_MECHANISMS } from "../../../security/sasl/mechanisms.ts";
-import { bearerLogin } from "../../../security/sasl/oauth/oauth_login.ts";
+import { bearerLogin, extensionsOf } from "../../../security/sasl/oauth/oauth_login.ts";
 import { OfferedLogin } from "../../../security/sasl/offered_login.ts";
 import type { AccessOptions } from "./access_flags.ts";
 import type { CliContext } from "../../context.ts";
@@ -54,7 +54,7 @@ export async function loginOf(
       );
     }
     const { shellOutput } = await import("../../../platform/adapters/command_output.ts");
-    return bearerLogin(() => shellOutput(command), platform);
+    return bearerLogin(() => shellOutput(command), platform, extensionsOf(jaasOf(config)));
   }
   const jaas = await jaasWithPassword(config, options, context);
   const who = passwordOf(jaas);
@@ -84,15 +84,20 @@ export async function loginOf(
  */
 const knownPasswords = new WeakMap<CliContext["process"], Map<string, string>>();
 
+/** Parses `sasl.jaas.config`; null if it is not set. */
+export function jaasOf(config: ClientConfig): JaasEntry | null {
+  const text = config.get("sasl.jaas.config");
+  return text === null ? null : parseJaas(text, "sasl.jaas.config");
+}
+
 /** Parses `sasl.jaas.config`, and adds the password if it is missing. The user is prompted at most once per command. */
 export async function jaasWithPassword(
   config: ClientConfig,
   options: AccessOptions,
   context: CliContext,
 ): Promise<JaasEntry | null> {
-  const text = config.get("sasl.jaas.config");
-  if (text === null) return null;
-  const jaas = parseJaas(text, "sasl.jaas.config");
+  const jaas = jaasOf(config);
+  if (jaas === null) return null;
   const user = jaas.options.get("username");
   if (user === undefined || jaas.options.has("password")) return jaas;
   const known = knownPasswords.get(context.process) ?? new Map<string, string>();

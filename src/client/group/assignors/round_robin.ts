@@ -28,3 +28,6 @@ export const roundRobinAssignor: Assignor = {
     return assignments;
   },
 };
+
+/** The same assignor under the name that kafkajs gives it. A member must offer it to join a group of kafkajs. */
+export const kafkaJsAssignor: Assignor = { ...roundRobinAssignor, name: "RoundRobinAssigner" };

@@ -1,15 +1,17 @@
-/** Commits the processed offsets of a member: at intervals, when it loses partitions, and on request. */
+/**
+ * Commits the processed offsets of a member: at intervals, when it loses partitions, and on request. Commits run one at
+ * a time, so that the retry of an earlier one never undoes a later one.
+ */
 
 import { messageOf } from "../../../core/errors.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { Cluster } from "../../cluster.ts";
 import { BrokerError } from "../../errors.ts";
-import { NO_GENERATION } from "../consumer_protocol.ts";
 import type { CoordinatorClient } from "../coordinator_client.ts";
 import { commitOffsets, type Committer, type OffsetToCommit } from "../group_offsets.ts";
 import type { GroupMembership } from "./membership.ts";
 import type { GroupConsumerOptions } from "./options.ts";
-import type { ReadPositions } from "./read_positions.ts";
+import type { Commit, ReadPositions } from "./read_positions.ts";
 import { keyOf } from "../topic_partitions.ts";
 
 interface CommitsParts {
@@ -18,6 +20,8 @@ interface CommitsParts {
   readonly membership: GroupMembership;
   readonly positions: ReadPositions;
   readonly options: GroupConsumerOptions;
+  /** Whether the member has a generation, and has not been removed from the group since it got its partitions. */
+  readonly isMember: () => boolean;
 }
 
 /**
@@ -26,15 +30,17 @@ interface CommitsParts {
  */
 const LAST_COMMIT_TIMEOUT_MS = 5_000;
 
-export function notAMember(groupId: string): BrokerError {
-  const why = "the consumer is no longer in the group, so its partitions may be reassigned";
+function notAMember(groupId: string): BrokerError {
+  const why = "the consumer is no longer in the group, so its partitions may be reassigned; " +
+    "it may have taken too long for a record";
   return new BrokerError(`cannot commit offsets for group "${groupId}"`, ErrorCode.UNKNOWN_MEMBER_ID, why);
 }
 
 export class Commits {
   readonly #parts: CommitsParts;
   #dueMs = 0;
-  #running: Promise<void> | null = null;
+  #last: Promise<unknown> = Promise.resolve();
+  #isAutomaticRunning = false;
 
   constructor(parts: CommitsParts) {
     this.#parts = parts;
@@ -45,63 +51,74 @@ export class Commits {
     this.#dueMs = this.#nowMs() + (this.#parts.options.autoCommitIntervalMs ?? Infinity);
   }
 
+  /** Makes the next automatic commit due at once. */
+  hurry(): void {
+    this.#dueMs = 0;
+  }
+
   /** Starts a commit if one is due. Returns the time at which the next commit is due, on the monotonic clock. */
   runIfDue(): number {
     if (this.#nowMs() < this.#dueMs) return this.#dueMs;
     this.restart();
-    if (this.#running !== null) return this.#dueMs;
-    this.#running = this.commit(this.#parts.positions.uncommitted())
-      .catch((error) => this.#onRefusal(error))
-      .finally(() => this.#running = null);
+    if (this.#isAutomaticRunning) return this.#dueMs;
+    this.#isAutomaticRunning = true;
+    this.commit().catch((error) => this.#onRefusal(error)).finally(() => this.#isAutomaticRunning = false);
     return this.#dueMs;
   }
 
   /** Commits all processed offsets one last time, before the member releases partitions. Never rejects. */
   async commitLast(): Promise<void> {
     if (this.#parts.options.autoCommitIntervalMs === null) return;
-    await this.settled();
-    await this.commit(this.#parts.positions.uncommitted(), { timeoutMs: LAST_COMMIT_TIMEOUT_MS })
-      .catch((error) => this.#onRefusal(error));
+    await this.commit(undefined, { timeoutMs: LAST_COMMIT_TIMEOUT_MS }).catch((error) =>
+      this.#onRefusal(error)
+    );
   }
 
-  /** Resolves when no commit is running. */
+  /** Resolves when the commits so far have ended. */
   async settled(): Promise<void> {
-    await this.#running;
+    await this.#last;
   }
 
   /** The member's identity for a commit. Throws {@link BrokerError} when the member is not in the group. */
   committer(): Committer {
     const { membership: { memberId, generationId }, options: { groupId, groupInstanceId } } = this.#parts;
-    // A member without a generation must not commit. The coordinator would treat such a request as a commit from an
-    // admin client, and might accept it.
-    if (generationId === NO_GENERATION) throw notAMember(groupId);
+    // Without a generation, the coordinator would take the request for one of an admin client. With a new generation
+    // after a removal, it would accept the offsets of partitions that other members have read meanwhile.
+    if (!this.#parts.isMember()) throw notAMember(groupId);
     return { groupId, memberId, generationId, groupInstanceId };
   }
 
   /**
-   * Commits the offsets. Throws {@link BrokerError} if the coordinator rejects one of them; the others may still be
-   * committed.
+   * Commits `chosen`, or else the processed offsets. Throws {@link BrokerError} if the coordinator rejects one of them;
+   * the others may still be committed.
    */
-  async commit(
-    offsets: readonly OffsetToCommit[],
-    options: { readonly timeoutMs?: number } = {},
-  ): Promise<void> {
-    if (offsets.length === 0) return;
-    const { coordinator, membership, positions } = this.#parts;
+  commit(chosen?: readonly OffsetToCommit[], options: { readonly timeoutMs?: number } = {}): Promise<void> {
+    const { membership, positions, options: { groupId } } = this.#parts;
+    const { losses } = membership;
+    const done = this.#last.then(() => {
+      if (membership.losses !== losses) throw notAMember(groupId);
+      return this.#send(positions.commitOf(chosen), options);
+    });
+    this.#last = done.catch(() => {});
+    return done;
+  }
+
+  async #send(commit: Commit, options: { readonly timeoutMs?: number }): Promise<void> {
+    if (commit.offsets.length === 0) return;
+    const { coordinator, membership } = this.#parts;
     const committer = this.committer();
     const { groupId, generationId } = committer;
     const { losses } = membership;
-    const results = await commitOffsets(coordinator, committer, offsets, options);
+    const results = await commitOffsets(coordinator, committer, commit.offsets, options);
     const refused = results.filter((one) => one.errorCode !== ErrorCode.NONE);
-    const refusedKeys = new Set(refused.map(keyOf));
-    positions.onCommitted(offsets.filter((one) => !refusedKeys.has(keyOf(one))));
+    commit.onCommitted(new Set(refused.map(keyOf)));
     const [first] = refused;
     if (first === undefined) return;
     // Retries with the new member epoch if the coordinator raised it while the commit was in flight (KIP-848).
     if (first.errorCode === ErrorCode.STALE_MEMBER_EPOCH) {
       await membership.refreshEpoch?.();
       const isNewer = membership.losses === losses && membership.generationId > generationId;
-      if (isNewer) return await this.commit(offsets, options);
+      if (isNewer) return await this.#send(commit, options);
     }
     // Ignores the error code if the member has joined again meanwhile, because the error then concerns an earlier
     // generation.

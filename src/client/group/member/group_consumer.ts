@@ -4,49 +4,48 @@
  * while the caller waits in {@link GroupConsumer.next}.
  */
 
+import { isSameList } from "../../../core/collections/lists.ts";
 import { messageOf } from "../../../core/errors.ts";
-import { addTo } from "../../../core/collections/lists.ts";
 import type { Timer } from "../../../platform/platform.ts";
-import { Retries } from "../../../platform/time/retries.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { Cluster } from "../../cluster.ts";
 import type { FetchedRecords } from "../../consumer/fetched.ts";
-import { Fetcher } from "../../consumer/fetcher.ts";
-import { defaultFetcherOptions } from "../../consumer/options.ts";
-import { startingPoints } from "../../consumer/positions.ts";
+import type { Position } from "../../consumer/positions.ts";
+import { UNKNOWN_OFFSET } from "../../consumer/reading.ts";
+import type { RecordSource } from "../../consumer/record_source.ts";
 import { BrokerError, isRetriable } from "../../errors.ts";
 import type { TopicPartition } from "../../leaders.ts";
 import type { Assignor } from "../assignors/assignor.ts";
 import { encodeSubscription, NO_GENERATION, type TopicPartitions } from "../consumer_protocol.ts";
-import { Commits, notAMember } from "./commits.ts";
+import { Commits } from "./commits.ts";
 import { ConsumerMembership } from "../consumer_membership.ts";
 import { CoordinatorClient } from "../coordinator_client.ts";
 import { type CommittedOffset, type Committer, fetchOffsets, type OffsetToCommit } from "../group_offsets.ts";
 import { Leader } from "./leader.ts";
+import { MemberReader } from "./member_reader.ts";
 import { type GroupMembership, type Joined, Membership } from "./membership.ts";
-import { defaultGroupConsumerOptions, type GroupConsumerOptions, type RebalanceListener } from "./options.ts";
-import { ReadPositions } from "./read_positions.ts";
+import {
+  defaultGroupConsumerOptions,
+  type GroupConsumerOptions,
+  outageTimeoutOf,
+  type RebalanceListener,
+} from "./options.ts";
+import type { Commit } from "./read_positions.ts";
 import { countPartitions, flatten, keyOf, minus } from "../topic_partitions.ts";
 
 type RequiredOptions = Pick<GroupConsumerOptions, "groupId" | "topics">;
 
 const NO_PARTITIONS: TopicPartitions = new Map();
 const REJOIN_BACKOFF_MS = 500;
-/**
- * How long to wait for the metadata of an assigned partition. The group leader may have learned about the partition
- * from a broker with newer metadata.
- */
-const METADATA_WAIT_MS = 5_000;
 
-export class GroupConsumer {
+export class GroupConsumer implements RecordSource {
   readonly #cluster: Cluster;
   readonly #options: GroupConsumerOptions;
   readonly #listener: RebalanceListener;
   readonly #coordinator: CoordinatorClient;
   readonly #membership: GroupMembership;
   readonly #leader: Leader;
-  readonly #fetcher: Fetcher;
-  readonly #positions = new ReadPositions();
+  readonly #reader: MemberReader;
   readonly #commits: Commits;
   #topics: readonly string[];
   /**
@@ -56,11 +55,6 @@ export class GroupConsumer {
    */
   #news = 0;
   #toldNews = 0;
-  /**
-   * The partition count of each topic at the member's first join. Partitions that were added later are read from their
-   * beginning.
-   */
-  #firstCounts: ReadonlyMap<string, number> | null = null;
   #owned: TopicPartitions = NO_PARTITIONS;
   /**
    * Detects that the member has lost its partitions. This field is a copy of the counter `Membership.losses`, taken
@@ -73,10 +67,6 @@ export class GroupConsumer {
   #hasJoined = false;
   #failingSinceMs: number | null = null;
   #isLeader = false;
-  #given: FetchedRecords | null = null;
-  #ready: FetchedRecords | null = null;
-  #readError: unknown = null;
-  #isReading = false;
   #wake: () => void = () => {};
   #wakeTimer: Timer | null = null;
   #wakeAtMs = Infinity;
@@ -101,27 +91,24 @@ export class GroupConsumer {
       cluster,
       coordinator: this.#coordinator,
       options: this.#options,
-      isAlive: () => this.#isIdle || this.#nowMs() - this.#lastIdleMs < this.#options.rebalanceTimeoutMs,
+      isAlive: () => this.#isAlive(),
       onAttention: () => this.#wake(),
     };
     this.#membership = this.#options.protocol === "classic"
       ? new Membership(parts)
       : new ConsumerMembership(parts, () => this.#topics);
     this.#leader = new Leader(cluster);
-    this.#commits = new Commits({
-      cluster,
-      coordinator: this.#coordinator,
-      membership: this.#membership,
-      positions: this.#positions,
-      options: this.#options,
+    this.#reader = new MemberReader({
+      ...parts,
+      onNews: () => this.#wake(),
+      // The next record may take too long as well, and the member would then never commit.
+      onRegained: () => this.#commits.hurry(),
     });
-    const { fetcher } = this.#options;
-    this.#fetcher = new Fetcher(cluster, {
-      ...fetcher,
-      onReset: (place, from, to) => {
-        this.#positions.seek(place, to);
-        fetcher.onReset?.(place, from, to);
-      },
+    this.#commits = new Commits({
+      ...parts,
+      membership: this.#membership,
+      positions: this.#reader.positions,
+      isMember: () => this.#isMember,
     });
     this.#lastIdleMs = this.#nowMs();
   }
@@ -141,10 +128,11 @@ export class GroupConsumer {
 
   /**
    * The offset of the next record that {@link next} returns for a partition; undefined when the member does not own
-   * it.
+   * it, or does not know the offset yet.
    */
   position(place: TopicPartition): number | undefined {
-    return this.#positions.position(place);
+    const position = this.#reader.positions.of(place)?.position;
+    return position === UNKNOWN_OFFSET ? undefined : position;
   }
 
   /**
@@ -157,8 +145,7 @@ export class GroupConsumer {
    */
   async next(): Promise<FetchedRecords | null> {
     if (this.#closed) return null;
-    if (this.#given !== null) this.#positions.process(this.#given, this.#given.nextOffset);
-    this.#given = null;
+    this.#reader.confirm();
     const running = this.#next();
     this.#running = running.catch(() => {});
     try {
@@ -169,19 +156,12 @@ export class GroupConsumer {
     }
   }
 
-  /**
-   * Commits offsets and handles rebalances while the caller is still processing the records from {@link next}. Call it
-   * when that processing takes a long time.
-   *
-   * Resolves with true if the caller should process the remaining records, and with false if the caller must drop them.
-   * Rejects with the same errors as {@link next}.
-   */
-  async keepUp(): Promise<boolean> {
-    if (this.#closed) return false;
-    const running = this.#attendToGroup();
-    this.#running = running.catch(() => {});
-    await running;
-    return this.#given !== null && !this.#closed;
+  get given(): FetchedRecords | null {
+    return this.#reader.given;
+  }
+
+  putBack(offset: number): void {
+    this.#reader.putBack(offset);
   }
 
   /**
@@ -189,11 +169,11 @@ export class GroupConsumer {
    * requesting the next records.
    */
   processed(place: TopicPartition, offset: number): void {
-    this.#positions.process(place, offset);
+    this.#reader.positions.process(place, offset);
   }
 
-  /** Changes the subscription. Topics that are new are read from their start. */
   subscribe(topics: readonly string[]): void {
+    if (isSameList(topics, this.#topics)) return;
     this.#topics = topics;
     this.rejoin("the subscription changed");
   }
@@ -204,37 +184,43 @@ export class GroupConsumer {
     this.#membership.requestRejoin(reason);
   }
 
-  /**
-   * Stops returning records of a partition until {@link resume}. Records that were already fetched are dropped, and
-   * fetched again after the resume.
-   */
   pause(place: TopicPartition): void {
-    this.#fetcher.remove(place);
-    if (this.#ready !== null && keyOf(this.#ready) === keyOf(place)) this.#ready = null;
+    this.#reader.pause(place);
   }
 
   resume(place: TopicPartition): void {
-    // Drops the records that are already fetched; otherwise they would be returned twice.
-    this.pause(place);
-    const offset = this.#positions.position(place);
-    if (offset !== undefined) this.#fetcher.add(place, offset, this.#positions.leaderEpoch(place));
+    this.#reader.resume(place);
+  }
+
+  seek(place: TopicPartition, to: number | Position): void {
+    this.#reader.seek(place, to);
   }
 
   /** Commits the processed offsets, or those given. Throws {@link BrokerError} when the coordinator refuses. */
-  async commit(offsets?: readonly OffsetToCommit[]): Promise<void> {
-    await this.#commits.settled();
-    await this.#commits.commit(offsets ?? this.#positions.uncommitted());
+  commit(offsets?: readonly OffsetToCommit[]): Promise<void> {
+    return this.#commits.commit(offsets);
   }
 
   /**
-   * Returns the member's identity and its uncommitted offsets, for a commit in a transaction. Throws
-   * {@link BrokerError} if the member is not in the group.
+   * Returns the member's identity and the offsets for a commit in a transaction: those given, or else the processed
+   * ones. Throws {@link BrokerError} if the member is not in the group, or if another member may repeat records that
+   * this one has processed.
    */
-  progress(): { readonly committer: Committer; readonly offsets: readonly OffsetToCommit[] } {
-    // A valid generation is not enough here. A member that was removed and has rejoined has a valid generation, but may
-    // still have uncommitted offsets for partitions that it has lost.
-    if (!this.#isMember) throw notAMember(this.#options.groupId);
-    return { committer: this.#commits.committer(), offsets: this.#positions.uncommitted() };
+  progress(offsets?: readonly OffsetToCommit[]): Commit & { readonly committer: Committer } {
+    const committer = this.#commits.committer();
+    const { positions } = this.#reader;
+    // The coordinator checks only the generation, which is valid again after the rebalance.
+    const taken = offsets === undefined ? positions.abandoned : undefined;
+    if (taken !== undefined) {
+      throw new BrokerError(
+        `cannot commit offsets for group "${committer.groupId}"`,
+        ErrorCode.ILLEGAL_GENERATION,
+        `${
+          keyOf(taken)
+        } was revoked before its processed records were committed, so the group reads them again`,
+      );
+    }
+    return { committer, ...positions.commitOf(offsets) };
   }
 
   /** The committed offsets of the group; partitions without one are left out. */
@@ -247,32 +233,55 @@ export class GroupConsumer {
     return this.#closing ??= this.#close();
   }
 
+  /** Drops the connections to the coordinator, so that a {@link close} which waits for it ends at once. */
+  disconnect(): void {
+    this.#coordinator.close();
+    void this.#membership.leave("the consumer was closed");
+  }
+
   async #close(): Promise<void> {
     this.#closed = true;
-    this.#wake();
+    this.#reader.close();
     // Cancels a running JoinGroup, because it may be waiting for other members.
     if (this.#joining !== null) this.#membership.stopJoining();
     await this.#running;
     await this.#joining;
     this.#wakeTimer?.cancel();
-    if (this.#isMember) {
-      await this.#commits.commitLast();
-      await this.#listener.onRevoked?.(this.#owned);
+    try {
+      if (this.#isMember) await this.#revoke(this.#owned);
+    } finally {
+      await this.#membership.leave("the consumer was closed");
+      this.#coordinator.close();
     }
-    this.#fetcher.close();
-    await this.#membership.leave("the consumer was closed");
-    this.#coordinator.close();
   }
 
   async #next(): Promise<FetchedRecords | null> {
     while (!this.#closed) {
       await this.#attendToGroup();
-      const fetched = await this.#read();
-      if (fetched === null || !this.#positions.give(fetched)) continue;
-      this.#given = fetched;
-      return fetched;
+      const { rejoinReason, failure } = this.#membership;
+      const mustAct = (rejoinReason !== null && this.#joining === null) || failure !== null ||
+        this.#joined !== null || this.#joinError !== null;
+      if (mustAct || this.#closed) continue;
+      // A member that was removed while it joined must not read the partitions that it had.
+      const fetched = this.#membership.losses === this.#lossesSeen ? this.#reader.poll() : null;
+      this.#lastIdleMs = this.#nowMs();
+      if (fetched !== null) return fetched;
+      if (this.#closed) break;
+      this.#isIdle = true;
+      await new Promise<void>((resolve) => this.#wake = resolve);
+      this.#isIdle = false;
     }
     return null;
+  }
+
+  /** Whether the caller asks for records often enough to keep its partitions (KIP-62). Warns if it does not. */
+  #isAlive(): boolean {
+    const { groupId, rebalanceTimeoutMs } = this.#options;
+    if (this.#isIdle || this.#nowMs() - this.#lastIdleMs < rebalanceTimeoutMs) return true;
+    this.#cluster.options.logger.warn("the consumer leaves its group until it asks for more records", {
+      reason: `processing in group "${groupId}" has taken more than ${rebalanceTimeoutMs} ms`,
+    });
+    return false;
   }
 
   async #attendToGroup(): Promise<void> {
@@ -302,9 +311,9 @@ export class GroupConsumer {
     if (this.#membership.losses !== this.#lossesSeen) await this.#lose();
     if (this.#owned.size > 0) {
       await this.#listener.onJoining?.();
-      await this.#commits.commitLast();
-      if (!this.#membership.isCooperative) await this.#revoke(this.#owned);
+      await (this.#membership.isCooperative ? this.#commits.commitLast() : this.#revoke(this.#owned));
     }
+    if (this.#closed) return;
     this.#joining = this.#join().finally(() => {
       this.#joining = null;
       this.#wake();
@@ -337,22 +346,26 @@ export class GroupConsumer {
     });
   }
 
+  async #onJoinError(): Promise<void> {
+    const error = this.#joinError;
+    this.#joinError = null;
+    await this.#outlast(error);
+    this.#membership.requestRejoin("the coordinator did not respond");
+  }
+
   /**
-   * Handles a failed join. Throws the error, unless all of these conditions allow a retry:
+   * Waits before the next attempt to join. Throws the error instead, unless all of these conditions allow a retry:
    * - The error is temporary.
    * - The member has joined successfully before.
    * - `outageTimeoutMs` has not passed yet.
    */
-  async #onJoinError(): Promise<void> {
-    const error = this.#joinError;
-    this.#joinError = null;
+  async #outlast(error: unknown): Promise<void> {
     if (this.#closed) return;
-    const outageTimeoutMs = this.#options.fetcher.outageTimeoutMs ?? defaultFetcherOptions.outageTimeoutMs;
     this.#failingSinceMs ??= this.#nowMs();
-    const isPatient = this.#hasJoined && this.#nowMs() - this.#failingSinceMs < outageTimeoutMs;
+    const isPatient = this.#hasJoined &&
+      this.#nowMs() - this.#failingSinceMs < outageTimeoutOf(this.#options);
     if (!isRetriable(error) || !isPatient) throw error;
     this.#cluster.options.logger.warn("could not join the group", { reason: messageOf(error) });
-    this.#membership.requestRejoin("the coordinator did not respond");
     await this.#cluster.options.timers.sleep(REJOIN_BACKOFF_MS);
   }
 
@@ -362,14 +375,18 @@ export class GroupConsumer {
    */
   async #takeOver({ isLeader, assignor, losses, ...joined }: Joined): Promise<void> {
     this.#joined = null;
-    this.#failingSinceMs = null;
+    const isFirst = !this.#hasJoined;
     this.#hasJoined = true;
     this.#isLeader = isLeader;
     this.#topicsDueMs = isLeader ? this.#nowMs() + this.#options.metadataMaxAgeMs : Infinity;
     this.#commits.restart();
     if (losses !== this.#lossesSeen) await this.#lose();
     this.#lossesSeen = losses;
-    const assigned = await this.#existing(joined.assigned);
+    // The group leader may be any client, and may assign topics that this member does not subscribe to.
+    const assigned = new Map([...joined.assigned].filter(([topic]) => this.#topics.includes(topic)));
+    const added = minus(assigned, this.#owned);
+    if (isFirst || added.size > 0) await this.#refreshTopics();
+    this.#failingSinceMs = null;
     this.#cluster.options.logger.debug("joined the group", {
       generation: this.#membership.generationId,
       assignor: assignor.name,
@@ -378,13 +395,12 @@ export class GroupConsumer {
     });
     const revoked = minus(this.#owned, assigned);
     if (revoked.size > 0) {
-      await this.#commits.commitLast();
       await this.#revoke(revoked);
       // Rejoins, so that the next rebalance assigns the revoked partitions to their new owners (KIP-429).
       this.#membership.requestRejoin("partitions were revoked");
     }
-    const added = minus(assigned, this.#owned);
-    await this.#begin(flatten(added));
+    await this.#reader.begin(flatten(added), this.#topics);
+    if (this.#closed) return;
     this.#owned = assigned;
     this.#membership.onReconciled?.();
     if (this.#toldNews < this.#news) {
@@ -393,74 +409,22 @@ export class GroupConsumer {
     await this.#listener.onAssigned?.(added);
   }
 
-  /** Reads partitions from the committed offset, or from the configured start when there is none. */
-  async #begin(places: readonly TopicPartition[]): Promise<void> {
-    if (places.length === 0) return;
-    const offsets = await this.#stableOffsets(places);
-    const committed = new Map(offsets.map((one) => [keyOf(one), one]));
-    const unknown = places.filter((place) => !committed.has(keyOf(place)));
-    const { startAt, fetcher: { isolation } } = this.#options;
-    const starts = new Map<string, number>();
-    for (const [position, isNew] of [[startAt, false], [{ at: "start" }, true]] as const) {
-      const begun = unknown.filter(({ topic, partition }) =>
-        partition >= (this.#firstCounts?.get(topic) ?? 0) === isNew
-      );
-      if (begun.length === 0) continue;
-      const points = await startingPoints(this.#cluster, begun, position, isolation);
-      for (const point of points) starts.set(keyOf(point), point.offset);
-    }
-    for (const place of places) {
-      const known = committed.get(keyOf(place));
-      const offset = Number(known?.offset ?? starts.get(keyOf(place)) ?? 0);
-      this.#positions.start(place, offset, known);
-      this.#fetcher.add(place, offset, known?.leaderEpoch);
-    }
-  }
-
-  /**
-   * Fetches the committed offsets. If an open transaction has pending commits for these partitions, waits without a
-   * time limit until that transaction ends (KIP-447).
-   */
-  async #stableOffsets(places: readonly TopicPartition[]): Promise<CommittedOffset[]> {
-    while (true) {
+  /** Refreshes the metadata, because a topic may have been created again since this member last read it. */
+  async #refreshTopics(): Promise<void> {
+    while (!this.#closed) {
       try {
-        return await this.committed(places);
+        return void await this.#cluster.refresh(this.#topics);
       } catch (error) {
-        const isOpen = error instanceof BrokerError && error.code === ErrorCode.UNSTABLE_OFFSET_COMMIT;
-        if (!isOpen || this.#closed) throw error;
+        await this.#outlast(error);
       }
     }
   }
 
-  /**
-   * Filters an assignment: keeps the partitions that exist and whose topic this member subscribes to. The filter is
-   * needed because the group leader may be any client, with metadata that differs from this member's.
-   */
-  async #existing(assigned: TopicPartitions): Promise<TopicPartitions> {
-    const places = flatten(assigned).filter(({ topic }) => this.#topics.includes(topic));
-    const exists = ({ topic, partition }: TopicPartition) =>
-      this.#cluster.known(topic)?.partitions[partition] !== undefined;
-    // Refreshes the metadata when new partitions are assigned, because their topic may have been recreated since this
-    // member last read it.
-    const hasNew = minus(assigned, this.#owned).size > 0;
-    if (this.#firstCounts === null || hasNew || !places.every(exists)) {
-      const retries = new Retries(this.#cluster.options, { timeoutMs: METADATA_WAIT_MS });
-      for (;;) {
-        await this.#cluster.refresh(this.#topics);
-        if (places.every(exists) || this.#closed || !await retries.next()) break;
-        this.#cluster.askAnother();
-      }
-    }
-    this.#firstCounts ??= new Map(
-      this.#topics.map((topic) => [topic, this.#cluster.known(topic)?.partitions.length ?? 0]),
-    );
-    const existing = new Map<string, number[]>();
-    for (const { topic, partition } of places.filter(exists)) addTo(existing, topic, partition);
-    return existing;
-  }
-
+  /** Gives up partitions in order. No commit of them is under way afterwards, when another member may own them. */
   async #revoke(partitions: TopicPartitions): Promise<void> {
+    await this.#commits.commitLast();
     await this.#listener.onRevoked?.(partitions);
+    await this.#commits.settled();
     this.#drop(partitions);
   }
 
@@ -469,20 +433,15 @@ export class GroupConsumer {
    * calls `onLost`.
    */
   async #lose(): Promise<void> {
-    this.#lossesSeen = this.#membership.losses;
     const lost = this.#owned;
     this.#drop(lost);
+    this.#lossesSeen = this.#membership.losses;
     if (lost.size > 0) await this.#listener.onLost?.(lost);
   }
 
   #drop(partitions: TopicPartitions): void {
     this.#owned = minus(this.#owned, partitions);
-    for (const place of flatten(partitions)) {
-      if (this.#given !== null && keyOf(this.#given) === keyOf(place)) this.#given = null;
-      this.#positions.stop(place);
-      // Also drops the records that are already fetched. If the partition is assigned again, it is fetched anew.
-      this.pause(place);
-    }
+    this.#reader.drop(flatten(partitions), { isLost: !this.#isMember });
   }
 
   get #isMember(): boolean {
@@ -500,42 +459,6 @@ export class GroupConsumer {
       if (change !== null && this.#isLeader) this.#membership.requestRejoin(change);
     });
     return this.#topicsDueMs;
-  }
-
-  /**
-   * Waits for the next fetched records. Returns null if the consumer must first handle something else, such as a
-   * rebalance or a commit.
-   */
-  async #read(): Promise<FetchedRecords | null> {
-    if (this.#ready === null && this.#readError === null) {
-      this.#fetchNext();
-      const { rejoinReason, failure } = this.#membership;
-      const mustAct = (rejoinReason !== null && this.#joining === null) || failure !== null ||
-        this.#joined !== null || this.#joinError !== null;
-      this.#isIdle = true;
-      if (!mustAct && !this.#closed) await new Promise<void>((resolve) => this.#wake = resolve);
-      this.#isIdle = false;
-      this.#wake = () => {};
-    }
-    if (this.#readError !== null) throw this.#readError;
-    const fetched = this.#ready;
-    this.#ready = null;
-    return fetched;
-  }
-
-  /**
-   * Starts waiting for the fetcher's next records, unless a wait is already running. The result wakes {@link #read}.
-   */
-  #fetchNext(): void {
-    if (this.#isReading) return;
-    this.#isReading = true;
-    this.#fetcher.next().then(
-      (fetched) => this.#ready = fetched,
-      (error) => this.#readError = error,
-    ).finally(() => {
-      this.#isReading = false;
-      this.#wake();
-    });
   }
 
   /**

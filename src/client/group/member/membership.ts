@@ -14,7 +14,8 @@ import { syncGroup } from "../../../protocol/messages/14_sync_group.ts";
 import type { Decoded } from "../../../protocol/schema.ts";
 import { Retries } from "../../../platform/time/retries.ts";
 import type { Cluster } from "../../cluster.ts";
-import { BrokerError } from "../../errors.ts";
+import { BrokerError, mayPass } from "../../errors.ts";
+import { Reminders, SILENT_MS } from "../../reminders.ts";
 import { type Assignments, type Assignor, type AssignorMember } from "../assignors/assignor.ts";
 import { assignorOf } from "../assignors/index.ts";
 import {
@@ -110,6 +111,9 @@ export class Membership {
   /** The timer for the next heartbeat. A leaving member reuses this field for the timeout of its pending SyncGroup. */
   #timer: Timer | null = null;
   #losses = 0;
+  readonly #reminders: Reminders;
+  /** Since when all heartbeats have failed, on the monotonic clock; null after a success. */
+  #failingSinceMs: number | null = null;
   #left = false;
   /** Whether the member has joined a generation and waits for its assignment. */
   #isSyncing = false;
@@ -118,6 +122,7 @@ export class Membership {
     this.#parts = parts;
     this.#assignors = parts.options.assignors.map((one) => typeof one === "string" ? assignorOf(one) : one);
     this.#memberId = parts.memberId ?? "";
+    this.#reminders = new Reminders(parts.cluster.options);
   }
 
   /** The member id; empty until the coordinator has assigned one. */
@@ -294,7 +299,7 @@ export class Membership {
         this.onErrorCode(errorCode);
         return false;
       default:
-        this.#fail(errorCode, this.#whyRefused(errorCode));
+        if (!errorInfo(errorCode).retriable) this.#fail(errorCode, this.#whyRefused(errorCode));
         return false;
     }
   }
@@ -352,7 +357,9 @@ export class Membership {
       return { assignor, isLeader, losses: this.#losses, assigned };
     }
     this.onErrorCode(answer.errorCode);
-    if (this.#rejoinReason === null) this.#fail(answer.errorCode, null);
+    if (this.#rejoinReason === null && !errorInfo(answer.errorCode).retriable) {
+      this.#fail(answer.errorCode, null);
+    }
     return null;
   }
 
@@ -408,10 +415,19 @@ export class Membership {
       // generation.
       if (this.#timer !== timer || generationId !== this.#generationId) return;
       this.onErrorCode(errorCode);
-      if (errorCode !== ErrorCode.NONE && this.#rejoinReason === null) this.#fail(errorCode, null);
+      if (errorCode !== ErrorCode.NONE && this.#rejoinReason === null) {
+        const refusal = new BrokerError(`group "${groupId}"`, errorCode);
+        if (mayPass(refusal)) throw refusal;
+        this.#fail(errorCode, null);
+      }
+      this.#failingSinceMs = null;
     } catch (error) {
       if (this.#timer !== timer) return;
       cluster.options.logger.debug("no response to a heartbeat", { groupId, reason: messageOf(error) });
+      const nowMs = cluster.options.clock.monotonicMs();
+      if (nowMs - (this.#failingSinceMs ??= nowMs) >= SILENT_MS) {
+        this.#reminders.warn("", "the group coordinator does not respond", messageOf(error));
+      }
     }
     if (this.#generationId !== NO_GENERATION) this.#startHeartbeats();
   }

@@ -1,6 +1,6 @@
 /** The options of a group consumer. Names and defaults follow Kafka's Java client. */
 
-import type { FetcherOptions } from "../../consumer/options.ts";
+import { defaultFetcherOptions, type FetcherOptions } from "../../consumer/options.ts";
 import type { Position } from "../../consumer/positions.ts";
 import type { Assignor } from "../assignors/assignor.ts";
 import type { AssignorName } from "../assignors/names.ts";
@@ -64,6 +64,11 @@ export interface GroupConsumerOptions extends MembershipOptions {
    * first joined is always read from its beginning.
    */
   readonly startAt: Position;
+  /**
+   * Whether an assignment takes effect only when the positions of all its partitions are known. Otherwise a partition
+   * without a leader gets its position later.
+   */
+  readonly requiresPositions: boolean;
   /** The interval of automatic commits, in milliseconds. With null, the caller must commit. */
   readonly autoCommitIntervalMs: number | null;
   /** How often the leader checks for new partitions, in milliseconds. */
@@ -76,8 +81,14 @@ export const defaultGroupConsumerOptions: Omit<GroupConsumerOptions, "groupId" |
   ...defaultMembershipOptions,
   protocol: "classic",
   startAt: { at: "end" },
+  requiresPositions: false,
   autoCommitIntervalMs: 5_000,
   metadataMaxAgeMs: 60_000,
   fetcher: {},
   listener: {},
 };
+
+/** How long a member waits for a cluster that does not respond, in milliseconds. */
+export function outageTimeoutOf({ fetcher }: GroupConsumerOptions): number {
+  return fetcher.outageTimeoutMs ?? defaultFetcherOptions.outageTimeoutMs;
+}

@@ -1,12 +1,17 @@
 /** The position, the processed offset and the committed offset of each partition of a member. */
 
+import { assert } from "../../../core/assert.ts";
 import type { FetchedRecords } from "../../consumer/fetched.ts";
+import { UNKNOWN_OFFSET } from "../../consumer/reading.ts";
 import type { TopicPartition } from "../../leaders.ts";
-import type { CommittedOffset, OffsetToCommit } from "../group_offsets.ts";
+import type { OffsetToCommit } from "../group_offsets.ts";
 import { keyOf } from "../topic_partitions.ts";
 
-interface Progress extends TopicPartition {
-  /** The offset of the next record to return. */
+/** One partition, from its assignment until it is revoked or lost. If it is assigned again, it gets a new object. */
+export interface Progress extends TopicPartition {
+  /** Whether the member knows where to begin, from the committed offset or from a seek. */
+  hasStart: boolean;
+  /** The offset of the next record to return; {@link UNKNOWN_OFFSET} until it has been looked up. */
   position: number;
   /** All records below this offset have been processed. */
   processed: number;
@@ -14,80 +19,98 @@ interface Progress extends TopicPartition {
   committed: number;
   /** The leader epoch of the last record before the position; -1 when not known. */
   leaderEpoch: number;
+  /** The offset after the last record that the caller has confirmed, until a commit covers it; otherwise null. */
+  unsettled: number | null;
+}
+
+/** The offsets of one commit. */
+export interface Commit {
+  readonly offsets: readonly OffsetToCommit[];
+  /** Records that the offsets were committed, except those of the partitions with the keys `refused`. */
+  onCommitted(refused?: ReadonlySet<string>): void;
 }
 
 export class ReadPositions {
   readonly #partitions = new Map<string, Progress>();
+  /** Partitions that were taken away while records of them were processed but not committed. */
+  readonly #abandoned = new Map<string, Progress>();
 
-  /** Adds a partition that is read from its committed offset, or from `offset` if nothing is committed. */
-  start({ topic, partition }: TopicPartition, offset: number, committed?: CommittedOffset): void {
-    this.#partitions.set(keyOf({ topic, partition }), {
+  /** Adds a partition whose position is not known yet. */
+  start({ topic, partition }: TopicPartition): Progress {
+    const progress = {
       topic,
       partition,
-      position: offset,
-      processed: offset,
-      committed: committed === undefined ? -1 : offset,
-      leaderEpoch: committed?.leaderEpoch ?? -1,
-    });
+      hasStart: false,
+      position: UNKNOWN_OFFSET,
+      processed: UNKNOWN_OFFSET,
+      committed: -1,
+      leaderEpoch: -1,
+      unsettled: null,
+    };
+    this.#partitions.set(keyOf(progress), progress);
+    return progress;
   }
 
   stop(place: TopicPartition): void {
-    this.#partitions.delete(keyOf(place));
+    const key = keyOf(place);
+    const progress = this.#partitions.get(key);
+    this.#partitions.delete(key);
+    if (progress !== undefined && progress.unsettled !== null) this.#abandoned.set(key, progress);
   }
 
-  /** The offset of the next record to return; undefined for a partition that the member does not own. */
-  position(place: TopicPartition): number | undefined {
-    return this.#partitions.get(keyOf(place))?.position;
+  /** The progress of a partition; undefined if the member does not own it. */
+  of(place: TopicPartition): Progress | undefined {
+    return this.#partitions.get(keyOf(place));
   }
 
-  /**
-   * Returns the leader epoch of the last record before the {@link position}; undefined if the member does not own the
-   * partition.
-   */
-  leaderEpoch(place: TopicPartition): number | undefined {
-    return this.#partitions.get(keyOf(place))?.leaderEpoch;
+  /** A partition that was taken away with records that are processed but not committed; undefined if there is none. */
+  get abandoned(): TopicPartition | undefined {
+    return [...this.#abandoned.values()].find(({ unsettled }) => unsettled !== null);
   }
 
   /** Moves a partition's position to `offset`. All records below `offset` then count as processed. */
-  seek(place: TopicPartition, offset: number): void {
-    const progress = this.#partitions.get(keyOf(place));
-    if (progress === undefined) return;
+  seek(place: TopicPartition, offset: number, leaderEpoch = -1): void {
+    const progress = this.of(place)!;
+    progress.hasStart = true;
     progress.position = progress.processed = offset;
-    progress.leaderEpoch = -1;
+    progress.leaderEpoch = leaderEpoch;
   }
 
-  /**
-   * Advances a partition's position past `fetched` and returns true. Returns false if the member does not own the
-   * partition, or if the records do not start at the current position. The caller must then drop the records.
-   */
-  give(fetched: FetchedRecords): boolean {
-    const progress = this.#partitions.get(keyOf(fetched));
-    if (progress?.position !== fetched.fromOffset) return false;
+  /** Advances a partition's position past `fetched`. */
+  give(fetched: FetchedRecords): void {
+    const progress = this.of(fetched);
+    assert(progress?.position === fetched.fromOffset, "records begin at the position of an owned partition");
     progress.position = fetched.nextOffset;
     progress.leaderEpoch = fetched.leaderEpoch;
-    return true;
   }
 
   /** Marks a partition's records below `offset` as processed. */
   process(place: TopicPartition, offset: number): void {
-    const progress = this.#partitions.get(keyOf(place));
-    if (progress !== undefined && offset <= progress.position) progress.processed = offset;
+    const progress = this.of(place);
+    if (progress === undefined || offset > progress.position) return;
+    progress.processed = offset;
+    if (offset !== progress.committed) progress.unsettled = offset;
   }
 
-  /** The processed offsets that are not committed. */
-  uncommitted(): OffsetToCommit[] {
-    const found: OffsetToCommit[] = [];
-    for (const { topic, partition, processed, committed, leaderEpoch } of this.#partitions.values()) {
-      if (processed !== committed) found.push({ topic, partition, offset: processed, leaderEpoch });
-    }
-    return found;
-  }
-
-  /** Records that these offsets were committed. */
-  onCommitted(offsets: readonly OffsetToCommit[]): void {
-    for (const { topic, partition, offset } of offsets) {
-      const progress = this.#partitions.get(keyOf({ topic, partition }));
-      if (progress !== undefined) progress.committed = Number(offset);
-    }
+  /** Prepares a commit of `chosen`, or else of the processed offsets that are not committed. */
+  commitOf(chosen?: readonly OffsetToCommit[]): Commit {
+    const offsets = chosen ?? [...this.#partitions.values()]
+      .filter(({ processed, committed }) => processed !== committed && processed !== UNKNOWN_OFFSET)
+      .map(({ topic, partition, processed, leaderEpoch }) => ({
+        topic,
+        partition,
+        offset: processed,
+        leaderEpoch,
+      }));
+    // A response may come after a partition was revoked and assigned again. It must not touch the new progress.
+    const owners = offsets.map((one) => this.of(one));
+    const onCommitted = (refused?: ReadonlySet<string>) =>
+      owners.forEach((progress, index) => {
+        if (progress === undefined || refused?.has(keyOf(progress))) return;
+        progress.committed = Number(offsets[index]!.offset);
+        const isCovered = progress.committed >= Math.min(progress.unsettled ?? 0, progress.processed);
+        if (isCovered) progress.unsettled = null;
+      });
+    return { offsets, onCommitted };
   }
 }

@@ -4,6 +4,7 @@
  */
 
 import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
+import { UsageError } from "../../../core/errors.ts";
 import { pathOfFileUrl } from "../../../core/text/file_url.ts";
 import { savedText } from "../../../core/text/text_file.ts";
 import type { Address } from "../../../platform/network/network.ts";
@@ -27,6 +28,7 @@ const MAX_ANSWER_BYTES = 64 * 1024;
 const RENEWED_AFTER = 0.8;
 /** The delay before a failed token renewal is retried, in milliseconds. The old token stays in use until it expires. */
 const RETRY_MS = 10_000;
+const EXTENSION_OPTION = /^(extension|unsecuredLoginExtension)_/;
 
 /** Creates an OAUTHBEARER login. Returns null if the settings specify no source of tokens. */
 export function oauthLogin(
@@ -35,7 +37,33 @@ export function oauthLogin(
   platform: Platform,
 ): ClientLogin | null {
   const retrieve = retrieverOf(settings, jaas, platform);
-  return retrieve === null ? null : bearerLogin(retrieve, platform);
+  return retrieve === null ? null : bearerLogin(retrieve, platform, extensionsOf(jaas));
+}
+
+/** The SASL extensions in the options of a JAAS entry (KIP-342). */
+export function extensionsOf(jaas: JaasEntry | null): Map<string, string> {
+  const extensions = [...jaas?.options ?? []].filter(([name]) => EXTENSION_OPTION.test(name));
+  return new Map(extensions.map(([name, value]) => [name.replace(EXTENSION_OPTION, ""), value]));
+}
+
+/** Whether an OAUTHBEARER login uses the JAAS option `name`. */
+export function isOauthOption(name: string): boolean {
+  return EXTENSION_OPTION.test(name) || name.startsWith("ssl.") ||
+    ["clientId", "clientSecret", "scope", "unsecuredLoginStringClaim_sub"].includes(name);
+}
+
+/** Formats extensions for the client's first message (RFC 7628). Throws {@link UsageError} for an invalid one. */
+function extensionsText(extensions: ReadonlyMap<string, string>): string {
+  return [...extensions].map(([name, value]) => {
+    if (
+      /^[A-Za-z]+$/.test(name) && name !== "auth" && typeof value === "string" && /^[ -~\t\r\n]+$/.test(value)
+    ) {
+      return `${name}=${value}\x01`;
+    }
+    throw new UsageError(
+      `invalid SASL extension "${name}"; expected a name of letters other than "auth", and a value of ASCII text`,
+    );
+  }).join("");
 }
 
 /**
@@ -45,7 +73,9 @@ export function oauthLogin(
 export function bearerLogin(
   retrieve: (server: Address | undefined) => Promise<string> | string,
   platform: Pick<Platform, "clock">,
+  extensions: ReadonlyMap<string, string> = new Map(),
 ): ClientLogin {
+  const pairs = extensionsText(extensions);
   let token = "";
   let [renewMs, endMs] = [-Infinity, -Infinity];
   const renew = async (nowMs: number, server: Address | undefined) => {
@@ -70,7 +100,7 @@ export function bearerLogin(
     mechanism: "OAUTHBEARER",
     begin: (server) => ({
       async step(said) {
-        if (said === null) return encodeUtf8(`n,,\x01auth=Bearer ${await current(server)}\x01\x01`);
+        if (said === null) return encodeUtf8(`n,,\x01auth=Bearer ${await current(server)}\x01${pairs}\x01`);
         // An empty server message means success. Any other message is an error, which the client must acknowledge with
         // the byte 1 (RFC 7628).
         return said.length === 0 ? null : new Uint8Array([1]);

@@ -8,8 +8,7 @@
 
 import type { Cluster } from "../../../client/cluster.ts";
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
-import { partitionOfKey } from "../../../client/partitioner.ts";
-import { extendCrc32 } from "../../../records/checksums/crc32.ts";
+import { crcPartitionOfKey, partitionOfKey } from "../../../client/partitioner.ts";
 import type { Topology } from "../../graph/topology.ts";
 
 /** How many keys of each topic are examined in total, and how many per fetch. */
@@ -23,7 +22,7 @@ const fnv1a = (key: Uint8Array) =>
 
 const hashes: Readonly<Record<string, (key: Uint8Array, count: number) => number>> = {
   [MURMUR2]: partitionOfKey,
-  "CRC32 (librdkafka)": (key, count) => (extendCrc32(0, key, 0, key.length) >>> 0) % count,
+  "CRC32 (librdkafka)": crcPartitionOfKey,
   "FNV-1a (Sarama, kafka-go)": (key, count) => Math.abs(fnv1a(key) % count),
 };
 

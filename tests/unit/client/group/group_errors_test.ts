@@ -205,3 +205,50 @@ groupTest("looks for another coordinator when the one that it joins falls silent
   };
   await start().has("t:0,1,2,3");
 });
+
+groupTest(
+  "a member that was removed while it joined commits nothing that it read before",
+  async (groups, start) => {
+    append(groups, "t", 0, "a");
+    const member = start({ assignors: ["cooperative-sticky"], autoCommitIntervalMs: null });
+    await until(() => member.read.length === 1, "a record");
+    // The member is busy with a record while it is removed, and gets a new generation.
+    const joining = Promise.withResolvers<void>();
+    groups.assignment = joining.promise;
+    groups.inject("syncGroup", ErrorCode.ILLEGAL_GENERATION);
+    const work = member.pauseReading();
+    const joins = groups.count("joinGroup");
+    member.consumer.rejoin("a test");
+    await until(() => groups.count("joinGroup") > joins, "a join");
+    append(groups, "t", 0, "b");
+    await work.begun;
+    const beats = groups.count("heartbeat");
+    joining.resolve();
+    await until(() => groups.count("heartbeat") > beats + 1, "a new generation");
+    await assert.rejects(member.consumer.commit(), /no longer in the group/);
+    assert.equal(groups.count("offsetCommit"), 0);
+    work.end();
+  },
+);
+
+groupTest("the retry of a commit does not undo a later commit", async (groups, start) => {
+  const member = start({ autoCommitIntervalMs: null });
+  await member.has("t:0,1,2,3");
+  groups.inject("offsetCommit", ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+  const place = { topic: "t", partition: 0 };
+  await Promise.all([85, 200].map((offset) => member.consumer.commit([{ ...place, offset }])));
+  assert.equal((await member.consumer.committed([place]))[0]!.offset, 200);
+});
+
+groupTest(
+  "a partition without a leader holds up no other, and is read when it has one",
+  async (groups, start) => {
+    for (const partition of [0, 1]) append(groups, "t", partition, "a");
+    groups.cluster.partition("t", 1).leader = -1;
+    const member = start();
+    await until(() => member.read.length === 1, "the reachable record");
+    groups.cluster.partition("t", 1).leader = 0;
+    await until(() => member.read.length === 2, "the other record");
+    assert.deepEqual(member.read, ["t-0@0=a", "t-1@0=a"]);
+  },
+);

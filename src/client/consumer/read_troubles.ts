@@ -1,0 +1,75 @@
+/** Decides whether a fetcher outlasts an error, and warns of trouble that lasts. Its methods throw what ends reading. */
+
+import { messageOf } from "../../core/errors.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { MetadataResponse } from "../../protocol/messages/03_metadata.ts";
+import type { ClusterOptions } from "../cluster.ts";
+import { BrokerError, topicDeleted, UnreachableError } from "../errors.ts";
+import { keyOf } from "../group/topic_partitions.ts";
+import { MissingTopics } from "../missing_topics.ts";
+import { Reminders, SILENT_MS } from "../reminders.ts";
+import type { FetcherOptions } from "./options.ts";
+import type { Reading } from "./reading.ts";
+
+export class ReadTroubles {
+  readonly reminders: Reminders;
+  readonly #cluster: ClusterOptions;
+  readonly #options: FetcherOptions;
+  readonly #missing = new MissingTopics();
+  #outageSinceMs: number | null = null;
+
+  constructor(cluster: ClusterOptions, options: FetcherOptions) {
+    this.#cluster = cluster;
+    this.#options = options;
+    this.reminders = new Reminders(cluster);
+  }
+
+  /** The cluster is reachable. */
+  onResponse(): void {
+    this.#outageSinceMs = null;
+  }
+
+  /** A broker did not respond. Throws {@link UnreachableError} if none has for `outageTimeoutMs`. */
+  onNoResponse(error: unknown): void {
+    const nowMs = this.#cluster.clock.monotonicMs();
+    this.#outageSinceMs ??= nowMs;
+    if (nowMs - this.#outageSinceMs <= this.#options.outageTimeoutMs) return;
+    throw error instanceof UnreachableError ? error : new UnreachableError(messageOf(error));
+  }
+
+  /** A leader returned an error for one partition. An odd error ends reading only if it lasts, in `all` partitions. */
+  onRefusal(reading: Reading, errorCode: number, all: Iterable<Reading>): void {
+    const refusal = new BrokerError(`cannot fetch ${keyOf(reading)}`, errorCode);
+    if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) this.#onGone(reading.topic, refusal);
+    this.#cluster.logger.debug("a fetch request was rejected", { reason: refusal.message });
+    this.onFailure(reading, refusal.message);
+    const nowMs = this.#cluster.clock.monotonicMs();
+    reading.refusedSinceMs = refusal.retriable ? null : reading.refusedSinceMs ?? nowMs;
+    const isHopeless = (one: Reading) =>
+      nowMs - (one.refusedSinceMs ?? nowMs) > this.#options.outageTimeoutMs;
+    if (isHopeless(reading) && [...all].every(isHopeless)) throw refusal;
+  }
+
+  /** An attempt to read a partition has failed, and will be repeated. */
+  onFailure(reading: Reading, reason: string): void {
+    const nowMs = this.#cluster.clock.monotonicMs();
+    reading.failingSinceMs ??= nowMs;
+    if (nowMs - reading.failingSinceMs < SILENT_MS) return;
+    this.reminders.warn(reading.topic, "failed to read a partition; retrying", reason);
+  }
+
+  /** Looks for topics that were deleted, or that the client may no longer read. */
+  onMetadata(response: MetadataResponse): void {
+    for (const topic of this.#missing.update(response)) this.#onGone(topic, topicDeleted(topic));
+    for (const { name, errorCode } of response.topics) {
+      if (name === null || errorCode !== ErrorCode.TOPIC_AUTHORIZATION_FAILED) continue;
+      this.#onGone(name, new BrokerError(`topic "${name}"`, errorCode));
+    }
+  }
+
+  #onGone(topic: string, error: BrokerError): void {
+    if (this.#options.mayVanish?.(topic) !== true) throw error;
+    if (error.retriable) return;
+    this.reminders.warn(topic, "failed to read a partition; retrying", error.message);
+  }
+}

@@ -1,0 +1,22 @@
+/** What a member of a group and a reader without a group have in common. */
+
+import type { TopicPartition } from "../leaders.ts";
+import type { FetchedRecords } from "./fetched.ts";
+import type { Position } from "./positions.ts";
+
+export interface RecordSource {
+  /** Waits for the next records, which confirms the previous ones as processed. Resolves with null after `close`. */
+  next(): Promise<FetchedRecords | null>;
+  /** The last records, until they are confirmed or taken back, or until their partition is moved or revoked. */
+  readonly given: FetchedRecords | null;
+  /** Takes back those of the last records that begin at `offset`. They come again after other partitions' records. */
+  putBack(offset: number): void;
+  /** Changes the topics. Those that are new are read from their start. */
+  subscribe(topics: readonly string[]): void;
+  /** Stops returning the records of an assigned partition until {@link resume}, or until it is revoked. */
+  pause(place: TopicPartition): void;
+  resume(place: TopicPartition): void;
+  /** Continues an assigned partition at another offset. */
+  seek(place: TopicPartition, to: number | Position): void;
+  close(): Promise<void>;
+}

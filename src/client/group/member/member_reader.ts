@@ -1,0 +1,235 @@
+/**
+ * Reads the partitions that a member owns. Each partition begins as soon as its own offset is known, so one without a
+ * leader, or with an open transaction, holds up no other.
+ */
+
+import { asError, messageOf } from "../../../core/errors.ts";
+import { Retries } from "../../../platform/time/retries.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import type { Cluster } from "../../cluster.ts";
+import type { FetchedRecords } from "../../consumer/fetched.ts";
+import { Fetcher } from "../../consumer/fetcher.ts";
+import type { Position } from "../../consumer/positions.ts";
+import { UNKNOWN_OFFSET } from "../../consumer/reading.ts";
+import { BrokerError, mayPass, UnreachableError } from "../../errors.ts";
+import { Gate } from "../../gate.ts";
+import type { TopicPartition } from "../../leaders.ts";
+import { Reminders, SILENT_MS } from "../../reminders.ts";
+import type { CoordinatorClient } from "../coordinator_client.ts";
+import { type CommittedOffset, fetchOffsetsOnce } from "../group_offsets.ts";
+import { keyOf } from "../topic_partitions.ts";
+import { type GroupConsumerOptions, outageTimeoutOf } from "./options.ts";
+import { type Progress, ReadPositions } from "./read_positions.ts";
+
+interface MemberReaderParts {
+  readonly cluster: Cluster;
+  readonly coordinator: CoordinatorClient;
+  readonly options: GroupConsumerOptions;
+  /** Called when {@link MemberReader.poll} may have something to return or throw. */
+  readonly onNews: () => void;
+  /** Called when a partition continues behind records that the member could not commit before it lost them. */
+  readonly onRegained: () => void;
+}
+
+const START: Position = { at: "start" };
+/** How long a new assignment waits for the positions of its partitions before the others are read, in milliseconds. */
+const POSITIONS_WAIT_MS = 2_000;
+
+export class MemberReader {
+  readonly positions = new ReadPositions();
+  readonly #parts: MemberReaderParts;
+  readonly #fetcher: Fetcher;
+  readonly #reminders: Reminders;
+  readonly #located = new Gate();
+  /**
+   * The partition count of each topic at the member's first join. Partitions that were added later are read from their
+   * beginning.
+   */
+  #firstCounts: ReadonlyMap<string, number> | null = null;
+  /** How far the member had got in partitions that it lost before it could commit, and the topic's id then. */
+  readonly #lost = new Map<string, Progress & { readonly topicId: string | undefined }>();
+  #given: FetchedRecords | null = null;
+  #failure: Error | null = null;
+  #isClosed = false;
+
+  constructor(parts: MemberReaderParts) {
+    const { cluster, options: { fetcher }, onNews } = parts;
+    this.#parts = parts;
+    this.#reminders = new Reminders(cluster.options);
+    this.#fetcher = new Fetcher(cluster, {
+      ...fetcher,
+      onNews,
+      onLocated: (place, offset) => {
+        this.positions.seek(place, offset);
+        this.#located.open();
+      },
+      onReset: (place, from, to) => {
+        this.positions.seek(place, to);
+        fetcher.onReset?.(place, from, to);
+      },
+    });
+  }
+
+  get given(): FetchedRecords | null {
+    return this.#given;
+  }
+
+  /** Returns the next records, or null if none have arrived. Throws when reading cannot continue. */
+  poll(): FetchedRecords | null {
+    if (this.#failure !== null) throw this.#failure;
+    this.#given = this.#fetcher.poll();
+    if (this.#given !== null) this.positions.give(this.#given);
+    return this.#given;
+  }
+
+  /** Counts the last records as processed, with the markers of transactions that follow them. */
+  confirm(): void {
+    if (this.#given !== null) this.positions.of(this.#given)!.processed = this.#given.nextOffset;
+    this.#given = null;
+  }
+
+  putBack(offset: number): void {
+    if (this.#given === null) return;
+    this.positions.of(this.#given)!.position = offset;
+    this.#fetcher.putBack(this.#given, offset);
+    this.#given = null;
+  }
+
+  pause(place: TopicPartition): void {
+    if (this.positions.of(place) !== undefined) this.#fetcher.pause(place);
+  }
+
+  resume(place: TopicPartition): void {
+    this.#fetcher.resume(place);
+  }
+
+  seek(place: TopicPartition, to: number | Position, leaderEpoch = -1): void {
+    this.#forgetGiven(place);
+    this.positions.seek(place, typeof to === "number" ? to : UNKNOWN_OFFSET, leaderEpoch);
+    this.#fetcher.add(place, to, leaderEpoch);
+    this.#located.open();
+  }
+
+  /**
+   * Reads partitions from the committed offset, or from the configured start when there is none. Resolves when all
+   * positions are known, or after a short wait. `topics` is the subscription, whose metadata must be cached.
+   */
+  async begin(places: readonly TopicPartition[], topics: readonly string[]): Promise<void> {
+    const { cluster, options: { requiresPositions } } = this.#parts;
+    this.#firstCounts ??= new Map(
+      topics.map((topic) => [topic, cluster.known(topic)?.partitions.length ?? 0]),
+    );
+    if (places.length === 0) return;
+    const begun = places.map((place) => this.positions.start(place));
+    this.#findStarts(begun).catch((error) => {
+      this.#failure ??= asError(error);
+      this.#located.open();
+      this.#parts.onNews();
+    });
+    if (!requiresPositions) await this.#awaitPositions(begun, POSITIONS_WAIT_MS);
+    else {
+      // An open transaction has its own timeout. Only a partition that cannot be reached is an error.
+      for (let late; (late = await this.#awaitPositions(begun, cluster.options.requestTimeoutMs));) {
+        if (!late.hasStart) continue;
+        throw new BrokerError(`cannot list offsets of ${keyOf(late)}`, ErrorCode.LEADER_NOT_AVAILABLE);
+      }
+    }
+    if (this.#failure !== null) throw this.#failure;
+  }
+
+  /** Stops reading partitions. With `isLost`, the member could not commit their offsets. */
+  drop(places: readonly TopicPartition[], { isLost }: { readonly isLost: boolean }): void {
+    const { cluster, options } = this.#parts;
+    for (const place of places) {
+      const progress = this.positions.of(place);
+      if (
+        isLost && options.autoCommitIntervalMs !== null && progress && progress.processed > progress.committed
+      ) {
+        this.#lost.set(keyOf(place), { ...progress, topicId: cluster.known(place.topic)?.topicId });
+      }
+      this.#forgetGiven(place);
+      this.positions.stop(place);
+      this.#fetcher.remove(place);
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#fetcher.close();
+    this.#located.open();
+  }
+
+  #forgetGiven(place: TopicPartition): void {
+    if (this.#given !== null && keyOf(this.#given) === keyOf(place)) this.#given = null;
+  }
+
+  /** Waits for the positions of partitions. Resolves with one that still has none after `timeoutMs`. */
+  async #awaitPositions(begun: readonly Progress[], timeoutMs: number): Promise<Progress | undefined> {
+    let isLate = false;
+    const timer = this.#parts.cluster.options.timers.after(timeoutMs, () => {
+      isLate = true;
+      this.#located.open();
+    });
+    const unknown = () =>
+      this.#isClosed || this.#failure !== null
+        ? undefined
+        : begun.find(({ position }) => position === UNKNOWN_OFFSET);
+    while (!isLate && unknown() !== undefined) await this.#located.wait();
+    timer.cancel();
+    return unknown();
+  }
+
+  /**
+   * Fetches the committed offsets. If an open transaction has a pending commit for a partition, that partition waits
+   * until the transaction ends (KIP-447).
+   */
+  async #findStarts(begun: readonly Progress[]): Promise<void> {
+    const { cluster, options } = this.#parts;
+    const retries = new Retries(cluster.options);
+    const isOpen = (one: Progress) => !this.#isClosed && !one.hasStart && this.positions.of(one) === one;
+    for (let open = begun; open.length > 0; open = open.filter(isOpen)) {
+      try {
+        return await this.#askForStarts(open, isOpen);
+      } catch (error) {
+        const isOutage = error instanceof UnreachableError && !retries.isWithin(outageTimeoutOf(options));
+        if (this.#isClosed) return;
+        if (!mayPass(error) || isOutage) throw error;
+        if (!retries.isWithin(SILENT_MS)) {
+          this.#reminders.warn("", "failed to fetch committed offsets; retrying", messageOf(error));
+        }
+      }
+      await retries.next();
+    }
+  }
+
+  /** Starts the partitions whose committed offset the coordinator returns, and throws the error of any other. */
+  async #askForStarts(open: readonly Progress[], isOpen: (one: Progress) => boolean): Promise<void> {
+    const { cluster, coordinator, options } = this.#parts;
+    const query = { timeoutMs: cluster.options.requestTimeoutMs, requireStable: true };
+    const answers = await fetchOffsetsOnce(coordinator, options.groupId, open, query);
+    const byKey = new Map(answers.map((one) => [keyOf(one), one]));
+    let refusal: BrokerError | null = null;
+    for (const progress of open.filter(isOpen)) {
+      const answer = byKey.get(keyOf(progress));
+      const errorCode = answer?.errorCode ?? ErrorCode.NONE;
+      if (errorCode === ErrorCode.NONE) this.#start(progress, answer);
+      else refusal = new BrokerError(`cannot fetch the committed offset of ${keyOf(progress)}`, errorCode);
+    }
+    if (refusal !== null) throw refusal;
+  }
+
+  #start(progress: Progress, committed: CommittedOffset | undefined): void {
+    const { cluster, options } = this.#parts;
+    const { topic, partition } = progress;
+    progress.committed = Math.max(-1, Number(committed?.offset ?? -1));
+    const lost = this.#lost.get(keyOf(progress));
+    this.#lost.delete(keyOf(progress));
+    // Nobody has got further meanwhile, so the member continues after its own last record. Otherwise a record that
+    // takes longer than the group allows would be repeated for ever.
+    if (lost?.committed === progress.committed && lost.topicId === cluster.known(topic)?.topicId) {
+      this.seek(progress, lost.processed, lost.leaderEpoch);
+      this.#parts.onRegained();
+    } else if (progress.committed >= 0) this.seek(progress, progress.committed, committed!.leaderEpoch);
+    else this.seek(progress, partition < (this.#firstCounts!.get(topic) ?? 0) ? options.startAt : START);
+  }
+}

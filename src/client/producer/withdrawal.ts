@@ -1,0 +1,22 @@
+/** Lets a caller take back records that have not left the producer yet. */
+
+export class Withdrawal {
+  #reason: Error | null = null;
+  readonly #listeners: (() => void)[] = [];
+
+  /** Why the records were taken back; null while they are wanted. */
+  get reason(): Error | null {
+    return this.#reason;
+  }
+
+  /** Drops the records that were never sent. Those that were sent may still be stored. */
+  withdraw(reason: Error): void {
+    if (this.#reason !== null) return;
+    this.#reason = reason;
+    for (const listener of this.#listeners.splice(0)) listener();
+  }
+
+  onWithdrawn(listener: () => void): void {
+    this.#listeners.push(listener);
+  }
+}

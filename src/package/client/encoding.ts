@@ -1,0 +1,126 @@
+/** Validates the records of `send`, and turns them into bytes. */
+
+import { isDeepStrictEqual } from "node:util";
+import type { ReceivedRecord, RecordToSend } from "./index.d.cts";
+import type { ProducerRecord } from "../../client/producer/options.ts";
+import { dueAt } from "../../client/share/due_time.ts";
+import { UsageError } from "../../core/errors.ts";
+import type { Clock } from "../../platform/platform.ts";
+import type { RecordHeader } from "../../records/record.ts";
+import { msOf } from "../../stream/dsl/groups/windows.ts";
+import { type AnySerde, isBytes, type Serdes } from "../../stream/serdes/serde.ts";
+import { bytesOfText, textOfBytes } from "../../stream/serdes/small_bytes.ts";
+import { typeOf } from "../../schemas/typed.ts";
+import { ANY, checkOptions, checkValue, integer, PARTITION, type Rule } from "./calls.ts";
+import { type Source, sourceOf } from "./source.ts";
+
+/** What the records of one `send` have in common. */
+export interface Encoding {
+  readonly topic: string;
+  readonly serdes: Serdes;
+  /** The formats that the caller has named. */
+  readonly formats: { readonly key?: unknown; readonly value?: unknown };
+  readonly clock: Clock;
+}
+
+const FIELDS: Readonly<Record<keyof RecordToSend, Rule>> = {
+  key: ANY,
+  value: ANY,
+  headers: ["an object or an array", (value) => typeOf(value) === "Object" || Array.isArray(value)],
+  partition: PARTITION,
+  timestamp: integer(0, Number.MAX_SAFE_INTEGER),
+  delay: ANY,
+};
+/** A received record or job also tells where it came from. Its timestamp is -1 if it has none. */
+const RECEIVED_FIELDS: Readonly<Record<string, Rule>> = {
+  ...FIELDS,
+  ...{ topic: ANY, offset: ANY, rawHeaders: ANY, tombstone: ANY, deliveryCount: ANY, reject: ANY },
+  timestamp: integer(-1, Number.MAX_SAFE_INTEGER),
+};
+const HEADER_NAME: Rule = ["a string", (name) => typeof name === "string"];
+const HEADER_VALUE: Rule = ["a string, a Uint8Array or null", (value) => value === null || isBytes(value)];
+const NO_HEADERS: readonly RecordHeader[] = [];
+
+/** The result may share bytes with `record`. Throws {@link UsageError} for an invalid record. */
+export function encodeRecord(record: RecordToSend, encoding: Encoding): ProducerRecord {
+  const source = sourceOf(record);
+  checkOptions("send: a record", record, source === undefined ? FIELDS : RECEIVED_FIELDS);
+  const { topic, serdes, clock } = encoding;
+  const { key = null, value, headers, partition, timestamp, delay } = record;
+  if (value === undefined) throw new UsageError("send: missing value in a record; use null for a tombstone");
+  const encoded = source !== undefined ? encodeReceived(record, source, encoding) : {
+    key: bytesOf(key, serdes.keySerde, topic),
+    value: bytesOf(value, serdes.valueSerde, topic),
+    headers: headers === undefined ? NO_HEADERS : headersOf(headers),
+    partition,
+    timestamp,
+  };
+  if (delay === undefined) return encoded;
+  // Rounds a numeric delay up, because callers that add jitter pass fractions.
+  const delayMs = msOf(typeof delay === "number" ? Math.ceil(delay) : delay, "send: delay");
+  return dueAt(encoded, clock.wallMs() + delayMs);
+}
+
+/** Encodes a record that was read. Each part that the program has not changed keeps its bytes. */
+function encodeReceived(record: RecordToSend, source: Source, encoding: Encoding): ProducerRecord {
+  const { rawHeaders } = record as ReceivedRecord;
+  const { headers, partition, timestamp } = record;
+  const bytesOfPart = (part: "key" | "value") => {
+    const [now, raw] = [record[part] ?? null, source[part]];
+    // A named format encodes anew, but must not turn the JSON text null into a tombstone.
+    const mayKeep = raw !== null && (encoding.formats[part] === undefined || now === null);
+    const isKept = mayKeep &&
+      isDeepStrictEqual(now, source.serdes[`${part}Serde`].deserialize(raw, source.topic, rawHeaders));
+    return isKept ? raw : bytesOf(now, encoding.serdes[`${part}Serde`], encoding.topic);
+  };
+  return {
+    key: bytesOfPart("key"),
+    value: bytesOfPart("value"),
+    headers: headers === undefined ? NO_HEADERS : receivedHeadersOf(headers, rawHeaders),
+    // The partition from which the record came means nothing in another topic.
+    partition: partition === source.partition ? undefined : partition,
+    timestamp: timestamp === -1 ? undefined : timestamp,
+  };
+}
+
+/** Keeps the stored headers, with their repeats and their bytes, for each name whose text is unchanged. */
+function receivedHeadersOf(
+  given: NonNullable<RecordToSend["headers"]>,
+  raw: readonly RecordHeader[],
+): RecordHeader[] {
+  if (Array.isArray(given)) return headersOf(given);
+  const read = new Map(raw.map(({ key, value }) => [key, value && textOfBytes(value)]));
+  const now = new Map<string, unknown>(Object.entries(given));
+  const isKept = ({ key }: RecordHeader) => now.get(key) === read.get(key);
+  return [...raw.filter(isKept), ...headersOf(given).filter((header) => !isKept(header))];
+}
+
+function bytesOf(value: unknown, serde: AnySerde, topic: string): Uint8Array | null {
+  if (value === null) return null;
+  const bytes = serde.serialize(value, topic);
+  if (bytes instanceof Uint8Array || isBytes(bytes)) return bytes;
+  throw new UsageError(`send: serialize returned a value of type ${typeOf(bytes)}; expected a Uint8Array`);
+}
+
+function headersOf(given: NonNullable<RecordToSend["headers"]>): RecordHeader[] {
+  const pairs = Array.isArray(given)
+    ? given.map((one) => [one?.key, one?.value])
+    : Object.entries(given).filter(([, value]) => value !== undefined);
+  return pairs.map(([key, one]) => {
+    const value = typeof one === "string" ? bytesOfText(one) : one;
+    checkValue("send: the name of a header", key, HEADER_NAME);
+    checkValue(`send: header "${key}"`, value, HEADER_VALUE);
+    return { key, value };
+  });
+}
+
+/** Copies bytes, arrays and plain objects deeply, so that the caller may reuse its own while a record waits. */
+export function snapshotOf<T>(value: T): T {
+  if (typeof value !== "object" || value === null) return value;
+  if (isBytes(value)) return new Uint8Array(value) as T;
+  if (Array.isArray(value)) return value.map(snapshotOf) as T;
+  if (Object.getPrototypeOf(Object.getPrototypeOf(value) ?? {}) !== null) return value;
+  const isReceived = sourceOf(value) !== undefined;
+  const copy = (name: string, one: unknown) => isReceived && name === "rawHeaders" ? one : snapshotOf(one);
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, copy(name, one)])) as T;
+}

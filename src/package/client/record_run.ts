@@ -1,0 +1,67 @@
+/** The records that one fetch has brought from one partition, while the program works through them. */
+
+import type { Batch, ReceivedRecord } from "./index.d.cts";
+import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
+import type { Serdes } from "../../stream/serdes/serde.ts";
+import { decodeRecord, schemasFor } from "./formats.ts";
+
+export class RecordRun<V, K> {
+  readonly fetched: FetchedRecords;
+  /** The offset after the last record that the program has got. */
+  takenTo: number;
+  /** The offset after the last record that the program has finished. */
+  processedTo: number;
+  /** The `processedTo` that the group member knows of. */
+  reportedTo: number;
+  /** Whether the program must get no more of the records now. */
+  isInterrupted = false;
+  /** Whether {@link prepare} has found no more records. */
+  isOver = false;
+  readonly #serdes: Serdes;
+  readonly #records: Iterator<FetchedRecord, void>;
+  #next: FetchedRecord | null = null;
+  #loading: Promise<void> | null = null;
+  /** The error of a record that follows a batch. It is thrown after the program has got that batch. */
+  #failure: { readonly error: unknown } | null = null;
+
+  constructor(fetched: FetchedRecords, serdes: Serdes) {
+    this.fetched = fetched;
+    this.takenTo = this.processedTo = this.reportedTo = fetched.fromOffset;
+    this.#serdes = serdes;
+    this.#records = fetched.records();
+  }
+
+  /** Finds the next record. If it returns a promise, the record's schemas are loading; await it, and call again. */
+  prepare(): Promise<void> | null {
+    if (this.#failure !== null) throw this.#failure.error;
+    if (this.#next !== null || this.isOver) return this.#loading;
+    this.#next = this.#records.next().value ?? null;
+    this.isOver = this.#next === null;
+    const loading = this.#next && schemasFor(this.#serdes, this.fetched, this.#next);
+    if (loading === null) return null;
+    return this.#loading = loading.then(
+      () => void (this.#loading = null),
+      (error) => void (this.#failure = { error }),
+    );
+  }
+
+  /** Decodes the record that {@link prepare} has found. */
+  take(): ReceivedRecord<V, K> {
+    const record = decodeRecord<V, K>(this.#serdes, this.fetched, this.#next!);
+    this.takenTo = record.offset + 1;
+    this.#next = null;
+    return record;
+  }
+
+  /** Like {@link take}, and adds the records that follow without a wait, up to `size` in all. */
+  takeBatch(size: number): Batch<V, K> {
+    const records = [this.take()];
+    try {
+      while (records.length < size && this.prepare() === null && !this.isOver) records.push(this.take());
+    } catch (error) {
+      this.#failure = { error };
+    }
+    const { topic, partition, endOffset } = this.fetched;
+    return { topic, partition, records, endOffset };
+  }
+}

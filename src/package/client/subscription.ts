@@ -1,0 +1,138 @@
+/** What a consumer reads: named topics, topics by pattern, and chosen partitions. It follows changes of the topics. */
+
+import type { Subscribed } from "./index.d.cts";
+import type { Cluster } from "../../client/cluster.ts";
+import type { Position } from "../../client/consumer/positions.ts";
+import type { ChosenPartition } from "../../client/consumer/topics_reader.ts";
+import { BrokerError } from "../../client/errors.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import { Repeater } from "../../client/repeater.ts";
+import { eachOnce } from "../../core/collections/lists.ts";
+import { messageOf, UsageError } from "../../core/errors.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { typeOf } from "../../schemas/typed.ts";
+import { checkValue, TEXT } from "./calls.ts";
+import { checkPlace, positionOf, START_FIELDS } from "./places.ts";
+
+/** How often a consumer looks for new topics and partitions, in milliseconds. */
+export const LOOKUP_INTERVAL_MS = 10_000;
+/** A topic is dropped when this many lookups in a row have missed it. One broker may have stale metadata. */
+const MISSED_LOOKUPS = 2;
+
+export class Subscription {
+  readonly chosen: readonly ChosenPartition[];
+  readonly #cluster: Cluster;
+  readonly #names: readonly string[];
+  readonly #patterns: readonly RegExp[];
+  /** The topics that match a pattern or are named, each with the number of lookups in a row that have missed it. */
+  readonly #misses = new Map<string, number>();
+  #lookups: Repeater | null = null;
+  #isStopped = false;
+
+  /** Throws {@link UsageError} for an invalid entry. `startAt` applies to chosen partitions without an offset. */
+  constructor(cluster: Cluster, given: Subscribed | readonly Subscribed[], startAt: Position) {
+    const all = [given].flat();
+    if (all.length === 0) throw new UsageError("consume: the list of topics is empty");
+    const [names, patterns, chosen]: [string[], RegExp[], ChosenPartition[]] = [[], [], []];
+    for (const one of all) {
+      if (typeOf(one) === "RegExp") patterns.push(one as RegExp);
+      else if (typeOf(one) === "Object") {
+        const { topic, partition, offset } = checkPlace(
+          "consume",
+          one as Exclude<Subscribed, string | RegExp>,
+          START_FIELDS,
+        );
+        chosen.push({ topic, partition, start: offset === undefined ? startAt : positionOf(offset) });
+      } else {
+        checkValue("consume: the topic", one, TEXT);
+        names.push(one as string);
+      }
+    }
+    [this.#cluster, this.#names, this.#patterns] = [cluster, eachOnce(names), patterns];
+    this.chosen = eachOnce(chosen, keyOf);
+    const twice = chosen.find((one) => !this.chosen.includes(one) || this.#isWhole(one.topic));
+    if (twice !== undefined) throw new UsageError(`consume: the list of topics has ${keyOf(twice)} twice`);
+  }
+
+  /** The topics of which all partitions are read. */
+  get topics(): string[] {
+    return [...this.#misses.keys()];
+  }
+
+  /** Whether the consumer has something else to read or to wait for if `topic` is gone. */
+  outlives(topic: string): boolean {
+    return this.#patterns.length > 0 ||
+      this.#named.some((other) => other !== topic && this.#cluster.known(other) !== undefined);
+  }
+
+  /** Looks the topics up, and lets the brokers create missing ones. */
+  async open(): Promise<void> {
+    const { logger } = this.#cluster.options;
+    for (const name of this.#names) this.#misses.set(name, 0);
+    await this.#lookUp();
+    await Promise.all(this.#named.map(async (topic) => {
+      if (this.#cluster.known(topic) !== undefined) return;
+      await this.#cluster.topic(topic, { allowAutoCreate: this.#names.includes(topic) });
+      logger.warn(`topic "${topic}" did not exist; it was created, and the consumer waits for records`);
+    }));
+    for (const { topic, partition } of this.chosen) {
+      const count = this.#cluster.known(topic)?.partitions.length ?? 0;
+      if (partition < count) continue;
+      const reason = `there is no such partition; the topic has ${count}`;
+      throw new BrokerError(keyOf({ topic, partition }), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, reason);
+    }
+    if (this.#misses.size + this.chosen.length > 0) return;
+    logger.warn("a consumer waits for a topic that matches its pattern", {
+      reason: this.#patterns.join(", "),
+    });
+  }
+
+  /** Calls `onLookup` with the {@link topics} after each of the regular lookups, which also refresh their metadata. */
+  follow(onLookup: (topics: readonly string[]) => void): void {
+    if (this.#isStopped) return;
+    let isFirst = true;
+    this.#lookups = new Repeater(this.#cluster.options.timers, async () => {
+      try {
+        if (!isFirst) await this.#lookUp().then(() => this.#isStopped || onLookup(this.topics));
+      } catch (error) {
+        const { logger } = this.#cluster.options;
+        if (!this.#isStopped) logger.warn("failed to check for new partitions", { reason: messageOf(error) });
+      }
+      isFirst = false;
+      return LOOKUP_INTERVAL_MS;
+    });
+    void this.#lookups.run();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#lookups?.stop();
+  }
+
+  get #named(): string[] {
+    return eachOnce([...this.#names, ...this.chosen.map(({ topic }) => topic)]);
+  }
+
+  #isWhole(topic: string): boolean {
+    // `search` ignores the `lastIndex` of a global pattern, which `test` would move.
+    return this.#names.includes(topic) || this.#patterns.some((pattern) => topic.search(pattern) >= 0);
+  }
+
+  async #lookUp(): Promise<void> {
+    const response = await this.#cluster.refresh(this.#patterns.length > 0 ? null : this.#named);
+    const found = new Set(
+      response.topics.filter(({ errorCode }) => errorCode === ErrorCode.NONE).flatMap((
+        { name, isInternal },
+      ) => name !== null && (isInternal ? this.#names.includes(name) : this.#isWhole(name)) ? [name] : []),
+    );
+    for (const topic of found) this.#misses.set(topic, 0);
+    for (const [topic, misses] of this.#misses) {
+      if (found.has(topic)) continue;
+      this.#cluster.askAnother();
+      this.#misses.set(topic, misses + 1);
+      if (misses + 1 !== MISSED_LOOKUPS) continue;
+      if (!this.#names.includes(topic)) this.#misses.delete(topic);
+      else this.#cluster.options.logger.warn("a consumer waits for a topic that is gone", { reason: topic });
+    }
+  }
+}
