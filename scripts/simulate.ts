@@ -1,7 +1,7 @@
 /**
  * Runs the simulator: `deno run -A scripts/simulate.ts --seeds N [--from S] [--nodes N | --nodes N..M]
  * [--minutes M | --seconds S] [--kinds kill,reset] [--exactly kill,reset] [--replay SEED] [--lines N] [--no-shrink]
- * [--clients transactions|consumers|streams|shares] [--tiered] [--stop] [--jobs N]`. A line for each seed that fails, with the
+ * [--clients transactions|consumers|streams|shares|library] [--tiered] [--stop] [--jobs N]`. A line for each seed that fails, with the
  * command that replays it.
  * `--replay` shows the transcript up to where it fails. A range of nodes lets each seed draw how many there are.
  * `--tiered` gives every cluster an object store, which fails, too; without it some have one.

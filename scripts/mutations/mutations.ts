@@ -2,6 +2,7 @@
 
 import type { FaultKind } from "../../tests/simulator/faults/fault_kinds.ts";
 import type { ClientChoice } from "../../tests/simulator/workload.ts";
+import { clientMutations } from "./client_mutations.ts";
 import { clusterMutations } from "./cluster_mutations.ts";
 import { damageMutations } from "./damage_mutations.ts";
 import { streamMutations } from "./stream_mutations.ts";
@@ -452,5 +453,6 @@ export const mutations: readonly Mutation[] = [
   ...damageMutations,
   ...transactionMutations,
   ...streamMutations,
+  ...clientMutations,
   ...tierMutations,
 ];

@@ -40,6 +40,12 @@ Deno.test("a share group ends every record, none early, in the order of keys and
   }
 });
 
+Deno.test("programs that use sluice/client store, read and copy each record as the manual says", async () => {
+  for (let seed = 1; seed <= 6; seed++) {
+    await passes({ seed, seconds: 10, nodes: 1 + 2 * (seed % 2), clients: "library" });
+  }
+});
+
 Deno.test("damage is neither served nor spread, and is repaired from any replica", async () => {
   for (let seed = 1; seed <= 4; seed++) {
     await passes({

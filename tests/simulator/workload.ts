@@ -8,6 +8,7 @@ import { ClientContext, type ClientOptions, type Phase } from "./clients/client_
 import { GroupMember } from "./clients/groups/group_member.ts";
 import { IdempotentProducer } from "./clients/idempotent_producer.ts";
 import { OffsetKeeper } from "./clients/groups/offset_keeper.ts";
+import { libraryClients } from "./clients/library/library_clients.ts";
 import { Leaving } from "./clients/operators/leaving.ts";
 import { Outsider } from "./clients/outsider.ts";
 import { PlainProducer } from "./clients/plain_producer.ts";
@@ -34,10 +35,14 @@ const SETTLING_US = 15e6;
 
 /**
  * The clients of a run: all kinds, only those that write and read in transactions, all kinds with groups of the
- * consumer protocol (KIP-848), only a stream program and those around it, or only a share group.
+ * consumer protocol (KIP-848), only a stream program and those around it, only a share group, or only programs that use
+ * `sluice/client`.
  */
-export const clientChoices = ["all", "transactions", "consumers", "streams", "shares"] as const;
+export const clientChoices = ["all", "transactions", "consumers", "streams", "shares", "library"] as const;
 export type ClientChoice = (typeof clientChoices)[number];
+
+/** The choices that bring all their clients themselves. */
+const OWN_CLIENTS = { streams: streamClients, shares: shareClients, library: libraryClients };
 
 export class Workload {
   readonly #world: World;
@@ -130,7 +135,7 @@ export class Workload {
 
   /** Whether nobody else uses the cluster. */
   get #isAboutTransactions(): boolean {
-    return ["transactions", "streams", "shares"].includes(this.#choice);
+    return this.#choice === "transactions" || this.#choice in OWN_CLIENTS;
   }
 
   async #createTransactional(): Promise<void> {
@@ -141,8 +146,8 @@ export class Workload {
     const [from] = await this.#createTopic(`${TRANSACTIONAL}from`, kind, drawPartitions);
     const [to] = await this.#createTopic(`${TRANSACTIONAL}to`, kind, drawPartitions);
     if (from === undefined || to === undefined) return;
-    if (this.#choice === "streams" || this.#choice === "shares") {
-      const clientsOf = this.#choice === "streams" ? streamClients : shareClients;
+    if (this.#choice in OWN_CLIENTS) {
+      const clientsOf = OWN_CLIENTS[this.#choice as keyof typeof OWN_CLIENTS];
       this.#clients.push(...await clientsOf((name) => this.clientOptions(name), { from, to }));
     } else this.#transactional = { from, to, transactions: new Transactions(this.#world.findings) };
   }

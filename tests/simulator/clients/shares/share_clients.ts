@@ -51,7 +51,8 @@ export async function shareClients(
   ];
 }
 
-async function configure(
+/** Sets the configs of a topic or a group, and tries until that succeeds. */
+export async function configure(
   options: ClientOptions,
   [resourceType, resourceName]: readonly [number, string],
   settings: Readonly<Record<string, string | number | boolean>>,

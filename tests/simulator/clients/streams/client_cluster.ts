@@ -1,22 +1,25 @@
 /** The production client on a simulated machine. */
 
-import { Cluster } from "../../../../src/client/cluster.ts";
+import { Cluster, type ClusterOptions } from "../../../../src/client/cluster.ts";
 import { BrokerError, isConnectionError, UnreachableError } from "../../../../src/client/errors.ts";
-import type { Platform } from "../../../../src/platform/platform.ts";
 import { loginOf } from "../../cluster/cluster_logins.ts";
-import type { Life } from "../../life.ts";
+import type { Boot } from "../../machine.ts";
 import { SimLogger } from "../../sim_logger.ts";
 import type { ClientContext } from "../client_context.ts";
 
-const REQUEST_TIMEOUT_MS = 4000;
+export const REQUEST_TIMEOUT_MS = 4000;
 const CONNECT_TIMEOUT_MS = 5000;
 
-export function clientCluster(
+export function clientCluster(context: ClientContext, clientId: string, boot: Boot): Cluster {
+  return new Cluster(clusterOptions(context, clientId, boot));
+}
+
+export function clusterOptions(
   context: ClientContext,
   clientId: string,
-  { life, platform }: { readonly life: Life; readonly platform: Platform },
-): Cluster {
-  return new Cluster({
+  { life, platform }: Boot,
+): ClusterOptions {
+  return {
     ...platform,
     logger: new SimLogger(context.world, life, () => false),
     bootstrap: context.addresses,
@@ -25,7 +28,7 @@ export function clientCluster(
     login: context.cluster.plan.hasLogins ? loginOf("client") : null,
     requestTimeoutMs: REQUEST_TIMEOUT_MS,
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
-  });
+  };
 }
 
 /** Whether an error of the client may be due to faults, so that the caller should retry. */
