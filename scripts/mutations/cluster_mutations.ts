@@ -248,6 +248,7 @@ const replication: readonly Mutation[] = [
     name: "compaction: let a replica go on that has missed tombstones",
     exactly: ["long-absence"],
     seconds: 15,
+    seeds: 100,
     in: "LeaderState.mustCopyAgain",
     find: "fetchOffset < log.deletionsEnd",
     replace: "fetchOffset < 0",

@@ -173,6 +173,9 @@ class TieredTopic {
       });
       return this.#cluster.leaderOf(this.topic, partition) === replicas[0];
     }, `broker ${replicas[0]} leads`);
+    // The new leader refuses requests until it has the last records of the old one.
+    const place = { topic: this.topic, partition };
+    await eventually(async () => void await offsetOf(await this.leader(partition), place, -1));
   }
 
   /** Adds partitions with these replicas. */
