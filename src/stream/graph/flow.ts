@@ -19,6 +19,15 @@ export function mayFailPartly({ nodes }: Subtopology): boolean {
   });
 }
 
+/** Whether the results of a subtopology depend on how the records of its topics are merged. */
+export function dependsOnMerge({ nodes }: Subtopology): boolean {
+  const reached = nodes.filter(({ source }) => source !== undefined).map((source) => nodesFrom([source]));
+  const folds = (node: Node) =>
+    node.stores.length > 0 && /^(reduce|aggregate|process)/.test(node.kind ?? "") &&
+    reached.filter((all) => all.includes(node)).length > 1;
+  return nodes.some((node) => node.looksUp || folds(node));
+}
+
 export class Flow {
   readonly #topology: Topology;
   /** All topics that tasks read. */

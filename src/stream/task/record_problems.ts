@@ -17,6 +17,9 @@ export const NEWER_GLOBAL_ROW =
 export const OVERTAKEN =
   "a record arrived after newer records of another topic or partition had been processed, so the results " +
   "may differ from those of a run that finds all input at its start";
+export const OUT_OF_ORDER =
+  "the record is older than an earlier one of another topic; a run over a backlog merges its topics by time " +
+  "and may give other results, so sort the test's input by time";
 export const SORT_FULL =
   "records of a repartition topic were processed out of the order of their times, because the buffer that " +
   "sorts them was full; raise repartition.sort.max.bytes";

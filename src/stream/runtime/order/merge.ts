@@ -5,6 +5,7 @@
  * at hand, a watermark must say so; watermarks.ts asks the cluster for these.
  */
 
+import { dependsOnMerge } from "../../graph/flow.ts";
 import { OVERTAKEN, TOLERANCE_MS } from "../../task/record_problems.ts";
 import type { Task } from "../../task/task.ts";
 import type { Input } from "../input.ts";
@@ -16,14 +17,14 @@ export class Merge {
   /** Whether the last call of {@link next} has found a record that must wait for a watermark. */
   isWaiting = false;
   readonly #feeders: readonly Lane[];
-  readonly #hasLookUps: boolean;
+  readonly #orderMatters: boolean;
 
   constructor(task: Task, inputs: readonly Input[], plan: OrderPlan) {
-    const { sources, nodes } = task.subtopology;
+    const { sources } = task.subtopology;
     this.lanes = inputs.toSorted((one, other) => sources.indexOf(one.topic) - sources.indexOf(other.topic))
       .map((input, index) => new Lane(task, input, { index, plan: plan.of(input.topic) }));
     this.#feeders = this.lanes.filter(({ plan }) => plan.feedsLoop || plan.isInLoop);
-    this.#hasLookUps = nodes.some(({ looksUp }) => looksUp);
+    this.#orderMatters = dependsOnMerge(task.subtopology);
   }
 
   /** The time of the earliest record that is at hand, as of the last call of {@link next}. */
@@ -48,7 +49,7 @@ export class Merge {
 
   /** Notes that the head of `lane` is processed. Returns a warning if it has arrived after its turn. */
   pass(lane: Lane): string | null {
-    if (!this.#hasLookUps || lane.timeMs < 0 || lane.isHeadUntimed) return lane.input.problem;
+    if (!this.#orderMatters || lane.timeMs < 0 || lane.isHeadUntimed) return lane.input.problem;
     // A record that is late within its own partition comes at the same place in every run.
     const ms = lane.passedMs = Math.max(lane.passedMs, lane.timeMs);
     const isOvertaken = this.lanes.some(({ passedMs }) => passedMs > ms + TOLERANCE_MS);
