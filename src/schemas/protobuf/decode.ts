@@ -38,9 +38,10 @@ import {
 const SPECIAL = /^google\.protobuf\.(?:Timestamp|Duration|FieldMask|Struct|Value|ListValue)$/;
 const VALID = { isBreach: false };
 
-function formOf(type: DescMessage): "any" | "library" | "wrapper" | "fields" {
+function formOf(type: DescMessage): "any" | "library" | "extensible" | "wrapper" | "fields" {
   if (type.typeName === AnySchema.typeName) return "any";
-  if (SPECIAL.test(type.typeName) || type.proto.extensionRange.length > 0) return "library";
+  if (SPECIAL.test(type.typeName)) return "library";
+  if (type.proto.extensionRange.length > 0) return "extensible";
   return isWrapperDesc(type) ? "wrapper" : "fields";
 }
 
@@ -80,11 +81,19 @@ function writeMessage(type: DescMessage, ranges: Ranges): void {
   if (layout === undefined) {
     layouts.set(type, layout = { ...layoutOf(type.fields.map((one) => fieldOf(one))), form: formOf(type) });
   }
-  if (layout.form === "library" && writeByLibrary(type, ranges)) return;
+  const isExtended = layout.form === "extensible" && hasUnknownFields(layout, ranges);
+  if (isExtended) output.lose("number", "the 64-bit integers of a message with extensions are read as text");
+  if ((layout.form === "library" || isExtended) && writeByLibrary(type, ranges)) return;
   const found = findFields(layout, ranges, scan);
   if (layout.form === "any") writeAny(found[0]?.at(-1), found[1]?.at(-1));
   else if (layout.form === "wrapper") writeValue(layout.fields[0]!, found[0]);
   else writeFields(layout.fields, found);
+}
+
+function hasUnknownFields(layout: Layout, ranges: Ranges): boolean {
+  let isFound = false;
+  findFields(layout, ranges, { reader, path: output.path, onUnknown: () => isFound = true, onBreach() {} });
+  return isFound;
 }
 
 function writeFields(fields: readonly Field[], found: readonly (Ranges | undefined)[]): void {

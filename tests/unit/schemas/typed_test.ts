@@ -6,7 +6,7 @@ import { Prng } from "../../../src/core/prng.ts";
 import { parseAvro } from "../../../src/schemas/avro/avro.ts";
 import { Decimal } from "../../../src/schemas/decimal.ts";
 import { parseJsonSchema } from "../../../src/schemas/json/json_schema.ts";
-import { decodeText } from "../../../src/schemas/json_output.ts";
+import { decodeText, decodeValue } from "../../../src/schemas/json_output.ts";
 import { parseProtobuf } from "../../../src/schemas/protobuf/protobuf.ts";
 import { CHEAP_COST, type Schema } from "../../../src/schemas/schema.ts";
 import { forSchema, jsonOf, storedText, valueOfStored } from "../../../src/stream/serdes/values.ts";
@@ -177,4 +177,14 @@ Deno.test("a float of Protobuf is shown with the fewest digits that mean it", ()
     'import "google/protobuf/wrappers.proto"; message R { repeated float a = 1; google.protobuf.FloatValue b = 2; }',
   );
   assert.equal(decodeText(schema, schema.encode('{"a":[21.3],"b":0.1}')), '{"a":[21.3],"b":0.1}');
+});
+
+Deno.test("a message that may be extended has numbers like any other, or says that it has not", () => {
+  const text = "message M { optional int64 a = 1; extensions 2 to 9; } extend M { optional int32 b = 2; }";
+  const schema = parseProtobuf(text, new Map());
+  const losses: string[] = [];
+  const read = (json: string) => decodeValue(schema, schema.encode(json), ({ text }) => losses.push(text));
+  assert.deepEqual([read('{"a":5}'), losses], [{ a: 5 }, []]);
+  assert.deepEqual(read('{"a":5,"[b]":1}'), { "a": "5", "[b]": 1 });
+  assert.match(losses.join(), /64-bit integers .* as text/);
 });
