@@ -18,6 +18,7 @@ export class NodeSchemaRegistry {
   #registry: Registry | null = null;
   #isClosed = false;
   #opened: Promise<Registry> | null = null;
+  #forRecords: Promise<RegisteredSchemas> | null = null;
 
   constructor(context: NodeContext) {
     this.#context = context;
@@ -43,7 +44,11 @@ export class NodeSchemaRegistry {
   }
 
   /** Opens the schema registry, and returns the interface that the broker uses to validate records. */
-  async forRecords(): Promise<RegisteredSchemas> {
+  forRecords(): Promise<RegisteredSchemas> {
+    return this.#forRecords ??= this.#openForRecords();
+  }
+
+  async #openForRecords(): Promise<RegisteredSchemas> {
     const [registry, { registeredSchemas }] = await Promise.all([
       this.open(),
       import("../registry/registered.ts"),
