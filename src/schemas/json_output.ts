@@ -127,9 +127,25 @@ export class JsonOutput extends ByteWriter {
   }
 
   long(value: Long): void {
+    if (typeof value === "number" && value >= 0 && value < 2 ** 31) return this.#digits(value | 0);
     this.json(
       this.purpose === "value" && typeof value === "bigint" ? JSON.stringify(BIGINT + value) : `${value}`,
     );
+  }
+
+  /** Writes a small integer without making a string of it. */
+  #digits(value: number): void {
+    let length = 1;
+    for (let limit = 10; limit <= value; limit *= 10) length++;
+    this.ensure(length);
+    for (
+      let at = this.position + length - 1, rest = value;
+      at >= this.position;
+      at--, rest = (rest / 10) | 0
+    ) {
+      this.buffer[at] = 0x30 + rest % 10;
+    }
+    this.position += length;
   }
 
   /** Returns the JSON text written since `position`. */

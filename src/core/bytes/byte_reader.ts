@@ -167,7 +167,12 @@ export class ByteReader {
     const first = this.readUint8();
     if (first < 128) return (first >>> 1) ^ -(first & 1);
     let value = first & 127;
-    for (let factor = 128; factor < 2 ** 49; factor *= 128) {
+    for (let shift = 7; shift < 28; shift += 7) {
+      const byte = this.readUint8();
+      value |= (byte & 127) << shift;
+      if (byte < 128) return (value >>> 1) ^ -(value & 1);
+    }
+    for (let factor = 2 ** 28; factor < 2 ** 49; factor *= 128) {
       const byte = this.readUint8();
       value += (byte & 127) * factor;
       if (byte < 128) return value % 2 === 0 ? value / 2 : -(value + 1) / 2;

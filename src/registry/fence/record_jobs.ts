@@ -106,16 +106,22 @@ function* cheapOutcomes(
   const output = new JsonOutput();
   prepareOutput(output, task);
   const works = new Map<FencedSchema, Work>();
-  const data = new ByteReader(items[from]!.bytes);
+  // Copying a small item costs less than the views that a reader needs for each new array.
+  const input = new ByteWriter();
+  const data = new ByteReader(input.buffer);
   const ends: number[] = [];
   const problems: (Problem | null)[] = [];
   for (let at = from; at < to && output.position < TURN_BYTES && isCheap(items[at]!, task); at++) {
     if (at > from) yield;
     const { schema, bytes } = items[at]!;
     if (!works.has(schema)) works.set(schema, workOf(task, schema.cheap!.parsed));
-    data.restart(bytes, 0, bytes.length);
+    input.reset();
+    input.writeRaw(bytes);
+    data.restart(input.buffer, 0, bytes.length);
     problems.push(attempt(works.get(schema)!, data, output));
     ends.push(output.position);
+    // One allocation for the expected size is cheaper than growing step by step.
+    if (at === from) output.ensure(Math.min(TURN_BYTES, Math.ceil(1.25 * output.position * (to - at - 1))));
   }
   return problems.map((problem, index) => ({
     bytes: problem?.kind === "invalid" ? null : output.buffer.subarray(ends[index - 1] ?? 0, ends[index]),
