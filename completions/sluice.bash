@@ -79,7 +79,7 @@ _sluice() {
   case $last:${typed[1]} in
     1:*) words="broker controller topic produce consume work group schema config apply export user transaction acl quota cluster certificate log stream dashboard bench doctor context demo help completions --help --version" ;;
     2:topic) words="create list describe producers clone analyze alter delete trim accept-loss --help" ;;
-    2:group) words="list describe reset delete redrive clone export import --help" ;;
+    2:group) words="list describe reset delete redrive jobs cancel-job run-job clone export import --help" ;;
     2:schema) words="list show register check compatibility mode delete export import --help" ;;
     2:config) words="list get set --help" ;;
     2:user) words="create list password delete --help" ;;
@@ -500,7 +500,64 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--from --limit --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--from --limit --skip-unsendable --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          *) names=$(__sluice_names group) ;;
+        esac ;;
+      esac ;;
+    "group jobs")
+      case $prev in
+        --state) : ;;
+        --limit) : ;;
+        --context) names=$(__sluice_names context) ;;
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        -o | --output) words="table json" ;;
+        *) case $cur in
+          -*) words="--state --limit --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          *) names=$(__sluice_names group) ;;
+        esac ;;
+      esac ;;
+    "group cancel-job")
+      case $prev in
+        --topic) names=$(__sluice_names topic) ;;
+        --partition) : ;;
+        --offset) : ;;
+        --context) names=$(__sluice_names context) ;;
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        *) case $cur in
+          -*) words="--topic --partition --offset --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          *) names=$(__sluice_names group) ;;
+        esac ;;
+      esac ;;
+    "group run-job")
+      case $prev in
+        --topic) names=$(__sluice_names topic) ;;
+        --partition) : ;;
+        --offset) : ;;
+        --context) names=$(__sluice_names context) ;;
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        *) case $cur in
+          -*) words="--topic --partition --offset --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names group) ;;
         esac ;;
       esac ;;

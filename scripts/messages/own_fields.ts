@@ -34,15 +34,49 @@ const checkpoint = [
   '  dueOffset: int64("0+"),',
   '}, { nullable: "0+", default: null, tag: OWN_TAGS }),',
 ];
-const reason = [
+const acknowledgement = [
   "/** Sluice extension: why the consumer releases or rejects these records; copied to dead letters. */",
   'reason: string("0+", { nullable: "0+", default: null, tag: OWN_TAGS }),',
+  "/** For a release: the pause before the next delivery; -1 for the group's back-off. */",
+  'retryAfterMs: int32("0+", { default: -1, tag: OWN_TAGS + 1 }),',
+  "/** For a release: true if the consumer has not used the records, so that the delivery does not count. */",
+  'isUnused: bool("0+", { tag: OWN_TAGS + 2 }),',
 ];
 
 /** The fields that only nodes of Sluice know, by the path of the structure that they end. */
 export const ownFields: Readonly<Record<string, readonly string[]>> = {
-  "ShareFetchRequest.topics.partitions.acknowledgementBatches": reason,
-  "ShareAcknowledgeRequest.topics.partitions.acknowledgementBatches": reason,
+  "ShareFetchRequest.topics.partitions.acknowledgementBatches": acknowledgement,
+  "ShareAcknowledgeRequest.topics.partitions.acknowledgementBatches": acknowledgement,
+  ShareFetchRequest: [
+    "/** Sluice extension: asks for the own fields of the response. */",
+    'isSluiceWorker: bool("0+", { tag: OWN_TAGS }),',
+  ],
+  ShareFetchResponse: [
+    "/** Sluice extension: true if the broker acts on `retryAfterMs` and `isUnused`. */",
+    'knowsSluiceWorkers: bool("0+", { tag: OWN_TAGS }),',
+  ],
+  "ShareFetchResponse.responses.partitions": [
+    "/** Sluice extension: unfinished records that retention has deleted since a worker was last told. */",
+    'deletedRecords: int64("0+", { tag: OWN_TAGS }),',
+  ],
+  MetadataRequest: [
+    "/** Sluice extension: asks for `clockMs`. */",
+    'wantsClock: bool("9+", { tag: OWN_TAGS }),',
+  ],
+  MetadataResponse: [
+    "/** Sluice extension: the broker's time in Unix milliseconds, from which delays count; 0 unless requested. */",
+    'clockMs: int64("9+", { tag: OWN_TAGS }),',
+  ],
+  "ReadShareGroupStateRequest.topics.partitions": [
+    "/** Sluice extension: the leader's log. The state forgets the offsets that the log has lost. */",
+    'log: struct("0+", {',
+    '  endOffset: int64("0+"),',
+    '  epochs: array("0+", {',
+    '    epoch: int32("0+"),',
+    '    startOffset: int64("0+"),',
+    "  }),",
+    '}, { nullable: "0+", default: null, tag: OWN_TAGS }),',
+  ],
   "ReadShareGroupStateResponse.results.partitions": checkpoint,
   "WriteShareGroupStateRequest.topics.partitions": checkpoint,
   ShareSnapshotValue: checkpoint,

@@ -5,6 +5,7 @@ import type { ClientChoice } from "../../tests/simulator/workload.ts";
 import { clientMutations } from "./client_mutations.ts";
 import { clusterMutations } from "./cluster_mutations.ts";
 import { damageMutations } from "./damage_mutations.ts";
+import { queueMutations } from "./queue_mutations.ts";
 import { streamMutations } from "./stream_mutations.ts";
 import { tierMutations } from "./tier_mutations.ts";
 import { transactionMutations } from "./transaction_mutations.ts";
@@ -454,5 +455,6 @@ export const mutations: readonly Mutation[] = [
   ...transactionMutations,
   ...streamMutations,
   ...clientMutations,
+  ...queueMutations,
   ...tierMutations,
 ];

@@ -19,6 +19,7 @@ import * as status from "./cluster/status.ts";
 import * as configs from "./configs/operations.ts";
 import * as groupChanges from "./groups/change.ts";
 import * as groups from "./groups/describe.ts";
+import * as jobs from "./groups/jobs.ts";
 import * as redrive from "./groups/redrive.ts";
 import * as groupTransfers from "./groups/transfer.ts";
 import * as health from "./health/operations.ts";
@@ -37,6 +38,7 @@ const files: readonly object[] = [
   groupChanges,
   groupTransfers,
   redrive,
+  jobs,
   status,
   health,
   rebalance,

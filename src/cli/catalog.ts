@@ -93,6 +93,36 @@ export const catalog: Group = {
           ["sluice group redrive workers --limit 10", "Send ten of them back"],
         ],
       ),
+      operation(
+        "jobs",
+        "List the waiting, running and failed jobs of a share group",
+        async () => (await import("../admin/groups/jobs.ts")).listJobs,
+        [
+          ["sluice group jobs workers", "The first hundred"],
+          [
+            "sluice group jobs workers --state retrying --state dead",
+            "Those that have failed, with their reasons",
+          ],
+        ],
+      ),
+      operation(
+        "cancel-job",
+        "Cancel a job that is not running",
+        async () => (await import("../admin/groups/jobs.ts")).cancelJob,
+        [[
+          "sluice group cancel-job workers --topic jobs --partition 0 --offset 7",
+          "The group never runs it",
+        ]],
+      ),
+      operation(
+        "run-job",
+        "End the delay or back-off of a job",
+        async () => (await import("../admin/groups/jobs.ts")).runJobNow,
+        [[
+          "sluice group run-job workers --topic jobs --partition 0 --offset 7",
+          "The next free worker runs it",
+        ]],
+      ),
       command("clone", "Create a group with the offsets of another", () => import("./group/transfer.ts")),
       command("export", "Print the committed offsets of groups", () => import("./group/transfer.ts")),
       command("import", "Import exported offsets", () => import("./group/transfer.ts")),

@@ -101,6 +101,7 @@ export class Cluster {
   #turn = 0;
   #closed = false;
   #second: Cluster | null = null;
+  #clockSkewMs = 0;
 
   constructor(options: ClusterOptions) {
     this.options = options;
@@ -139,12 +140,23 @@ export class Cluster {
     topics: readonly string[] | null,
     options: { allowAutoCreate?: boolean } = {},
   ): Promise<Decoded<typeof metadata.response>> {
+    const { clock } = this.options;
+    const askedMs = clock.wallMs();
     const response = await this.sendToAny(metadata, {
+      wantsClock: true,
       topics: topics === null ? null : topics.map((name) => ({ name })),
       allowAutoTopicCreation: options.allowAutoCreate ?? false,
     });
     this.#take(response);
+    // The broker has read its clock between these two times. Only the difference beyond them is certain.
+    const { clockMs } = response;
+    if (clockMs > 0) this.#clockSkewMs = clockMs - Math.min(Math.max(clockMs, askedMs), clock.wallMs());
     return response;
+  }
+
+  /** The time by the brokers' clocks, as of the last metadata. Kafka does not tell it, and this clock is then used. */
+  brokerWallMs(): number {
+    return this.options.clock.wallMs() + this.#clockSkewMs;
   }
 
   /**

@@ -26,6 +26,8 @@ import {
 } from "../metadata/image.ts";
 import type { MetadataRecordDraft } from "../metadata/record_codec.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
+import { DeadLetterConfig } from "../core/dead_letters.ts";
+import { TopicRight } from "../security/acl/rights.ts";
 import { configsError } from "../server/access/config_access.ts";
 import type { RequestContext } from "../server/handlers.ts";
 import type { ClusterView } from "./partitions/cluster_view.ts";
@@ -65,7 +67,8 @@ export async function alterConfigsOf<R extends AlteredConfigs>(
     for (const resource of resources) {
       const changes = byKey.get(keyOf(resource))!.length > 1
         ? REPEATED
-        : unauthorized(controller, context, resource) ?? changesOf(at, resource, alter);
+        : unauthorized(controller, context, resource) ??
+          changesOf(at, resource, checkingLetters(controller, context, alter));
       if (!isRefusal(changes)) records.push(...changes);
       responses.push(answer(resource, changes));
       yield;
@@ -104,6 +107,25 @@ function unauthorized(
   const operation = "ALTER_CONFIGS";
   const error = configsError(access, context, { resourceType, resourceName, operation });
   return error && refuse(error.errorCode, error.errorMessage);
+}
+
+/**
+ * Refuses a change that directs a group's dead letters into a topic that the client may not write. Brokers write the
+ * letters with their own rights.
+ */
+function checkingLetters<R extends AlteredConfigs>(
+  { access }: ControllerContext,
+  context: RequestContext,
+  alter: Alter<R>,
+): Alter<R> {
+  return (resource, kind, before) => {
+    const after = alter(resource, kind, before);
+    const topic = isRefusal(after) || kind !== "group" ? "" : after.get(DeadLetterConfig.topic) ?? "";
+    const isAllowed = topic === "" || topic === before.get(DeadLetterConfig.topic) ||
+      access.allows(context, TopicRight.WRITE, topic.trim());
+    const message = `${DeadLetterConfig.topic} needs the permission WRITE on topic "${topic}"`;
+    return isAllowed ? after : refuse(ErrorCode.TOPIC_AUTHORIZATION_FAILED, message);
+  };
 }
 
 function changesOf<R extends AlteredConfigs>(

@@ -138,6 +138,11 @@ async function shareGroups(ask: Operator): Promise<void> {
   ]);
   await ask.refused(409, "POST", `${group}/redrive`, {});
   await ask.done("DELETE", group);
+  // Only Sluice's brokers know single jobs; share_admin_test.ts uses these operations there.
+  await ask.refused(404, "GET", `${group}/jobs`);
+  for (const verb of ["cancel", "run"]) {
+    await ask.refused(404, "POST", `${group}/jobs/${verb}`, { topic: "ops", partition: 0, offset: 7 });
+  }
 }
 
 async function configs(ask: Operator): Promise<void> {

@@ -10,6 +10,7 @@ import {
   newQueue,
   progressOf,
   REJECT,
+  RELEASE,
   send,
   SHARE_CONFIGS,
   ShareMember,
@@ -115,6 +116,60 @@ for (const [copies, expected] of [[false, ["new"]], [true, ["old", "new"]]] as c
     assert.deepEqual((await readAll(client, { topic }, 1)).map(({ value }) => text(value)), expected);
   });
 }
+
+test("a redrive stops at a letter whose topic is missing, and sends it later, compressed, to any partition", async (client) => {
+  const [letters, topic] = [`dlq.${freshTopic()}`, freshTopic()];
+  await createTopic(client, letters);
+  const { groupId } = await newQueue(client, { "errors.deadletterqueue.topic.name": letters });
+  const facts = Object.entries({ topic, partition: "3", offset: "0", group: groupId });
+  const headers = facts.map(([name, value]): [string, string] => [`__dlq.errors.${name}`, value]);
+  await send(client, { topic: letters }, [{ value: "x".repeat(50_000), headers }]);
+  const { code, stderr } = await run(`redrive ${groupId}`);
+  assert.deepEqual([code, /offset 0, after 0 others: topic ".*" does not exist/.test(stderr)], [1, true]);
+  assert.equal(JSON.parse(await group(`redrive ${groupId} --dry-run --skip-unsendable -o json`)).gone, 1);
+  await createTopic(client, topic, { configs: { "max.message.bytes": "5000" } });
+  assert.equal(JSON.parse(await group(`redrive ${groupId} -o json`)).sent, 1);
+  assert.equal((await readAll(client, { topic }))[0]!.value!.length, 50_000);
+});
+
+test("jobs are listed with their states, and one that does not run can be cancelled or run now", async (client) => {
+  const letters = `dlq.${freshTopic()}`;
+  await createTopic(client, letters, { configs: { "errors.deadletterqueue.group.enable": "true" } });
+  const queue = await newQueue(client, {
+    ...{
+      "share.delayed.delivery.enable": true,
+      "share.key.order.enable": true,
+      "share.retry.backoff.ms": 3_600_000,
+    },
+    ...{ "errors.deadletterqueue.topic.name": letters, "errors.deadletterqueue.whole.record.enable": true },
+  });
+  const later = { headers: [["sluice-deliver-at", "4102444800000"]] } as const;
+  await send(client, queue, [{ key: "a" }, { key: "a" }, { key: "b" }, { key: "c" }, later, later]);
+  const member = new ShareMember(client, queue);
+  await member.take();
+  await member.acknowledge([[2, 3, RELEASE, REJECT]], { reason: "broken" });
+  await send(client, queue, ["unread"]);
+  const jobs = async (flags = "") =>
+    JSON.parse(await group(`jobs ${queue.groupId} -o json${flags}`)).jobs as Record<string, unknown>[];
+  const states = async () =>
+    (await jobs()).map(({ offset, state, reason }) => [offset, state, reason].join(" ").trim()).join();
+  await becomes(states, "0 running,2 retrying broken,3 dead broken,1 blocked,4 delayed,5 delayed,6 ready");
+  assert.deepEqual((await jobs(" --state delayed --limit 1")).map(({ due }) => due), [
+    "2100-01-01T00:00:00.000Z",
+  ]);
+  const change = (verb: string, offset: number) =>
+    run(`${verb}-job ${queue.groupId} --topic ${queue.topic} --partition 0 --offset ${offset}`);
+  assert.match((await change("cancel", 0)).stderr, /the job at offset 0 is running/);
+  assert.match((await change("run", 3)).stderr, /has no unfinished job/);
+  for (
+    const [verb, offset] of [["cancel", 1], ["run", 2], ["run", 4], ["cancel", 5], ["cancel", 6]] as const
+  ) {
+    assert.equal((await change(verb, offset)).code, 0);
+  }
+  assert.deepEqual(await member.take(), ["2-2#2", "4-4#1"]);
+  await member.close([[0, 0, ACCEPT], [2, 2, ACCEPT], [4, 4, ACCEPT]]);
+  assert.deepEqual([await states(), (await progressOf(client, queue))[1]], ["3 dead broken", 0]);
+});
 
 test("the doctor names dead-letter topics that cannot be written", async (client) => {
   const [missing, plain, enabled] = [`dlq.${freshTopic()}`, `dlq.${freshTopic()}`, `dlq.${freshTopic()}`];

@@ -29,6 +29,8 @@ function startWork(...words: readonly string[]) {
   return { process, path, log, ended: main(process, currentPlatform) };
 }
 
+/** The statuses with which a service asks for a pause. */
+const BUSY = [503, 429];
 const script = (text: string) => ["--", "sh", "-c", text];
 
 Deno.test("work: a command gets the value as input, and key and headers as data", async () => {
@@ -99,28 +101,51 @@ Deno.test("work: SIGTERM finishes the running job, and the others keep their del
 
 Deno.test("work: --post keeps a record until the service is up, and waits for produce --delay", async () => {
   const dueMs = Date.now() + 2_000;
-  await sluice(["produce", "posts", "-k", ":", "-H", "trace=t1"], 'é 1:{"id":1}\nk:busy\nk:bad\n');
+  await sluice(["produce", "posts", "-k", ":", "-H", "trace=t1"], 'é 1:{"id":1}\nk:busy\nk:flaky\nk:bad\n');
   await sluice(["produce", "posts", "--delay", "2s"], "late\n");
   const port = freePort();
   const work = startWork("posts", "--exit", "--post", `http://ann:a%40b@127.0.0.1:${port}/jobs`);
   await until(() => work.process.stderr.text.includes("cannot reach"), "the warning");
   const seen: string[] = [];
+  const busyMs: number[] = [];
   await using _ = Deno.serve({ hostname: "127.0.0.1", port, onListen() {} }, async (request) => {
     const job = `${await request.text()} ${request.headers.get("sluice-delivery-count")}`;
     const names = ["content-type", "sluice-key", "sluice-header-trace", "authorization"];
     if (job.startsWith("{")) seen.push(names.map((name) => request.headers.get(name)).join(" "));
     seen.push(job.startsWith("late") && Date.now() < dueMs ? "early" : job);
-    return new Response("why", { status: { "busy 1": 503, "bad 1": 422 }[job] ?? 200 });
+    if (job === "busy 1" && busyMs.push(Date.now()) <= BUSY.length) {
+      return new Response("later", { status: BUSY[busyMs.length - 1]!, headers: { "retry-after": "1" } });
+    }
+    return new Response("why", { status: { "flaky 1": 500, "bad 1": 422 }[job] ?? 200 });
   });
   assert.equal(await work.ended, 0);
   const fields = `application/json %C3%A9%201 t1 Basic ${btoa("ann:a@b")}`;
-  assert.deepEqual(seen.sort(), [fields, "bad 1", "busy 1", "busy 2", "late 1", '{"id":1} 1']);
+  assert.deepEqual(seen.sort(), [
+    fields,
+    "bad 1",
+    "busy 1",
+    "busy 1",
+    "busy 1",
+    "flaky 1",
+    "flaky 2",
+    "late 1",
+    '{"id":1} 1',
+  ]);
+  assert.ok(busyMs[2]! - busyMs[0]! >= 1_990, "the worker respects Retry-After");
+  assert.match(work.process.stderr.text, /answers with status 503, pausing\n/);
   assert.match(work.process.stderr.text, /rejected: status 422: why\n/);
 });
 
 Deno.test("work: a worker takes no record before its service is up, and names the last delivery", async () => {
   await sluice(["topic", "create", "limit"]);
-  await sluice(["config", "set", "--group", "limit-workers", "share.delivery.count.limit=2"]);
+  await sluice([
+    "config",
+    "set",
+    "--group",
+    "limit-workers",
+    "share.delivery.count.limit=2",
+    "errors.deadletterqueue.topic.name=",
+  ]);
   const post = ["limit", "--post", `http://127.0.0.1:${freePort()}`];
   assert.equal(await startWork(...post, "--exit").ended, 0);
   await sluice(["produce", "limit", "-H", "a-b=1", "-H", "a_b=2"], "job\n");

@@ -53,7 +53,7 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
   console: { setup: BROKER },
   searching: { setup: BROKER },
   "consumer-groups": { setup: BROKER, env: ONE_BROKER },
-  queues: { setup: `${BROKER}; echo one | sluice produce jobs` },
+  queues: { setup: BROKER },
   "cluster-file": {
     setup: `${AVRO}; serve 'sluice broker ${AUTHORIZER}'`,
     env: { ALICE_PASSWORD: "secret" },

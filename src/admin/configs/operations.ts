@@ -8,6 +8,7 @@ import { changeOperation, operation } from "../operation.ts";
 import { OperationError } from "../errors.ts";
 import { boolean, list, type Shape, type ShapeOf, struct, withDefault } from "../schema.ts";
 import { planOf } from "../plan.ts";
+import { DeadLetterConfig } from "../../core/dead_letters.ts";
 import { configStep } from "./step.ts";
 import { force } from "../topics/own_state.ts";
 
@@ -63,8 +64,12 @@ function configOperations<Fields extends Shape>(kind: {
       needs: [rights.ALTER_CONFIGS],
       changesAccess: rights === ClusterRight,
       input: { ...fields, configs: configChanges, force },
-      async plan(cluster, input) {
+      async plan(cluster, input, caller) {
         const resource = resourceOf(input);
+        // The brokers check this too, but inside a node they see the node's rights.
+        const letterTopic = changesOf(input.configs).find(({ name }) => name === DeadLetterConfig.topic)
+          ?.value;
+        if (letterTopic) caller.demand(TopicRight.WRITE, letterTopic.trim());
         await findBroker(cluster, resource);
         return planOf(await configStep(cluster, { resource, configs: changesOf(input.configs) }, input));
       },

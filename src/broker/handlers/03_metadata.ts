@@ -154,6 +154,7 @@ function answerWith(
     clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
       ? clusterOperations(broker.access, context)
       : OPERATIONS_NOT_ASKED,
+    clockMs: request.wantsClock ? Math.floor(broker.platform.clock.wallMs()) : 0,
   };
 }
 

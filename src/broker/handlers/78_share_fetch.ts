@@ -138,14 +138,13 @@ async function fetch(broker: BrokerContext, asked: Asked): Promise<FetchResult[]
   const results: FetchResult[] = [];
   const add = (partition: SessionPartition, fetched: Fetched) => {
     const isFailed = fetched.error !== NO_ERROR;
-    if (isFailed || fetched.byteLength > 0 || partition.isOwed) results.push({ ...partition, fetched });
+    if (isFailed || fetched.byteLength > 0 || fetched.deletedRecords > 0 || partition.isOwed) {
+      results.push({ ...partition, fetched });
+    }
     partition.isOwed = isFailed;
   };
   const shares = new Map<LedShare, SessionPartition>();
-  // Each request starts with a different partition, so that a partition with many records cannot starve the others.
-  const all = [...session.partitions.values()];
-  const first = request.shareSessionEpoch % Math.max(1, all.length);
-  for (const partition of [...all.slice(first), ...all.slice(0, first)]) {
+  for (const partition of session.partitions.values()) {
     const found = checkPlace(broker, partition, context) ||
       broker.replicas.leaderById(partition.topicId, partition.index);
     if (typeof found === "number") add(partition, new Fetched(failure(found)));
@@ -155,7 +154,14 @@ async function fetch(broker: BrokerContext, asked: Asked): Promise<FetchResult[]
   session.fetch?.finish();
   const running = session.fetch = new ShareFetch(broker, [...shares.keys()], limits);
   const unwatch = context.connection.onClose(() => running.finish());
-  for (const [share, fetched] of await running.result.finally(unwatch)) add(shares.get(share)!, fetched);
+  for (const [share, fetched] of await running.result.finally(unwatch)) {
+    const partition = shares.get(share)!;
+    if (request.isSluiceWorker) [fetched.deletedRecords, share.untoldDeleted] = [share.untoldDeleted, 0];
+    add(partition, fetched);
+    // A partition that has given records comes last in the next request, so that it cannot starve the others.
+    const key = partitionKey(partition.topicId, partition.index);
+    if (fetched.byteLength > 0 && session.partitions.delete(key)) session.partitions.set(key, partition);
+  }
   if (session.fetch === running) session.fetch = null;
   return results;
 }
@@ -201,6 +207,7 @@ function respond(
     acknowledgeErrorMessage: error.errorMessage,
     records: fetched,
     acquiredRecords: fetched.acquired,
+    deletedRecords: fetched.deletedRecords,
   }));
-  return sessionResponse(broker, answers, asked);
+  return { ...sessionResponse(broker, answers, asked), knowsSluiceWorkers: asked.request.isSluiceWorker };
 }

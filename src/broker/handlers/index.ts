@@ -51,6 +51,7 @@ import { alterShareGroupOffsetsHandler } from "./91_alter_share_group_offsets.ts
 import { deleteShareGroupOffsetsHandler } from "./92_delete_share_group_offsets.ts";
 import { findSchemaHandler } from "./1000_find_schema.ts";
 import { listConnectionsHandler } from "./1001_list_connections.ts";
+import { shareJobsHandler } from "./1002_share_jobs.ts";
 import { forwardedHandlers } from "./forwarded.ts";
 import { AuditLog } from "../../server/access/audit_log.ts";
 
@@ -107,6 +108,7 @@ export function brokerHandlers(broker: BrokerContext): Handler[] {
     audit.watched(deleteShareGroupOffsetsHandler(broker)),
     findSchemaHandler(broker, audit),
     listConnectionsHandler(broker),
+    shareJobsHandler(broker),
     ...forwardedHandlers(broker),
   ];
 }

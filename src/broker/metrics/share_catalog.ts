@@ -50,6 +50,10 @@ export const shareMetrics: Metrics<BrokerView> = [
     help: "Offsets that retention deleted before a share group had finished them.",
     read: ({ broker }) => broker?.shares.counters.deleted ?? 0,
   }),
+  counter("sluice_share_given_up_records_total", {
+    help: "Records that a worker rejected or that reached the delivery limit; the log has their offsets.",
+    read: ({ broker }) => broker?.shares.counters.givenUp ?? 0,
+  }),
   counter("sluice_share_dead_letters_total", {
     help: "Dead letters that were written.",
     read: ({ broker }) => broker?.shares.counters.deadLetters ?? 0,

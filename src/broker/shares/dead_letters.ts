@@ -4,24 +4,26 @@
  * When a record is rejected or reaches the delivery limit, an entry about it goes to the group's dead-letter topic.
  * That entry is called a dead letter.
  *
+ * A letter that is too large for the topic holds up no other. A copy is then written without the record's content; a
+ * whole letter is set aside and tried again.
+ *
  * A record may get two dead letters, because a new leader repeats the unfinished writes of the previous leader.
  */
 
 import { DeadLetterConfig, deadLetterTopicProblem } from "../../core/dead_letters.ts";
 import { messageOf } from "../../core/errors.ts";
-import { runSteps } from "../../core/work/runner.ts";
-import type { Steps } from "../../core/work/steps.ts";
-import { encodeUtf8 } from "../../core/bytes/utf8.ts";
-import type { DeadLetters } from "../../coordinator/share/share_partition.ts";
+import { runSteps, type Work } from "../../core/work/runner.ts";
+import { outcomeOf, type Steps } from "../../core/work/steps.ts";
+import type { GivenUp } from "../../coordinator/share/share_partition.ts";
 import { configResourceKey, ConfigResourceType, type TopicImage } from "../../metadata/image.ts";
+import type { Timer } from "../../platform/platform.ts";
 import { backoffMs } from "../../platform/time/backoff.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
-import { DeadLetterHeader } from "../../protocol/records/queue_headers.ts";
-import { BatchBuilder, type RecordToAppend } from "../../records/batch_builder.ts";
-import { type KafkaRecord, recordsOf } from "../../records/record.ts";
+import { payloadOf } from "../../records/payload.ts";
+import { compressionOf, recordsOf } from "../../records/record.ts";
 import type { BrokerContext } from "../context.ts";
 import type { LedShare } from "./led_share.ts";
-import { readBatches } from "./share_reads.ts";
+import { type Letter, letterOf, type Original, packed, packedBatch } from "./letters.ts";
 
 /**
  * The maximum number of attempts to write a dead letter. If all attempts fail, the record is archived without a dead
@@ -35,13 +37,12 @@ const RETRY = { firstMs: 1_000, maxMs: 30_000 };
 const MAX_LETTERS = 1_000;
 const MAX_BYTES = 4 * 1024 * 1024;
 const READ_BYTES = 16 * 1024;
-/** How often, and at which interval, a read is retried while its records are loaded from remote storage. */
-const REMOTE = { attempts: 100, waitMs: 100 };
-
-interface Letter {
-  readonly offset: number;
-  readonly record: RecordToAppend;
-}
+/** How long letters that are too large wait for their next attempt. */
+const TOO_LARGE_RETRY_MS = 10_000;
+const TOO_LARGE: ReadonlySet<number> = new Set([
+  ErrorCode.MESSAGE_TOO_LARGE,
+  ErrorCode.RECORD_LIST_TOO_LARGE,
+]);
 
 /** An error that prevents writing to the dead-letter topic. */
 class LetterError extends Error {
@@ -56,9 +57,14 @@ class LetterError extends Error {
 export class DeadLetterWriter {
   readonly #broker: BrokerContext;
   readonly #share: LedShare;
+  readonly #work: Work;
+  /** The records whose whole letter was too large, by offset. Their next attempt comes with `#retry`. */
+  readonly #setAside = new Set<number>();
+  #retry: Timer | null = null;
   #isRunning = false;
 
   constructor(broker: BrokerContext, share: LedShare) {
+    this.#work = { loop: broker.platform, what: "dead letters" };
     this.#broker = broker;
     this.#share = share;
   }
@@ -71,8 +77,19 @@ export class DeadLetterWriter {
     if (!this.#isRunning && this.#pending.length > 0) void this.#run();
   }
 
-  get #pending(): DeadLetters[] {
-    return this.#share.state?.deadLetters ?? [];
+  stop(): void {
+    this.#retry?.cancel();
+  }
+
+  /** The next records that need a letter, one in each entry. */
+  get #pending(): GivenUp[] {
+    const pending: GivenUp[] = [];
+    for (const range of this.#share.state?.deadLetters ?? []) {
+      for (let offset = range.first; offset <= range.last && pending.length < MAX_LETTERS; offset++) {
+        if (!this.#setAside.has(offset)) pending.push({ ...range, first: offset, last: offset });
+      }
+    }
+    return pending;
   }
 
   async #run(): Promise<void> {
@@ -81,7 +98,7 @@ export class DeadLetterWriter {
     for (let attempt = 1, pending = this.#pending; pending.length > 0; pending = this.#pending) {
       try {
         if (this.#share.config.hasDeadLetters) await this.#writeSome(pending);
-        else this.#archive(pending);
+        else this.#archive(pending.map(({ first }) => first));
         attempt = 1;
       } catch (error) {
         const isRetriable = error instanceof LetterError && error.isRetriable;
@@ -90,14 +107,14 @@ export class DeadLetterWriter {
         this.#broker.shares.counters.deadLetterFailures++;
         this.#share.warn(`failed to write dead letters; ${outcome}`, { reason: messageOf(error) });
         if (retries) await timers.sleep(backoffMs(attempt++, RETRY, random));
-        else this.#archive(pending);
+        else this.#archive(pending.map(({ first }) => first));
       }
     }
     this.#isRunning = false;
   }
 
-  #archive(ranges: readonly Pick<DeadLetters, "first" | "last">[]): void {
-    for (const { first, last } of ranges) this.#share.state?.onDeadLetters(first, last);
+  #archive(offsets: readonly number[]): void {
+    for (const offset of offsets) this.#share.state?.onDeadLetters(offset, offset);
     this.#share.flush();
   }
 
@@ -105,24 +122,64 @@ export class DeadLetterWriter {
    * Writes the next dead letters to the dead-letter topic. If one batch is rejected permanently, the other batches are
    * still written.
    */
-  async #writeSome(pending: readonly DeadLetters[]): Promise<void> {
-    const { shares, platform } = this.#broker;
+  async #writeSome(pending: readonly GivenUp[]): Promise<void> {
     const topic = await this.#topic();
-    const letters = await runSteps(this.#letters(pending), { loop: platform, what: "dead letters" });
-    const index = this.#share.key.partition % topic.partitions.length;
+    const letters = await runSteps(this.#letters(pending), this.#work);
     let failure: LetterError | null = null;
-    for (const { bytes, offsets } of batchesOf(letters, this.#maxBatchBytes(topic))) {
-      const { errorCode, errorMessage } = await shares.leaders.append(topic, index, bytes);
-      if (errorCode === ErrorCode.NONE) {
-        shares.counters.deadLetters += offsets.length;
-        this.#archive(offsets.map((offset) => ({ first: offset, last: offset })));
-        continue;
-      }
-      const { name, retriable } = errorInfo(errorCode);
-      failure = new LetterError(`cannot produce to "${topic.name}": ${errorMessage ?? name}`, retriable);
-      if (retriable) break;
+    for (const pack of packed(letters, this.#maxBatchBytes(topic))) {
+      failure = await this.#write(topic, pack, pending) ?? failure;
+      if (failure?.isRetriable) break;
     }
     if (failure !== null) throw failure;
+  }
+
+  /** Writes one batch, and finishes its records. */
+  async #write(
+    topic: TopicImage,
+    pack: readonly Letter[],
+    pending: readonly GivenUp[],
+  ): Promise<LetterError | null> {
+    const { shares } = this.#broker;
+    const share = this.#share;
+    const batch = await packedBatch(pack, this.#maxBatchBytes(topic), this.#work);
+    const index = share.key.partition % topic.partitions.length;
+    const { errorCode, errorMessage } = batch.length > this.#maxBatchBytes(topic)
+      ? { errorCode: ErrorCode.MESSAGE_TOO_LARGE, errorMessage: null }
+      : await shares.leaders.append(topic, index, batch);
+    if (errorCode === ErrorCode.NONE) {
+      shares.counters.deadLetters += pack.length;
+      this.#archive(pack.map(({ offset }) => offset));
+      return null;
+    }
+    const { offset, record: { key, value } } = pack[0]!;
+    const { hasWholeLetters } = share.config;
+    if (!TOO_LARGE.has(errorCode) || pack.length > 1 || !(hasWholeLetters || key || value)) {
+      const { name, retriable } = errorInfo(errorCode);
+      return new LetterError(`cannot produce to "${topic.name}": ${errorMessage ?? name}`, retriable);
+    }
+    shares.counters.deadLetterFailures++;
+    const outcome = hasWholeLetters ? "the write will be retried" : "it is written without the key and value";
+    const reason = `it has ${batch.length} bytes; raise max.message.bytes of topic "${topic.name}"`;
+    share.warn(`a dead letter is too large; ${outcome}`, { offset, reason });
+    if (!hasWholeLetters) {
+      return await this.#write(
+        topic,
+        [letterOf(share, pending.find(({ first }) => first === offset)!)],
+        pending,
+      );
+    }
+    this.#putAside(offset);
+    return null;
+  }
+
+  #putAside(offset: number): void {
+    this.#setAside.add(offset);
+    if (this.#share.error !== null) return;
+    this.#retry ??= this.#broker.platform.timers.after(TOO_LARGE_RETRY_MS, () => {
+      this.#retry = null;
+      this.#setAside.clear();
+      this.start();
+    });
   }
 
   /**
@@ -158,89 +215,39 @@ export class DeadLetterWriter {
       this.#broker.config.get("message.max.bytes");
   }
 
-  /** Builds the dead letters for the first offsets in `pending`, up to the limits on their number and size. */
-  *#letters(pending: readonly DeadLetters[]): Steps<Letter[]> {
+  /** Builds the dead letters for the first records in `pending`, up to the limit on their size. */
+  *#letters(pending: readonly GivenUp[]): Steps<Letter[]> {
     const letters: Letter[] = [];
-    let read = { records: new Map<number, KafkaRecord>(), endOffset: 0 };
+    let read = { originals: new Map<number, Original>(), endOffset: 0 };
     let bytes = 0;
-    for (const range of pending) {
-      for (let offset = range.first; offset <= range.last; offset++) {
-        if (letters.length >= MAX_LETTERS || bytes >= MAX_BYTES) return letters;
-        if (this.#share.config.copiesRecords && offset >= read.endOffset) read = yield* this.#read(offset);
-        const record = this.#letter(range, offset, read.records.get(offset));
-        bytes += record.value?.length ?? 0;
-        letters.push({ offset, record });
-        yield;
+    for (const one of pending) {
+      if (bytes >= MAX_BYTES) break;
+      if (this.#share.config.copiesRecords && one.first >= read.endOffset) {
+        read = yield* this.#read(one.first);
       }
+      const letter = letterOf(this.#share, one, read.originals.get(one.first));
+      bytes += letter.record.value?.length ?? 0;
+      letters.push(letter);
+      yield;
     }
     return letters;
   }
 
   /** Reads the records from `offset` on. The result omits records that retention or compaction has deleted. */
-  *#read(offset: number): Steps<{ records: Map<number, KafkaRecord>; endOffset: number }> {
-    const limits = { offset, maxBytes: READ_BYTES, readCommitted: false };
-    for (let attempt = 1;; attempt++) {
-      const { errorCode, batches } = yield* readBatches(this.#broker, this.#share.partition, limits);
-      if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return { records: new Map(), endOffset: offset + 1 };
-      if (batches.length > 0) {
-        const records = batches.flatMap(({ view }) => view.isControl ? [] : [...recordsOf(view)]);
-        return {
-          records: new Map(records.map((one) => [one.offset, one])),
-          endOffset: batches.at(-1)!.lastOffset + 1,
-        };
-      }
-      if (errorCode !== ErrorCode.NONE || attempt === REMOTE.attempts) {
-        const { name } = errorInfo(errorCode || ErrorCode.REQUEST_TIMED_OUT);
-        throw new LetterError(`cannot read offset ${offset}: ${name}`, true);
-      }
-      yield this.#broker.platform.timers.sleep(REMOTE.waitMs);
+  *#read(offset: number): Steps<{ originals: Map<number, Original>; endOffset: number }> {
+    const limits = { offset, maxBytes: READ_BYTES, wasDelivered: true };
+    const { errorCode, batches } = yield* this.#share.reader.readWaiting(limits);
+    const originals = new Map<number, Original>();
+    if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return { originals, endOffset: offset + 1 };
+    if (errorCode !== ErrorCode.NONE) {
+      throw new LetterError(`cannot read offset ${offset}: ${errorInfo(errorCode).name}`, true);
     }
-  }
-
-  /** Builds the dead letter for one record. The header that explains the failure uses the same texts as Kafka. */
-  #letter(
-    { count, isRejected, reason }: DeadLetters,
-    offset: number,
-    original?: KafkaRecord,
-  ): RecordToAppend {
-    const { key: { groupId, partition }, partition: { topic }, config: { hasWholeLetters } } = this.#share;
-    const message = isRejected
-      ? "Offset rejected by client."
-      : "Offset delivery count exceeded the threshold.";
-    const facts = {
-      ...{ topic, partition, offset, group: groupId, deliveryCount: count, message },
-      ...hasWholeLetters && reason !== null && { reason },
-    };
-    const headers = Object.entries(facts).map(([name, value]) => ({
-      key: DeadLetterHeader[name as keyof typeof DeadLetterHeader],
-      value: encodeUtf8(String(value)),
-    }));
-    return {
-      timestamp: this.#broker.platform.clock.wallMs(),
-      key: original?.key ?? null,
-      value: original?.value ?? null,
-      headers: hasWholeLetters ? [...original?.headers ?? [], ...headers] : headers,
-    };
-  }
-}
-
-/**
- * Splits dead letters into batches of at most `maxBytes`, and yields each batch with the offsets that it covers. A
- * single dead letter may exceed the limit.
- */
-function* batchesOf(
-  letters: readonly Letter[],
-  maxBytes: number,
-): Generator<{ bytes: Uint8Array; offsets: number[] }> {
-  let builder = new BatchBuilder();
-  let offsets: number[] = [];
-  for (const { offset, record } of letters) {
-    if (offsets.length > 0 && builder.uncompressedBytesWith(record) > maxBytes) {
-      yield { bytes: builder.build(), offsets };
-      [builder, offsets] = [new BatchBuilder(), []];
+    for (const { view } of batches.filter(({ view }) => !view.isControl)) {
+      const [payload, compression] = [yield* outcomeOf(payloadOf(view, this.#work)), compressionOf(view)];
+      for (const record of recordsOf(view, { payload })) {
+        originals.set(record.offset, { record, compression });
+      }
     }
-    builder.append(record);
-    offsets.push(offset);
+    return { originals, endOffset: batches.at(-1)!.lastOffset + 1 };
   }
-  yield { bytes: builder.build(), offsets };
 }

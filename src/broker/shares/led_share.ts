@@ -4,11 +4,13 @@
  */
 
 import type { Moment } from "../../coordinator/shard.ts";
-import { type AcknowledgementBatch, invalidState } from "../../coordinator/share/acknowledgements.ts";
-import { SharePartition } from "../../coordinator/share/share_partition.ts";
+import type { Refusal } from "../../coordinator/group/consumer/refusals.ts";
+import { invalidState } from "../../coordinator/share/acknowledgements.ts";
+import { type GivenUp, SharePartition } from "../../coordinator/share/share_partition.ts";
 import type { ShareKey, StateResponse } from "../../coordinator/share/state_requests.ts";
 import type { StateWrite } from "../../coordinator/share/types.ts";
 import { isoDurationMs } from "../../config/changes/rules.ts";
+import { sum } from "../../core/collections/lists.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import type { RequestError } from "../../protocol/refusals.ts";
@@ -18,7 +20,7 @@ import type { Partition } from "../replica/partition.ts";
 import { DeadLetterWriter } from "./dead_letters.ts";
 import { EARLIEST, LATEST } from "./leader_calls.ts";
 import type { ShareConfig } from "./share_config.ts";
-import { readableEnd } from "./share_reads.ts";
+import { ShareReader } from "./share_reads.ts";
 import { isUnavailable } from "./state_client.ts";
 
 /** A fetch that waits for records. */
@@ -45,16 +47,29 @@ const MIN_TICK_MS = 5;
  * back-off.
  */
 const IDLE_MS = 300_000;
+/** How many of the log's latest leader epochs the share coordinator gets, to compare its state with. */
+const TOLD_EPOCHS = 100;
 
-export class LedShare implements FetchWaiter {
-  readonly isWaiting = false;
+export class LedShare {
   readonly key: ShareKey;
   readonly partition: Partition;
+  readonly reader: ShareReader;
   /** The fetches that wait for records of this share partition, in order of arrival. */
   readonly waiters = new Set<ShareWaiter>();
   /** The average record size in the last read, which determines the size of the next read; 0 before the first read. */
   bytesPerRecord = 0;
+  /** The number of unfinished records that retention has deleted, and that no worker has been told of. */
+  untoldDeleted = 0;
+  /** Resolves when the latest load of the state has ended. */
+  loaded = Promise.resolve();
   readonly #parts: LedShareParts;
+  /** Listens for new records, also from remote storage, and for a change of the leader or the log's start. */
+  readonly #listener: FetchWaiter = {
+    isWaiting: false,
+    onReadable: () => this.#wakeWaiters(),
+    onMoved() {},
+    finish: () => void (this.error ?? this.#wakeWaiters()),
+  };
   readonly #leaderEpoch: number;
   readonly #deadLetters: DeadLetterWriter;
   /**
@@ -88,11 +103,17 @@ export class LedShare implements FetchWaiter {
     this.key = { groupId, topicId: partition.topicId, partition: partition.index };
     this.#leaderEpoch = partition.leaderEpoch;
     this.#deadLetters = new DeadLetterWriter(parts.broker, this);
-    for (const place of this.#places) place.add(this);
+    this.reader = new ShareReader(parts.broker, partition, () => this.config.readCommitted);
+    for (const place of this.#places) place.add(this.#listener);
   }
 
   get config(): ShareConfig {
     return this.#parts.config();
+  }
+
+  /** The end of the offsets that the group may read. */
+  get readableEnd(): number {
+    return this.config.readCommitted ? this.partition.lastStableOffset : this.partition.highWatermark;
   }
 
   /** The error with which this share partition was closed; null while it is open. */
@@ -118,6 +139,7 @@ export class LedShare implements FetchWaiter {
     const deleted = state?.onLogStart(this.partition.toldStartOffset) ?? 0;
     if (deleted === 0) return state;
     this.#parts.broker.shares.counters.deleted += deleted;
+    this.untoldDeleted += deleted;
     this.warn("records were deleted before a share group had finished processing them", { offsets: deleted });
     this.flush();
     return state;
@@ -133,7 +155,7 @@ export class LedShare implements FetchWaiter {
     if (this.#phase !== "idle") return;
     this.#idleTimer?.cancel();
     this.#phase = "loading";
-    void this.#load();
+    this.loaded = this.#load();
   }
 
   /**
@@ -144,17 +166,21 @@ export class LedShare implements FetchWaiter {
     if (this.#phase === "loading") return this.close(NOT_LEADER);
     if (this.#phase === "idle") return;
     this.#phase = "idle";
+    this.#parts.broker.shares.openBatches.forget(this);
     const { backoffMs, maxBackoffMs } = this.config;
     const idleMs = Math.min(IDLE_MS + (backoffMs > 0 ? Math.max(backoffMs, maxBackoffMs) : 0), 0x7fffffff);
     this.#idleTimer = this.#parts.broker.platform.timers.after(idleMs, () => this.close(NOT_LEADER));
   }
 
-  /** Applies a member's acknowledgements. The result is available once they are stored or rejected. */
-  acknowledge(
-    member: string,
-    batches: readonly AcknowledgementBatch[],
+  /**
+   * Changes the state. `apply` returns an error, or whether there is something to store. The result is available once
+   * the change is stored or has failed.
+   */
+  change(
+    apply: (state: SharePartition, now: Moment) => Refusal | boolean,
   ): RequestError | Promise<RequestError> {
-    const outcome = this.state?.acknowledge(member, batches, this.now()) ?? this.error ??
+    const { state } = this;
+    const outcome = (state && apply(state, this.now())) ?? this.error ??
       invalidState("The state of the share partition is not loaded yet.");
     const stored = outcome === true
       ? new Promise<RequestError>((resolve) => this.#unsent.push(resolve))
@@ -188,7 +214,9 @@ export class LedShare implements FetchWaiter {
     this.#error = error;
     this.#timer?.cancel();
     this.#idleTimer?.cancel();
-    for (const place of this.#places) place.delete(this);
+    for (const place of this.#places) place.delete(this.#listener);
+    this.#deadLetters.stop();
+    this.#parts.broker.shares.openBatches.forget(this);
     for (const resolve of this.#unsent.splice(0)) resolve(error);
     this.#parts.onClosed();
     this.#wakeWaiters();
@@ -200,20 +228,6 @@ export class LedShare implements FetchWaiter {
     this.#parts.broker.shares.warn(message, { group: this.key.groupId, topic, partition: index, ...fields });
   }
 
-  onReadable(): void {
-    this.#wakeWaiters();
-  }
-
-  onMoved(): void {}
-
-  /**
-   * Wakes the waiting fetches. Called when the partition's leader or start offset has changed, and when records have
-   * arrived from remote storage.
-   */
-  finish(): void {
-    if (this.error === null) this.#wakeWaiters();
-  }
-
   get #places() {
     const { readers, committedReaders, storedReaders } = this.partition.fetches;
     return [readers, committedReaders, storedReaders];
@@ -222,8 +236,10 @@ export class LedShare implements FetchWaiter {
   async #load(): Promise<void> {
     while (this.#writing !== null) await this.#writing;
     this.#isReading = true;
+    const { logEndOffset: endOffset, epochs: { entries } } = this.partition.log;
+    const log = { endOffset, epochs: entries.slice(-TOLD_EPOCHS) };
     const stored = await this.#parts.broker.shares.states
-      .ask(this.key, { type: "read", leaderEpoch: this.#leaderEpoch }, () => this.error === null);
+      .ask(this.key, { type: "read", leaderEpoch: this.#leaderEpoch, log }, () => this.error === null);
     const isStored = stored.errorCode === ErrorCode.NONE;
     const startOffset = !isStored
       ? clientError(stored)
@@ -294,7 +310,8 @@ export class LedShare implements FetchWaiter {
     const isStored = response.errorCode === ErrorCode.NONE;
     const error = isStored ? NO_ERROR : clientError(response);
     this.#writing = null;
-    state.onWritten(write, isStored, this.now());
+    this.#report(state.onWritten(write, isStored, this.now()));
+    this.#parts.broker.shares.openBatches.forget(this, state.startOffset);
     for (const resolve of waiting) resolve(error);
     if (isStored) this.#storedStartOffset = write.startOffset;
     else if (this.error === null) {
@@ -304,6 +321,25 @@ export class LedShare implements FetchWaiter {
     }
     this.flush();
     this.#deadLetters.start();
+  }
+
+  /** Counts and logs the records that were given up. No line is suppressed, because it may be their only trace. */
+  #report(givenUp: readonly GivenUp[]): void {
+    if (givenUp.length === 0) return;
+    const { shares, logger } = this.#parts.broker;
+    const { key: { groupId: group, partition }, partition: { topic }, config } = this;
+    shares.counters.givenUp += sum(givenUp.map(({ first, last }) => last - first + 1));
+    const outcome = config.hasDeadLetters ? "they become dead letters" : "they are dropped";
+    for (const [why, ranges] of Map.groupBy(givenUp, whyGivenUp)) {
+      const offsets = ranges.map(({ first, last }) => first === last ? first : `${first}-${last}`).join(",");
+      logger.warn(`a share group gave up on records; ${outcome}`, {
+        group,
+        topic,
+        partition,
+        offsets,
+        reason: why,
+      });
+    }
   }
 
   /**
@@ -324,8 +360,7 @@ export class LedShare implements FetchWaiter {
   /** Whether a waiting fetch should try again, because there may be records to acquire or an error to report. */
   get #hasNews(): boolean {
     if (this.error !== null) return true;
-    return (this.stateToFetch?.nextOffset ?? Infinity) <
-      readableEnd(this.partition, this.config.readCommitted);
+    return (this.stateToFetch?.nextOffset ?? Infinity) < this.readableEnd;
   }
 
   #wakeWaiters(): void {
@@ -359,4 +394,9 @@ function clientError({ errorCode, errorMessage }: StateResponse): RequestError {
   }
   const isKept = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   return { errorCode: isKept ? errorCode : ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage };
+}
+
+/** The worker's own reason is left out, because it may quote the record. */
+function whyGivenUp({ isRejected, count }: GivenUp): string {
+  return isRejected ? "a worker rejected them" : `${count} deliveries failed`;
 }

@@ -6,6 +6,7 @@
 import type { Uuid } from "../../core/ids.ts";
 import { configResourceKey, ConfigResourceType, type MetadataImage } from "../../metadata/image.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { RequestError } from "../../protocol/refusals.ts";
 import type { ConnectionInfo } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import type { Partition } from "../replica/partition.ts";
@@ -48,6 +49,8 @@ class SessionGroup {
   /** The group's share sessions, keyed by member id. */
   readonly sessions = new Map<string, ShareSession>();
   readonly shares = new Map<Partition, LedShare>();
+  /** The number of running requests that use a share partition without a session. */
+  visits = 0;
   readonly #broker: BrokerContext;
   readonly #onChange: () => void;
   #cached: { readonly image: MetadataImage; readonly config: ShareConfig } | null = null;
@@ -107,14 +110,12 @@ export class ShareSessions {
    * keeps its record locks.
    */
   open(groupId: string, memberId: string, connection: ConnectionInfo): ShareSession | number {
-    let group = this.groups.get(groupId);
-    const before = group?.sessions.get(memberId);
+    const before = this.groups.get(groupId)?.sessions.get(memberId);
     if (before !== undefined) this.#remove(before);
     if (this.#size >= this.#broker.config.get("group.share.max.share.sessions")) {
       return ErrorCode.SHARE_SESSION_LIMIT_REACHED;
     }
-    group ??= new SessionGroup(this.#broker, groupId, () => this.#dropIfUnused(groupId));
-    this.groups.set(groupId, group);
+    const group = this.#group(groupId);
     const session: ShareSession = {
       group,
       memberId,
@@ -152,11 +153,26 @@ export class ShareSessions {
     if (!this.isOpen(session)) return;
     const { group, memberId } = session;
     this.#remove(session);
-    for (const share of [...group.shares.values()]) {
-      share.release(memberId);
-      if (group.sessions.size === 0) share.onIdle();
+    for (const share of [...group.shares.values()]) share.release(memberId);
+    this.#onLeft(group);
+  }
+
+  /** Calls `use` with a loaded share partition, whether or not the group has a session. */
+  async visit<T>(
+    groupId: string,
+    partition: Partition,
+    use: (share: LedShare) => T | Promise<T>,
+  ): Promise<T | RequestError> {
+    const group = this.#group(groupId);
+    group.visits++;
+    try {
+      const share = group.use(partition);
+      await share.loaded;
+      return share.error ?? await use(share);
+    } finally {
+      group.visits--;
+      this.#onLeft(group);
     }
-    this.#dropIfUnused(group.groupId);
   }
 
   /** Ends all sessions and share partitions, without storing anything. */
@@ -165,6 +181,20 @@ export class ShareSessions {
       for (const share of [...shares.values()]) share.close({ errorCode, errorMessage: null });
       for (const session of [...sessions.values()]) this.close(session);
     }
+  }
+
+  #group(groupId: string): SessionGroup {
+    const group = this.groups.get(groupId) ??
+      new SessionGroup(this.#broker, groupId, () => this.#dropIfUnused(groupId));
+    this.groups.set(groupId, group);
+    return group;
+  }
+
+  #onLeft(group: SessionGroup): void {
+    if (group.sessions.size + group.visits === 0) {
+      for (const share of [...group.shares.values()]) share.onIdle();
+    }
+    this.#dropIfUnused(group.groupId);
   }
 
   #remove(session: ShareSession): void {
@@ -176,6 +206,6 @@ export class ShareSessions {
 
   #dropIfUnused(groupId: string): void {
     const group = this.groups.get(groupId);
-    if (group?.sessions.size === 0 && group.shares.size === 0) this.groups.delete(groupId);
+    if (group?.sessions.size === 0 && group.shares.size + group.visits === 0) this.groups.delete(groupId);
   }
 }

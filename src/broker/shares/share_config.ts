@@ -14,11 +14,6 @@ export interface ShareConfig extends ShareSettings {
   readonly deadLetterTopic: string;
   /** If true, a record in the dead-letter topic contains the key and value of the original record. */
   readonly copiesRecords: boolean;
-  /**
-   * If true, a record in the dead-letter topic also contains the original headers and the consumer's failure reason. In
-   * addition, the original record is kept until that copy is written.
-   */
-  readonly hasWholeLetters: boolean;
 }
 
 /** The feature level of share groups: 0 disables them, 1 enables them, and 2 adds dead letters. */

@@ -1,10 +1,11 @@
 /**
  * Executes the fetch part of a ShareFetch request: acquires records from the session's partitions, and waits if there
  * are none. It tries not to read more records than it may acquire. It returns only the batches that contain acquired
- * records.
+ * records, and leaves the other records out of a large batch if it can.
  */
 
 import type { BytesSource } from "../../core/bytes/byte_writer.ts";
+import { sum } from "../../core/collections/lists.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import type { Steps } from "../../core/work/steps.ts";
 import type { AcquiredRange, Acquisition, Demand } from "../../coordinator/share/acquisition.ts";
@@ -13,7 +14,7 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { RequestError } from "../../protocol/refusals.ts";
 import type { BrokerContext } from "../context.ts";
 import { type LedShare, NO_ERROR, type ShareWaiter } from "./led_share.ts";
-import { readableEnd, type ReadBatch, readBatches } from "./share_reads.ts";
+import type { ShareBatch } from "./share_batch.ts";
 
 export interface FetchLimits extends Demand {
   readonly minBytes: number;
@@ -26,6 +27,8 @@ export class Fetched implements BytesSource {
   error: RequestError;
   acquired: readonly AcquiredRange[] = [];
   byteLength = 0;
+  /** The number of unfinished records that retention has deleted since a worker was last told. */
+  deletedRecords = 0;
   readonly #batches: Uint8Array[] = [];
 
   constructor(error = NO_ERROR) {
@@ -143,17 +146,9 @@ export class ShareFetch implements ShareWaiter {
   *#hasMinBytes(): Steps<boolean> {
     let missing = this.#limits.minBytes;
     for (const share of this.#shares) {
-      const { partition, config: { readCommitted } } = share;
-      const [offset, end] = [
-        share.stateToFetch?.nextOffset ?? Infinity,
-        readableEnd(partition, readCommitted),
-      ];
+      const [offset, end] = [share.stateToFetch?.nextOffset ?? Infinity, share.readableEnd];
       if (offset >= end) continue;
-      const { batches } = yield* readBatches(this.#broker, partition, {
-        offset,
-        maxBytes: missing,
-        readCommitted,
-      });
+      const { batches } = yield* share.reader.read({ offset, maxBytes: missing });
       for (const { view } of batches) missing -= view.sizeBytes;
       // A read can stop before the end of the available data: at its size limit, at the end of a segment, or at an
       // error. More data is then available, so the result is true and the fetch does not wait.
@@ -164,19 +159,19 @@ export class ShareFetch implements ShareWaiter {
 
   /** Reads once, and acquires records from the result. Returns whether another read may find more. */
   *#readMore(share: LedShare, acquisition: Acquisition, fetched: Fetched): Steps<boolean> {
-    const { partition, config: { readCommitted }, bytesPerRecord, state } = share;
+    const { partition, bytesPerRecord, state } = share;
     const offset = this.#isDone ? null : acquisition.nextOffset();
-    if (offset === null || offset >= readableEnd(partition, readCommitted)) return false;
+    if (offset === null || offset >= share.readableEnd) return false;
     const wantedBytes = bytesPerRecord === 0
       ? FIRST_READ_BYTES
       : Math.ceil(acquisition.wanted * bytesPerRecord);
     const maxBytes = Math.min(wantedBytes, MAX_READ_BYTES, this.#limits.maxBytes - this.#bytes);
-    const { errorCode, batches } = yield* readBatches(this.#broker, partition, {
-      offset,
-      maxBytes,
-      readCommitted,
-    });
-    if (this.#isDone || state === null || share.stateToFetch !== state) return false;
+    const kept = this.#broker.shares.openBatches.find(share, offset);
+    const { errorCode, batches } = kept === undefined
+      ? yield* share.reader.read({ offset, maxBytes })
+      : { errorCode: ErrorCode.NONE, batches: [kept] };
+    const isCurrent = () => !this.#isDone && share.stateToFetch === state;
+    if (state === null || !isCurrent()) return false;
     if (batches.length === 0) {
       // OFFSET_OUT_OF_RANGE is not reported to the client. The log start offset has advanced, and the next read starts
       // from the new log start offset.
@@ -185,9 +180,10 @@ export class ShareFetch implements ShareWaiter {
       return false;
     }
     const [first, last] = [batches[0]!, batches.at(-1)!];
-    share.bytesPerRecord = first.view.bytes.length / Math.max(1, last.lastOffset - first.firstOffset + 1);
+    const readBytes = sum(batches.map(({ view }) => view.sizeBytes));
+    share.bytesPerRecord = readBytes / Math.max(1, last.lastOffset - first.firstOffset + 1);
     const before = { records: acquisition.count, bytes: fetched.byteLength };
-    const hasSpace = this.#offer(share, { acquisition, batches, fetched });
+    const hasSpace = yield* this.#offer(share, batches, { acquisition, fetched, isCurrent });
     const [records, bytes] = [acquisition.count - before.records, fetched.byteLength - before.bytes];
     this.#records += records;
     this.#broker.shares.counters.acquired += records;
@@ -206,24 +202,36 @@ export class ShareFetch implements ShareWaiter {
    * Acquires records from `batches` and adds those batches to the response. Returns whether the response has room for
    * more. As in a Fetch, the first batch may exceed the size limit.
    */
-  #offer(
+  *#offer(
     share: LedShare,
-    { acquisition, batches, fetched }: {
-      acquisition: Acquisition;
-      batches: readonly ReadBatch[];
-      fetched: Fetched;
-    },
-  ): boolean {
-    const now = share.now();
-    const { maxBytes } = this.#limits;
+    batches: readonly ShareBatch[],
+    { acquisition, fetched, isCurrent }: Offer,
+  ): Steps<boolean> {
+    const { maxBytes, isStrict } = this.#limits;
+    let now = share.now();
     acquisition.checkRoom();
     for (const [index, batch] of batches.entries()) {
       if (index > 0 && !acquisition.wants(batch.firstOffset)) break;
       if (this.#bytes > 0 && this.#bytes + batch.view.sizeBytes > maxBytes) return false;
+      const isPartlyWanted = isStrict && batch.lastOffset - batch.firstOffset >= this.#limits.maxRecords;
+      if (!batch.isAborted && (acquisition.needsRecords || isPartlyWanted) && (yield* batch.open())) {
+        if (!isCurrent()) return false;
+        acquisition.checkRoom();
+        now = share.now();
+      }
       if (!acquisition.offer(batch, now)) continue;
-      fetched.add(batch.view.view);
-      this.#bytes += batch.view.sizeBytes;
+      const bytes = batch.bytesFor(acquisition.ranges);
+      if (bytes.length < batch.view.sizeBytes) this.#broker.shares.openBatches.keep(share, batch);
+      fetched.add(bytes);
+      this.#bytes += bytes.length;
     }
     return this.#bytes < maxBytes;
   }
+}
+
+interface Offer {
+  readonly acquisition: Acquisition;
+  readonly fetched: Fetched;
+  /** Whether the fetch may still acquire records from the state that it began with. */
+  isCurrent(): boolean;
 }

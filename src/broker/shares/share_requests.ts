@@ -124,7 +124,7 @@ export async function acknowledge(
     if (errorCode !== ErrorCode.NONE) return { topicId, index, error: failure(errorCode) };
     if (batches.length === 0) return { topicId, index, error: NO_ERROR };
     const share = session.group.shares.get(broker.replicas.findById(topicId, index)!);
-    const error = await share?.acknowledge(session.memberId, batches) ??
+    const error = await share?.change((state, now) => state.acknowledge(session.memberId, batches, now)) ??
       failure(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
     if (error === NO_ERROR) count(broker, batches);
     return { topicId, index, error };

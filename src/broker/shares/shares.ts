@@ -12,6 +12,7 @@ import { Repeats } from "../../server/repeats.ts";
 import type { BrokerContext } from "../context.ts";
 import type { Peers } from "../peers.ts";
 import { LeaderCalls } from "./leader_calls.ts";
+import { OpenBatches } from "./open_batches.ts";
 import { ShareSessions } from "./sessions.ts";
 import { shareVersion } from "./share_config.ts";
 import { StateClient } from "./state_client.ts";
@@ -28,12 +29,15 @@ class ShareCounters {
   expiredLocks = 0;
   /** The number of records that retention deleted before the share group had finished processing them. */
   deleted = 0;
+  /** The number of records that were rejected or have reached the delivery limit. */
+  givenUp = 0;
   deadLetters = 0;
   deadLetterFailures = 0;
 }
 
 export class Shares {
   readonly counters = new ShareCounters();
+  readonly openBatches = new OpenBatches();
   readonly coordinator: StateCoordinator;
   readonly states: StateClient;
   readonly leaders: LeaderCalls;

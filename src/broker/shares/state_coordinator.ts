@@ -91,6 +91,13 @@ class StateRunner extends ShardRunner<StateEvent, StateRequest, StateRecord, Sta
   protected override stepShard(event: StateEvent, now: Moment): StateEffects {
     const effects = this.shard.step(event, now);
     if (effects.neededFrom !== null) void this.#prune(effects.neededFrom);
+    if (effects.cut !== null) {
+      const { key: { groupId: group, topicId, partition }, offset } = effects.cut;
+      const topic = this.#parts.metadata.image.topics.byId.get(topicId)?.name ?? topicId;
+      const message =
+        "the log has lost records that a share group had read; the group continues with the new records";
+      this.#parts.logger.warn(message, { group, topic, partition, offset });
+    }
     return effects;
   }
 

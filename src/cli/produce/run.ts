@@ -4,7 +4,7 @@ import { readableTopicConfigs } from "../../admin/configs/operations.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import type { DeliveryReport, ProducerRecord } from "../../client/producer/options.ts";
 import { Producer } from "../../client/producer/producer.ts";
-import { dueAt } from "../../client/share/due_time.ts";
+import { Delays } from "../../client/share/due_time.ts";
 import { counted, humanBytes, withCommas } from "../../core/text/amounts.ts";
 import { UsageError } from "../../core/errors.ts";
 import { withCluster } from "../shared/connection/connect.ts";
@@ -150,7 +150,9 @@ async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<bo
       await complain(context, "interrupted before a broker responded; nothing was sent");
       return true;
     }
-    await interrupts.orAsked(warnOfRetention(options, cluster));
+    if (options.delayMs !== undefined) {
+      await interrupts.orAsked(new Delays(cluster).checkRetention(options.topic, options.delayMs));
+    }
     if (writer !== null) await interrupts.orAsked(writer.open());
     if (interrupts.asked) return true;
     const hasJson = options.format !== "line" || writer !== null;
@@ -234,20 +236,6 @@ async function maxBytesOf(topic: string, cluster: Cluster): Promise<number> {
   return Number((await readableTopicConfigs(cluster, topic)).get("max.message.bytes") ?? MAX_RECORD_BYTES);
 }
 
-/**
- * Warns if retention may delete the records before their --delay has passed. There is no warning if the user may not
- * read the topic's configs.
- */
-async function warnOfRetention({ topic, delayMs }: ProduceOptions, cluster: Cluster): Promise<void> {
-  if (delayMs === undefined) return;
-  const configs = await readableTopicConfigs(cluster, topic);
-  const retentionMs = Number(configs.get("retention.ms") ?? -1);
-  if (retentionMs < 0 || delayMs < retentionMs || configs.get("cleanup.policy") === "compact") return;
-  cluster.options.logger.warn("retention may delete the delayed records before their delivery time", {
-    reason: `--delay is ${delayMs} ms, and topic "${topic}" has retention.ms=${retentionMs}`,
-  });
-}
-
 /** Sends lines until the input ends or the command is stopped. */
 async function feed(
   { cluster, options, context, tally }: Sending,
@@ -257,9 +245,10 @@ async function feed(
   const { clock, timers } = context.platform;
   const { topic, rate, delayMs } = options;
   const startMs = clock.monotonicMs();
+  const delays = new Delays(cluster);
   const send = (record: ProducerRecord) => {
     tally.underWay++;
-    const timed = delayMs === undefined ? record : dueAt(record, clock.wallMs() + delayMs);
+    const timed = delayMs === undefined ? record : delays.delayed(record, delayMs);
     return producer.send(topic, placed(timed, options, cluster));
   };
   /** The records that still have to be encoded with a schema, by line number. They are encoded together. */

@@ -31,7 +31,7 @@ const flags = {
   })),
   post: optional(option("--post", valueOf("URL", parseServiceUrl), {
     description:
-      message`Send each record to this service instead. A status of 2xx accepts the record, 422 rejects it, and any other retries it.`,
+      message`Send each record to this service instead. A status of 2xx accepts the record, 422 rejects it, 429 and 503 pause the worker, and any other retries it.`,
   })),
   group: optional(option("-g", "--group", string({ metavar: "GROUP" }), {
     description: message`The share group, whose workers share the records (default: TOPIC-workers).`,

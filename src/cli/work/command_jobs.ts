@@ -3,7 +3,7 @@
  * an argument.
  */
 
-import type { Delivery, Outcome } from "../../client/share/locks.ts";
+import type { Delivery, Outcome } from "../../client/share/deliveries.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { sum } from "../../core/collections/lists.ts";
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
@@ -46,14 +46,15 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
   const running = new Set<RunningCommand>();
 
   /**
-   * Waits for a command to end, and returns its exit code or signal. If the job times out, stops the command and
-   * returns null.
+   * Waits for a command to end, and returns its exit code or signal. If the job times out or `signal` aborts, stops the
+   * command and returns null.
    */
-  async function endOf(command: RunningCommand): Promise<number | string | null> {
+  async function endOf(command: RunningCommand, signal: AbortSignal): Promise<number | string | null> {
     running.add(command);
     try {
-      const end =
-        await (jobTimeoutMs === undefined ? command.ended : within(timers, jobTimeoutMs, command.ended));
+      const aborted = new Promise<null>((resolve) => signal.addEventListener("abort", () => resolve(null)));
+      const ending = Promise.race([command.ended, aborted]);
+      const end = await (jobTimeoutMs === undefined ? ending : within(timers, jobTimeoutMs, ending));
       if (end !== null) return end;
       command.signal("SIGTERM");
       await within(timers, KILL_AFTER_MS, command.ended);
@@ -65,7 +66,7 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
     }
   }
 
-  async function run(delivery: Delivery): Promise<Outcome> {
+  async function run(delivery: Delivery, signal: AbortSignal): Promise<Outcome> {
     const variables = [...fieldsOf(delivery)].map(([name, value]) => [PREFIX + name, value] as const);
     const bytes = sum(variables.map((pair) => encodeUtf8(pair.join("=")).length));
     if (bytes > MAX_VARIABLE_BYTES) {
@@ -78,20 +79,23 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
     let detail = "";
     let end;
     try {
-      end = await endOf(startCommand(words, {
-        input: delivery.value ?? new Uint8Array(0),
-        environment: Object.fromEntries([...inherited, ...variables]),
-        onStderr(part) {
-          detail = (detail + decoder.decode(part, { stream: true })).slice(-DETAIL_LENGTH);
-          process.stderr.write(part).catch(() => {});
-        },
-      }));
+      end = await endOf(
+        startCommand(words, {
+          input: delivery.value ?? new Uint8Array(0),
+          environment: Object.fromEntries([...inherited, ...variables]),
+          onStderr(part) {
+            detail = (detail + decoder.decode(part, { stream: true })).slice(-DETAIL_LENGTH);
+            process.stderr.write(part).catch(() => {});
+          },
+        }),
+        signal,
+      );
     } catch (error) {
       throw new CommandError(`cannot run "${words[0]}": ${messageOf(error)}`);
     }
     if (end === 0) return ACCEPTED;
     const summary = end === null
-      ? `timeout after ${jobTimeoutMs} ms`
+      ? signal.aborted ? messageOf(signal.reason) : `timeout after ${jobTimeoutMs} ms`
       : `${typeof end === "number" ? "exit code" : "ended by"} ${end}`;
     return failure(summary, { isRejected: end === rejectCode, detail });
   }

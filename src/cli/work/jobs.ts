@@ -1,15 +1,16 @@
 /** The interface and helpers that both kinds of jobs share: running a command, and posting to an HTTP service. */
 
-import type { Delivery, Outcome } from "../../client/share/locks.ts";
+import type { Delivery, Outcome } from "../../client/share/deliveries.ts";
+import type { Deferral } from "../../client/share/job_slots.ts";
 import { toBase64 } from "../../core/bytes/base64.ts";
 import { textOf } from "../../core/bytes/utf8.ts";
 
 export interface Jobs {
   /** Resolves when jobs can run, or after {@link stop}. */
   ready?(): Promise<void>;
-  /** Runs the job for one record. Rejects only if no job can run at all, which stops the worker. */
-  run(delivery: Delivery): Promise<Outcome>;
-  /** Called when the worker is stopping. Jobs that have not begun yet are abandoned. */
+  /** Runs the job for one record, and ends it when `signal` aborts. Rejects only if no job can run at all, which stops the worker. */
+  run(delivery: Delivery, signal: AbortSignal): Promise<Outcome | Deferral>;
+  /** Called when the worker is stopping. */
   stop(): void;
   /** Ends the running jobs at once. */
   kill(): void;
@@ -24,7 +25,7 @@ export const ACCEPTED: Outcome = { type: "accept" };
 export function failure(
   summary: string,
   { isRejected, detail }: { isRejected: boolean; detail: string },
-): Outcome {
+): Exclude<Outcome, { type: "accept" }> {
   const line = detail.trimEnd().split("\n").at(-1)!.trim();
   return { type: isRejected ? "reject" : "release", reason: line === "" ? summary : `${summary}: ${line}` };
 }

@@ -27,8 +27,10 @@ export async function runWork(options: WorkOptions, context: CliContext): Promis
       stopsWhenEmpty: options.exit,
       ready: jobs.ready?.(),
       onWaiting: () => void sayLine(context, `${context.command}: ${WAITING}`).catch(() => {}),
-      async handle(delivery) {
-        const outcome = await jobs.run(delivery);
+      async handle(delivery, lock) {
+        const outcome = await jobs.run(delivery, lock.signal);
+        // The worker has warned of a lost lock. The broker never hears of that outcome.
+        if (outcome.type === "defer" || !lock.isHeld()) return outcome;
         const end = outcome.type === "release" ? worker.endAtLimit(delivery) : null;
         counts[end === null ? outcome.type : "givenUp"]++;
         if (outcome.type === "accept") return outcome;

@@ -3,7 +3,8 @@
  * are request headers.
  */
 
-import type { Delivery, Outcome } from "../../client/share/locks.ts";
+import type { Delivery, Outcome } from "../../client/share/deliveries.ts";
+import type { Deferral } from "../../client/share/job_slots.ts";
 import { toBase64 } from "../../core/bytes/base64.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { encodeUtf8, textOf } from "../../core/bytes/utf8.ts";
@@ -20,6 +21,10 @@ import { ACCEPTED, failure, fieldsOf, type Jobs } from "./jobs.ts";
  * do not count as a rejection, because a wrong URL or login can also cause them.
  */
 const REJECT_STATUS = 422;
+/** The statuses with which a service says that it is busy or down, whatever the job. */
+const BUSY_STATUSES: ReadonlySet<number> = new Set([429, 503]);
+/** The longest Retry-After that is respected. */
+const MAX_RETRY_AFTER_MS = 3_600_000;
 /** Upper limit for the response body. A longer body is ignored. */
 const MAX_RESPONSE_BYTES = 65_536;
 const DETAIL_LENGTH = 500;
@@ -44,10 +49,19 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
   const tellDown = (error: unknown) =>
     sayLine(context, `cannot reach ${url.origin}, retrying: ${messageOf(error)}`);
 
-  /** Posts the record. Resolves with an error if there is no response. */
-  async function post(delivery: Delivery): Promise<Outcome | Error> {
+  /** Reports the beginning of an outage. The job uses up no delivery, because it is not at fault. */
+  async function defer(tell: () => Promise<void>, pauseMs?: number): Promise<Deferral> {
+    const wasDown = isDown;
+    isDown = true;
+    if (!wasDown) await tell().catch(() => {});
+    return { type: "defer", pauseMs };
+  }
+
+  async function run(delivery: Delivery, signal: AbortSignal): Promise<Outcome | Deferral> {
     const abort = new AbortController();
-    const timer = jobTimeoutMs === undefined ? null : timers.after(jobTimeoutMs, () => abort.abort());
+    const timeout = () => abort.abort(new Error(`timeout after ${jobTimeoutMs} ms`));
+    const timer = jobTimeoutMs === undefined ? null : timers.after(jobTimeoutMs, timeout);
+    signal.addEventListener("abort", () => abort.abort(signal.reason));
     try {
       const request = new Request(url, {
         method: "POST",
@@ -58,31 +72,23 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
       const response = await (isLocal ? http!.fetchDirect(request) : http!.fetch(request));
       // Errors in reading the body are ignored, because the outcome depends only on the status.
       const body = await bodyOf(response, MAX_RESPONSE_BYTES).catch(() => new Uint8Array(0));
+      const { status } = response;
+      const retryAfterMs = retryAfterMsOf(response, platform.clock.wallMs());
+      if (BUSY_STATUSES.has(status) && status !== rejectCode) {
+        return await defer(
+          () => sayLine(context, `${url.origin} answers with status ${status}, pausing`),
+          retryAfterMs,
+        );
+      }
+      isDown = false;
       if (response.ok) return ACCEPTED;
       const detail = (textOf(body) ?? "").replaceAll(/\s+/g, " ").slice(0, DETAIL_LENGTH);
-      return failure(`status ${response.status}`, { isRejected: response.status === rejectCode, detail });
+      return { ...failure(`status ${status}`, { isRejected: status === rejectCode, detail }), retryAfterMs };
     } catch (error) {
-      return new Error(abort.signal.aborted ? `timeout after ${jobTimeoutMs} ms` : messageOf(error));
+      const reason = messageOf(abort.signal.aborted ? abort.signal.reason : error);
+      return NOT_SENT.test(reason) ? await defer(() => tellDown(error)) : { type: "release", reason };
     } finally {
       timer?.cancel();
-    }
-  }
-
-  /**
-   * Posts a record to the service. While the service is down, keeps the record and retries. Releasing the record
-   * instead would use up one of its delivery attempts each time, and a long outage would exhaust the attempts of every
-   * record in the queue.
-   */
-  async function run(delivery: Delivery): Promise<Outcome> {
-    const retries = new Retries(platform);
-    while (true) {
-      const result = await post(delivery);
-      const wasDown = isDown;
-      isDown = result instanceof Error && NOT_SENT.test(result.message);
-      if (!(result instanceof Error)) return result;
-      if (!isDown || isStopping) return { type: "release", reason: result.message };
-      if (!wasDown) await tellDown(result);
-      await retries.next();
     }
   }
 
@@ -109,6 +115,15 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
   }
 
   return { ready, run, stop: () => void (isStopping = true), kill() {} };
+}
+
+/** Reads the header Retry-After, which has seconds or a date (RFC 9110). A date counts from the service's clock. */
+function retryAfterMsOf({ headers }: Response, wallMs: number): number | undefined {
+  const text = headers.get("retry-after") ?? "";
+  const ms = /^\d+(\.\d+)?$/.test(text)
+    ? Number(text) * 1000
+    : Date.parse(text) - (Date.parse(headers.get("date") ?? "") || wallMs);
+  return Number.isNaN(ms) ? undefined : Math.ceil(Math.min(Math.max(0, ms), MAX_RETRY_AFTER_MS));
 }
 
 /** Moves the credentials in a URL into an Authorization header, because `fetch` rejects URLs that contain them. */

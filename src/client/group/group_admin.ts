@@ -187,7 +187,11 @@ export class GroupAdmin {
    * Commits offsets for a group without members. If the group has members, all offsets are rejected. The error is
    * NON_EMPTY_GROUP for a share group, and UNKNOWN_MEMBER_ID for any other group.
    */
-  commit(offsets: readonly OffsetToCommit[], protocolType = CONSUMER_PROTOCOL): Promise<CommitResult[]> {
+  commit(
+    offsets: readonly OffsetToCommit[],
+    protocolType = CONSUMER_PROTOCOL,
+    options: { readonly retentionMs?: number } = {},
+  ): Promise<CommitResult[]> {
     if (protocolType === SHARE_PROTOCOL) return alterStartOffsets(this.#coordinator, this.#groupId, offsets);
     const nobody = {
       groupId: this.#groupId,
@@ -195,7 +199,7 @@ export class GroupAdmin {
       generationId: NO_GENERATION,
       groupInstanceId: null,
     };
-    return commitOffsets(this.#coordinator, nobody, offsets);
+    return commitOffsets(this.#coordinator, nobody, offsets, options);
   }
 
   /** Deletes the offsets of partitions that no member reads (KIP-496). A share group loses those of whole topics. */

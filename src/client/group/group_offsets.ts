@@ -53,6 +53,8 @@ export interface CommitResult extends TopicPartition {
  * (KIP-848).
  */
 const COMMIT_VERSION = 9;
+/** The last version of OffsetCommit in which a client chooses how long the offsets are kept. */
+const RETENTION_VERSION = 4;
 const FETCH_VERSION = 9;
 
 /** Groups offsets by topic, in the format of OffsetCommit and TxnOffsetCommit requests. */
@@ -73,7 +75,7 @@ export async function commitOffsets(
   coordinator: CoordinatorClient,
   committer: Committer,
   offsets: readonly OffsetToCommit[],
-  options: { readonly timeoutMs?: number } = {},
+  { retentionMs, ...options }: { readonly timeoutMs?: number; readonly retentionMs?: number } = {},
 ): Promise<CommitResult[]> {
   const { groupId, memberId, generationId, groupInstanceId } = committer;
   const response = await coordinator.ask(offsetCommit, {
@@ -81,8 +83,13 @@ export async function commitOffsets(
     memberId,
     groupInstanceId,
     generationIdOrMemberEpoch: generationId,
+    retentionTimeMs: retentionMs ?? -1,
     topics: topicsOf(offsets),
-  }, { ...options, lane: "offsets", version: COMMIT_VERSION });
+  }, {
+    ...options,
+    lane: "offsets",
+    version: retentionMs === undefined ? COMMIT_VERSION : RETENTION_VERSION,
+  });
   return response.topics.flatMap(({ name, partitions }) =>
     partitions.map(({ partitionIndex, errorCode }) => ({ topic: name, partition: partitionIndex, errorCode }))
   );

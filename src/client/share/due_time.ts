@@ -1,12 +1,65 @@
-/** Sets the due time of a record: the time from which the workers of a share group may receive it. */
+/** Gives records a due time: the time from which the workers of a share group may receive them. */
 
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
+import { messageOf } from "../../core/errors.ts";
+import { within } from "../../platform/time/within.ts";
 import { DELIVER_AT_HEADER } from "../../protocol/records/queue_headers.ts";
+import { topicConfigValues } from "../admin/configs.ts";
+import type { Cluster } from "../cluster.ts";
 import type { ProducerRecord } from "../producer/options.ts";
 
-/** Returns the record with a due time, in Unix milliseconds. Any existing due time is replaced. */
-export function dueAt(record: ProducerRecord, dueMs: number): ProducerRecord {
-  const others = record.headers?.filter(({ key }) => key !== DELIVER_AT_HEADER) ?? [];
-  const value = encodeUtf8(String(Math.ceil(dueMs)));
-  return { ...record, headers: [...others, { key: DELIVER_AT_HEADER, value }] };
+/** A topic's retention is read again after this time, and a warning about it is then repeated. */
+const RETENTION_AGE_MS = 60_000;
+
+/** A broker that does not respond holds up a stored record for no longer than this. */
+const RETENTION_WAIT_MS = 2_000;
+
+export class Delays {
+  readonly #cluster: Cluster;
+  /** By topic: for how long it keeps records, and when that was read. The time is Infinity after a warning. */
+  readonly #retentions = new Map<string, { readonly readMs: number; ms: Promise<number> }>();
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+  }
+
+  /** Returns the record with a due time instead of any that it had. The delay counts from the brokers' clock. */
+  delayed(record: ProducerRecord, delayMs: number): ProducerRecord {
+    const others = record.headers?.filter(({ key }) => key !== DELIVER_AT_HEADER) ?? [];
+    const value = encodeUtf8(String(Math.ceil(this.#cluster.brokerWallMs() + delayMs)));
+    return { ...record, headers: [...others, { key: DELIVER_AT_HEADER, value }] };
+  }
+
+  /**
+   * Warns if retention may delete a record of an existing topic before its delay has passed. There is no warning if the
+   * user may not read the topic's configs. Never rejects.
+   */
+  async checkRetention(topic: string, delayMs: number): Promise<void> {
+    const { clock, timers, logger } = this.#cluster.options;
+    let known = this.#retentions.get(topic);
+    if (known === undefined || clock.monotonicMs() - known.readMs > RETENTION_AGE_MS) {
+      this.#retentions.set(topic, known = { readMs: clock.monotonicMs(), ms: this.#retentionMs(topic) });
+    }
+    const reading = known.ms;
+    const retentionMs = await within(timers, RETENTION_WAIT_MS, reading) ?? Infinity;
+    if (delayMs < retentionMs || known.ms !== reading) return;
+    known.ms = Promise.resolve(Infinity);
+    logger.warn("retention may delete the delayed records before their delivery time", {
+      reason: `the delay is ${delayMs} ms, and topic "${topic}" has retention.ms=${retentionMs}`,
+    });
+  }
+
+  async #retentionMs(topic: string): Promise<number> {
+    const valueOf = async (config: string) =>
+      (await topicConfigValues(this.#cluster, [topic], config)).get(topic);
+    try {
+      const retentionMs = Number(await valueOf("retention.ms") ?? -1);
+      return retentionMs < 0 || await valueOf("cleanup.policy") === "compact" ? Infinity : retentionMs;
+    } catch (error) {
+      this.#cluster.options.logger.warn("cannot compare a delay with the topic's retention", {
+        reason: messageOf(error),
+      });
+      return Infinity;
+    }
+  }
 }

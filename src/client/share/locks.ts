@@ -1,125 +1,117 @@
-/** The records that a member of a share group has acquired, and their acknowledgements (KIP-932, KIP-1222). */
+/** The locks that a worker holds at one broker. A job hears at once when its lock is lost. */
 
-import type { KafkaRecord } from "../../records/record.ts";
-import { FetchedRecords } from "../consumer/fetched.ts";
-import type { TopicPartition } from "../leaders.ts";
+import type { ClusterOptions } from "../cluster.ts";
+import { keyOf } from "../group/topic_partitions.ts";
+import type { Delivery, SharePlace } from "./deliveries.ts";
 
-/**
- * The acknowledgement types, with Kafka's numbers. A gap is an acquired offset without a record, such as a transaction
- * marker.
- */
-const ACKNOWLEDGE_TYPES = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const;
+/** A lock is renewed after this fraction of its duration. */
+const RENEWED_AFTER = 1 / 3;
 
-export interface SharePlace extends TopicPartition {
-  readonly topicId: string;
-}
-
-/** A record that a worker has acquired. Its key and value point into the buffer of the response. */
-export interface Delivery extends TopicPartition, KafkaRecord {
-  /** How many times the record has been delivered; 1 for the first delivery. */
-  readonly deliveryCount: number;
-}
-
-/** The result of a job. A Sluice broker writes `reason` into the record's dead letter; Kafka ignores it. */
-export type Outcome =
-  | { readonly type: "accept" }
-  | { readonly type: "release" | "reject"; readonly reason: string };
-
-export interface Acknowledgement {
+/** The lock on a record. Times are on the monotonic clock. */
+export class Lock {
   readonly place: SharePlace;
-  readonly firstOffset: number;
-  readonly lastOffset: number;
-  readonly type: keyof typeof ACKNOWLEDGE_TYPES;
-  readonly reason?: string;
+  readonly delivery: Delivery;
+  expiresMs = 0;
+  /** The time at which the lock must be renewed; Infinity after the broker has rejected a renewal. */
+  renewalMs = 0;
+  readonly #locks: Locks;
+  /** Created lazily, because most jobs never read their signal. */
+  #controller: AbortController | null = null;
+
+  constructor(locks: Locks, place: SharePlace, delivery: Delivery) {
+    this.#locks = locks;
+    this.place = place;
+    this.delivery = delivery;
+  }
+
+  /** Aborts when the job should end, because another worker may get its record. */
+  get signal(): AbortSignal {
+    this.isHeld();
+    return (this.#controller ??= new AbortController()).signal;
+  }
+
+  /** Notices an expiry even if no timer could run meanwhile. */
+  isHeld(): boolean {
+    return this.#locks.holds(this);
+  }
+
+  abort(reason: Error): void {
+    (this.#controller ??= new AbortController()).abort(reason);
+  }
+
+  lose(why: string): void {
+    this.#locks.lose([this], why);
+  }
 }
 
-interface AcquiredRange {
-  readonly firstOffset: number;
-  readonly lastOffset: number;
-  readonly deliveryCount: number;
-}
+export class Locks {
+  /** Whether a request to the broker is in flight, behind which a renewal must wait. */
+  isAsking = false;
+  readonly #platform: Pick<ClusterOptions, "clock" | "logger">;
+  readonly #held = new Set<Lock>();
 
-/** Failure reasons are truncated to this length, because the broker keeps no more. */
-const MAX_REASON_LENGTH = 1_000;
+  constructor(platform: Pick<ClusterOptions, "clock" | "logger">) {
+    this.#platform = platform;
+  }
 
-/**
- * Extracts the acquired records from a ShareFetch response. The batches in the response may also contain records that
- * were not acquired. If an acquired offset has no record, it is returned in `gaps`. Throws `DecodeError` for a corrupt
- * batch.
- */
-export function acquiredIn(
-  place: SharePlace,
-  answer: { readonly records: Uint8Array | null; readonly acquiredRecords: readonly AcquiredRange[] },
-): { readonly deliveries: Delivery[]; readonly gaps: Acknowledgement[] } {
-  const [deliveries, gaps]: [Delivery[], Acknowledgement[]] = [[], []];
-  const ranges = answer.acquiredRecords.toSorted((a, b) => a.firstOffset - b.firstOffset);
-  if (ranges.length === 0) return { deliveries, gaps };
-  const { topic, partition } = place;
-  const records = new FetchedRecords(place, {
-    records: answer.records ?? new Uint8Array(0),
-    fromOffset: ranges[0]!.firstOffset,
-    highWatermark: -1,
-    abortedTransactions: null,
-  }).records();
-  let record = records.next().value;
-  for (const { firstOffset, lastOffset, deliveryCount } of ranges) {
-    let next = firstOffset;
-    const skipTo = (offset: number) => {
-      if (offset > next) gaps.push({ place, firstOffset: next, lastOffset: offset - 1, type: "gap" });
-      next = offset + 1;
-    };
-    for (; record !== undefined && record.offset <= lastOffset; record = records.next().value) {
-      if (record.offset < firstOffset) continue;
-      const { offset, timestamp, key, value, headers } = record;
-      skipTo(offset);
-      deliveries.push({ topic, partition, offset, timestamp, key, value, headers, deliveryCount });
+  get all(): Lock[] {
+    return [...this.#held];
+  }
+
+  get size(): number {
+    return this.#held.size;
+  }
+
+  /** When the next lock must be renewed, and when the next one expires. */
+  get next(): { readonly renewalMs: number; readonly expiresMs: number } {
+    const next = { renewalMs: Infinity, expiresMs: Infinity };
+    for (const { renewalMs, expiresMs } of this.#held) {
+      next.renewalMs = Math.min(next.renewalMs, renewalMs);
+      next.expiresMs = Math.min(next.expiresMs, expiresMs);
     }
-    skipTo(lastOffset + 1);
+    return next;
   }
-  return { deliveries, gaps };
-}
 
-/**
- * Builds the `topics` field of a share request from partitions (`places`) and acknowledgements. Consecutive offsets
- * with the same acknowledgement are merged into one range.
- */
-export function shareTopics(
-  places: readonly SharePlace[],
-  acknowledgements: readonly Acknowledgement[] = [],
-) {
-  const byPlace = Map.groupBy(acknowledgements, ({ place }) => keyOfPlace(place));
-  const named = [...places, ...acknowledgements.map(({ place }) => place)];
-  const distinct = new Map(named.map((place) => [keyOfPlace(place), place]));
-  return [...Map.groupBy(distinct.values(), ({ topicId }) => topicId)].map(([topicId, ofTopic]) => ({
-    topicId,
-    partitions: ofTopic.map((place) => ({
-      partitionIndex: place.partition,
-      acknowledgementBatches: batchesOf(byPlace.get(keyOfPlace(place)) ?? []),
-    })),
-  }));
-}
-
-interface AcknowledgementBatch {
-  readonly firstOffset: number;
-  lastOffset: number;
-  readonly acknowledgeTypes: readonly number[];
-  readonly reason: string | null;
-}
-
-function batchesOf(acknowledgements: readonly Acknowledgement[]): AcknowledgementBatch[] {
-  const batches: AcknowledgementBatch[] = [];
-  for (const one of acknowledgements.toSorted((a, b) => a.firstOffset - b.firstOffset)) {
-    const { firstOffset, lastOffset } = one;
-    const type: number = ACKNOWLEDGE_TYPES[one.type];
-    const reason = one.reason?.slice(0, MAX_REASON_LENGTH) ?? null;
-    const last = batches.at(-1);
-    if (last?.lastOffset === firstOffset - 1 && last.acknowledgeTypes[0] === type && last.reason === reason) {
-      last.lastOffset = lastOffset;
-    } else batches.push({ firstOffset, lastOffset, acknowledgeTypes: [type], reason });
+  add(place: SharePlace, delivery: Delivery, lockMs: number): Lock {
+    const lock = new Lock(this, place, delivery);
+    this.#held.add(lock);
+    this.extend(lock, lockMs);
+    return lock;
   }
-  return batches;
-}
 
-export function keyOfPlace({ topicId, partition }: Pick<SharePlace, "topicId" | "partition">): string {
-  return `${topicId}-${partition}`;
+  extend(lock: Lock, lockMs: number): void {
+    const nowMs = this.#platform.clock.monotonicMs();
+    [lock.expiresMs, lock.renewalMs] = [nowMs + lockMs, nowMs + lockMs * RENEWED_AFTER];
+  }
+
+  holds(lock: Lock): boolean {
+    if (lock.expiresMs <= this.#platform.clock.monotonicMs() && this.#held.has(lock)) this.expire();
+    return this.#held.has(lock);
+  }
+
+  /** Ends a lock whose job has ended. Returns whether it was still held. */
+  end(lock: Lock): boolean {
+    return this.holds(lock) && this.#held.delete(lock);
+  }
+
+  /** Loses the locks that have expired. */
+  expire(): void {
+    const nowMs = this.#platform.clock.monotonicMs();
+    const expired = this.all.filter(({ expiresMs }) => expiresMs <= nowMs);
+    this.lose(expired.filter(({ renewalMs }) => renewalMs === Infinity), "the broker refused to renew it");
+    const blocked = "it expired, because the event loop was blocked or the process was paused";
+    this.lose(expired, this.isAsking ? `${blocked}, or the broker did not respond` : blocked);
+  }
+
+  /** Gives up locks, aborts their jobs, and warns once. */
+  lose(locks: readonly Lock[], why: string): void {
+    const lost = locks.filter((lock) => this.#held.delete(lock));
+    if (lost.length === 0) return;
+    const { delivery } = lost[0]!;
+    const others = lost.length > 1 ? ` and ${lost.length - 1} more` : "";
+    this.#platform.logger.warn("lost the lock on a record, which may be delivered again", {
+      reason: `${keyOf(delivery)} at offset ${delivery.offset}${others}: ${why}`,
+    });
+    for (const lock of lost) lock.abort(new DOMException(`lost the lock on the job: ${why}`, "AbortError"));
+  }
 }

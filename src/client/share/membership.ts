@@ -13,8 +13,8 @@ import { Repeater } from "../repeater.ts";
 interface ShareMembershipOptions {
   readonly groupId: string;
   readonly topic: string;
-  /** Called for every assignment, also for one that has not changed. */
-  onAssignment(assigned: readonly AssignedTopic[]): void;
+  /** Called for every assignment, also for one that has not changed. The epoch rises with any change of the group. */
+  onAssignment(assigned: readonly AssignedTopic[], epoch: number): void;
   /** Called when the group has rejected this member permanently. */
   onFailure(error: unknown): void;
 }
@@ -90,7 +90,7 @@ export class ShareMembership {
       if (response.assignment !== null) {
         const assigned = response.assignment.topicPartitions;
         this.#hasPartitions = assigned.some(({ partitions }) => partitions.length > 0);
-        onAssignment(assigned);
+        onAssignment(assigned, this.#epoch);
       }
       return this.#pauses.after(response.heartbeatIntervalMs, { isWaiting: !this.#hasPartitions });
     } catch (error) {

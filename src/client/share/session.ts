@@ -10,6 +10,7 @@ import { Retries } from "../../platform/time/retries.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { shareFetch } from "../../protocol/messages/78_share_fetch.ts";
 import { shareAcknowledge } from "../../protocol/messages/79_share_acknowledge.ts";
+import type { Decoded } from "../../protocol/schema.ts";
 import type { Cluster } from "../cluster.ts";
 import { ClientConnection } from "../connection/connection.ts";
 import { BrokerError, isConnectionError, isRetriable, mustSucceed } from "../errors.ts";
@@ -17,20 +18,12 @@ import { keyOf } from "../group/topic_partitions.ts";
 import {
   type Acknowledgement,
   acquiredIn,
-  type Delivery,
   keyOfPlace,
   type Outcome,
   type SharePlace,
   shareTopics,
-} from "./locks.ts";
-
-/** The lock on a record. Times are on the monotonic clock. */
-interface Lock {
-  readonly place: SharePlace;
-  expiresMs: number;
-  /** The time at which the lock must be renewed; Infinity after the broker has rejected a renewal. */
-  renewalMs: number;
-}
+} from "./deliveries.ts";
+import { type Lock, Locks } from "./locks.ts";
 
 interface SessionOptions {
   readonly brokerId: number;
@@ -38,6 +31,8 @@ interface SessionOptions {
   readonly memberId: string;
   /** Called when the metadata should be refreshed, because a broker or a partition leader may have changed. */
   onStale(): void;
+  /** Whether the group has assigned a partition to this member. The state of another one may not exist yet. */
+  isAssigned(place: SharePlace): boolean;
 }
 
 export interface FetchLimits {
@@ -51,9 +46,15 @@ const CLOSE_EPOCH = -1;
 const LEAST_VERSION = 2;
 const RECORD_LIMIT_MODE = 1;
 const MAX_BYTES = 16_777_216;
-/** A lock is renewed after this fraction of its duration. */
-const RENEWED_AFTER = 1 / 3;
 const CLOSE_TIMEOUT_MS = 2_000;
+const NO_LONGER_LED: ReadonlySet<number> = new Set([
+  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+  ErrorCode.FENCED_LEADER_EPOCH,
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.UNKNOWN_TOPIC_ID,
+]);
+
+type FetchedPartition = Decoded<typeof shareFetch.response>["responses"][number]["partitions"][number];
 
 export class ShareSession {
   /** The partitions to fetch from, by {@link keyOfPlace}. */
@@ -68,9 +69,11 @@ export class ShareSession {
   acquiredMs = -Infinity;
   /** The back-off of fetches after an error. */
   readonly retries: Retries;
+  readonly locks: Locks;
+  /** Whether the broker takes a record back without counting its delivery. Sluice does, and Kafka does not. */
+  takesBackUnused = false;
   readonly #cluster: Cluster;
   readonly #options: SessionOptions;
-  readonly #locks = new Map<Delivery, Lock>();
   #acknowledgements: Acknowledgement[] = [];
   /** The partitions that the broker currently has in this share session. */
   #named: ReadonlyMap<string, SharePlace> = new Map();
@@ -83,10 +86,11 @@ export class ShareSession {
     this.#cluster = cluster;
     this.#options = options;
     this.retries = new Retries(cluster.options);
+    this.locks = new Locks(cluster.options);
   }
 
   get hasLocks(): boolean {
-    return this.#locks.size > 0;
+    return this.locks.size > 0;
   }
 
   get hasAcknowledgements(): boolean {
@@ -95,32 +99,25 @@ export class ShareSession {
 
   /** The time at which the next lock must be renewed, on the monotonic clock. */
   get renewalMs(): number {
-    let firstMs = Infinity;
-    for (const { renewalMs } of this.#locks.values()) firstMs = Math.min(firstMs, renewalMs);
-    return firstMs;
+    return this.locks.next.renewalMs;
   }
 
   /** Queues the outcome of a record for the next request. */
-  settle(delivery: Delivery, outcome: Outcome): void {
-    const lock = this.#locks.get(delivery);
-    const { offset } = delivery;
-    this.#locks.delete(delivery);
-    // Drops the acknowledgement if the record's lock is lost or expired. The broker would reject this acknowledgement,
-    // and with it all other acknowledgements for the partition.
-    if (lock === undefined || lock.expiresMs < this.#nowMs()) {
-      return this.#cluster.options.logger.warn("lost the lock on a record, which may be delivered again", {
-        reason: `${keyOf(delivery)} at offset ${offset}`,
-      });
+  settle(lock: Lock, outcome: Outcome | { readonly type: "unused" }): void {
+    const { place, delivery: { offset } } = lock;
+    // The broker would reject the acknowledgement of a lost lock, and with it all others for the partition.
+    if (this.locks.end(lock)) {
+      this.#acknowledgements.push({ place, firstOffset: offset, lastOffset: offset, ...outcome });
     }
-    this.#acknowledgements.push({ place: lock.place, firstOffset: offset, lastOffset: offset, ...outcome });
   }
 
   /**
    * Sends the renewals and acknowledgements that are due. If `limits` is not null, then also acquires records.
    * Temporary errors are logged. Throws `BrokerError` for a permanent error.
    */
-  async exchange(limits: FetchLimits | null): Promise<Delivery[]> {
+  async exchange(limits: FetchLimits | null): Promise<Lock[]> {
     const hadRecords = this.hasLocks || this.hasAcknowledgements;
+    this.locks.isAsking = true;
     try {
       if (this.renewalMs <= this.#nowMs()) await this.#renew();
       // Acknowledgements are normally sent in the fetch request. They need a separate request if one of them is for a
@@ -140,6 +137,8 @@ export class ShareSession {
       this.#isFailing = true;
       onStale();
       return [];
+    } finally {
+      this.locks.isAsking = false;
     }
   }
 
@@ -158,7 +157,7 @@ export class ShareSession {
   async #fetch(
     { maxRecords, maxWaitMs }: FetchLimits,
     sent: readonly Acknowledgement[],
-  ): Promise<Delivery[]> {
+  ): Promise<Lock[]> {
     const [before, wanted] = [this.#named, this.wanted];
     const onlyIn = (one: typeof wanted, other: typeof wanted) =>
       [...one].filter(([key]) => !other.has(key)).map(([, place]) => place);
@@ -171,6 +170,7 @@ export class ShareSession {
       maxRecords,
       batchSize: maxRecords,
       shareAcquireMode: RECORD_LIMIT_MODE,
+      isSluiceWorker: true,
       topics: shareTopics(onlyIn(wanted, before), sent),
       forgottenTopicsData: shareTopics(onlyIn(before, wanted)).map(({ topicId, partitions }) => ({
         topicId,
@@ -181,28 +181,18 @@ export class ShareSession {
     this.#named = wanted;
     this.#isFailing = false;
     this.fetchedMs = this.#nowMs();
-    const acquired: Delivery[] = [];
+    this.takesBackUnused = response.knowsSluiceWorkers;
+    const acquired: Lock[] = [];
     let isRefused = false;
     for (const { topicId, partitions } of response.responses) {
       for (const answer of partitions) {
         const place = wanted.get(keyOfPlace({ topicId, partition: answer.partitionIndex }));
         if (place === undefined) continue;
-        this.#checkAcknowledged(place, answer.acknowledgeErrorCode, answer.acknowledgeErrorMessage);
-        if (answer.errorCode !== ErrorCode.NONE) {
-          const refusal = new BrokerError(
-            `cannot fetch ${keyOf(place)}`,
-            answer.errorCode,
-            answer.errorMessage,
-          );
-          if (!refusal.retriable) throw refusal;
-          isRefused = true;
-          continue;
-        }
+        isRefused = !this.#checkFetched(place, answer) || isRefused;
         const { deliveries, gaps } = acquiredIn(place, answer);
         for (const gap of gaps) this.#acknowledgements.push(gap);
-        for (const delivery of deliveries) {
-          this.#locks.set(delivery, { place, ...this.#lockTimes(response.acquisitionLockTimeoutMs) });
-          acquired.push(delivery);
+        for (const one of deliveries) {
+          acquired.push(this.locks.add(place, one, response.acquisitionLockTimeoutMs));
         }
       }
     }
@@ -212,6 +202,34 @@ export class ShareSession {
     if (isRefused && this.isDry) this.retries.postpone();
     else this.retries.reset();
     return acquired;
+  }
+
+  /** Reports the troubles of one partition of a fetch. Returns false after an error that will pass. */
+  #checkFetched(place: SharePlace, answer: FetchedPartition): boolean {
+    const { errorCode, errorMessage, deletedRecords } = answer;
+    this.#checkAcknowledged(place, answer.acknowledgeErrorCode, answer.acknowledgeErrorMessage);
+    if (deletedRecords > 0) {
+      this.#cluster.options.logger.warn("jobs were deleted before they had run to their end", {
+        reason: `retention or a trim has removed up to ${deletedRecords} unfinished records of ${
+          keyOf(place)
+        }`,
+      });
+    }
+    if (errorCode === ErrorCode.NONE) return true;
+    const refusal = new BrokerError(`cannot fetch ${keyOf(place)}`, errorCode, errorMessage);
+    if (!refusal.retriable && this.#options.isAssigned(place)) throw refusal;
+    this.#checkLeader(place, errorCode);
+    return false;
+  }
+
+  /** Loses the locks of a partition if an error says that the broker has dropped them. */
+  #checkLeader(place: SharePlace, errorCode: number): void {
+    if (!NO_LONGER_LED.has(errorCode)) return;
+    const key = keyOfPlace(place);
+    this.locks.lose(
+      this.locks.all.filter((lock) => keyOfPlace(lock.place) === key),
+      "the partition's leader changed",
+    );
   }
 
   async #acknowledge(): Promise<void> {
@@ -226,9 +244,9 @@ export class ShareSession {
    * a failed renewal would also make the other acknowledgements fail.
    */
   async #renew(): Promise<void> {
-    const held = [...this.#locks].filter(([, { renewalMs }]) => renewalMs < Infinity);
+    const held = this.locks.all.filter(({ renewalMs }) => renewalMs < Infinity);
     const { results, lockMs } = await this.#send(
-      held.map(([{ offset }, { place }]) => ({
+      held.map(({ place, delivery: { offset } }) => ({
         place,
         firstOffset: offset,
         lastOffset: offset,
@@ -241,13 +259,12 @@ export class ShareSession {
       else {
         const { message: reason } = new BrokerError(keyOf(place), errorCode, errorMessage);
         this.#cluster.options.logger.warn("failed to renew the locks on records", { reason });
+        this.#checkLeader(place, errorCode);
       }
     }
-    for (const [, lock] of held) {
-      Object.assign(
-        lock,
-        renewed.has(keyOfPlace(lock.place)) ? this.#lockTimes(lockMs) : { renewalMs: Infinity },
-      );
+    for (const lock of held) {
+      if (renewed.has(keyOfPlace(lock.place))) this.locks.extend(lock, lockMs);
+      else lock.renewalMs = Infinity;
     }
   }
 
@@ -274,15 +291,11 @@ export class ShareSession {
     this.#cluster.options.logger.warn("failed to acknowledge records, which may be delivered again", {
       reason,
     });
+    this.#checkLeader(place, errorCode);
   }
 
   #takeAcknowledgements(): Acknowledgement[] {
     return this.#acknowledgements.splice(0);
-  }
-
-  #lockTimes(lockMs: number): Pick<Lock, "expiresMs" | "renewalMs"> {
-    const nowMs = this.#nowMs();
-    return { expiresMs: nowMs + lockMs, renewalMs: nowMs + lockMs * RENEWED_AFTER };
   }
 
   /**
@@ -316,7 +329,7 @@ export class ShareSession {
     this.#connection = null;
     this.#epoch = OPEN_EPOCH;
     this.#named = new Map();
-    this.#locks.clear();
+    this.locks.lose(this.locks.all, "the session with its broker ended");
     this.#acknowledgements = [];
     this.isDry = true;
     this.retries.postpone();

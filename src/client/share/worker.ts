@@ -3,9 +3,12 @@
  *
  * It acquires only as many records as it can handle in parallel, and renews their locks while the handlers run. It
  * follows leader changes, and waits for brokers that are down.
+ *
+ * It fetches from every partition of the topic, whichever the group has assigned to it. The protocol allows that, and no
+ * job then waits for a busy worker while another one is idle.
  */
 
-import { Deque } from "../../core/collections/deque.ts";
+import { DeadLetterConfig } from "../../core/dead_letters.ts";
 import { asError, messageOf } from "../../core/errors.ts";
 import { sum } from "../../core/collections/lists.ts";
 import { textOf } from "../../core/bytes/utf8.ts";
@@ -17,10 +20,16 @@ import type { AssignedTopic } from "../group/heartbeats.ts";
 import { MissingTopics } from "../missing_topics.ts";
 import { Repeater } from "../repeater.ts";
 import { fetchDueMs, planFetches } from "./fetch_plan.ts";
-import { type Delivery, keyOfPlace, type Outcome, type SharePlace } from "./locks.ts";
+import { type Delivery, keyOfPlace, type Outcome, type SharePlace } from "./deliveries.ts";
+import { DELAYED_DELIVERY, DELIVERY_LIMIT, KEY_ORDER } from "./group_settings.ts";
+import { type Deferral, JobSlots } from "./job_slots.ts";
+import type { Lock } from "./locks.ts";
 import { ShareMembership } from "./membership.ts";
-import { DELAYED_DELIVERY, Queue } from "./queue.ts";
+import { Queue } from "./queue.ts";
 import { type FetchLimits, ShareSession } from "./session.ts";
+
+/** The part of a lock that its job uses. */
+export type JobLock = Pick<Lock, "signal" | "abort" | "isHeld">;
 
 export interface WorkerOptions {
   readonly topic: string;
@@ -41,7 +50,7 @@ export interface WorkerOptions {
    */
   onWaiting?(): void;
   /** Runs one job. If the returned promise rejects, the record is released and the worker stops with that error. */
-  handle(delivery: Delivery): Promise<Outcome>;
+  handle(delivery: Delivery, lock: JobLock): Promise<Outcome | Deferral>;
 }
 
 /**
@@ -57,6 +66,8 @@ const WAITING_TOLD_AFTER_MS = 3_000;
 const OUTAGE_TIMEOUT_MS = 60_000;
 /** The clocks of the leader and the worker may differ by this much. */
 const CLOCK_SKEW_MS = 1_000;
+/** When a fetch is overdue by this much, other brokers may fill its slots. */
+const OVERDUE_MS = 1_000;
 
 export class ShareWorker {
   readonly #cluster: Cluster;
@@ -69,16 +80,14 @@ export class ShareWorker {
   readonly #missing = new MissingTopics();
   /** The share sessions, by broker id. */
   readonly #sessions = new Map<number, ShareSession>();
-  /** The sessions with a request in flight, each with the number of job slots reserved for its response. */
-  readonly #busy = new Map<ShareSession, number>();
-  /**
-   * Acquired records that wait for a free job slot. This happens only if a broker returns more records than were
-   * requested.
-   */
-  readonly #ready = new Deque<readonly [ShareSession, Delivery]>();
+  /** The sessions with a request in flight, each with the job slots that are reserved for its response. */
+  readonly #busy = new Map<ShareSession, { readonly slots: number; readonly untilMs: number }>();
+  readonly #slots: JobSlots;
   readonly #drained = Promise.withResolvers<void>();
-  #assigned: readonly AssignedTopic[] = [];
-  #running = 0;
+  /** The last assignment that had partitions. It shows that the group has a state for this topic id. */
+  #assigned: AssignedTopic | null = null;
+  #memberEpoch = -1;
+  #partitionCount = 0;
   #timer: Timer | null = null;
   #isPumpComing = false;
   #isStopping = false;
@@ -96,14 +105,22 @@ export class ShareWorker {
     this.#groupId = groupId;
     this.#mayAcquire = options.ready === undefined;
     this.#queue = new Queue(cluster, { topic, groupId });
+    this.#slots = new JobSlots(cluster.options, {
+      parallel: options.parallel,
+      run: (lock) => this.#runJob(lock),
+      onEnded: () => this.#pumpSoon(),
+    });
     this.#lookups = new Repeater(cluster.options.timers, () => this.#lookUpLeaders());
     this.#emptyChecks = new Repeater(cluster.options.timers, () => this.#stopIfEmpty());
     this.#membership = new ShareMembership(cluster, {
       groupId,
       topic,
-      onAssignment: (assigned) => {
-        this.#assigned = assigned;
-        if (!this.#distribute()) void this.#lookups.run();
+      onAssignment: (assigned, epoch) => {
+        // A new epoch may be due to a new partition that another member was assigned.
+        const mayHaveGrown = this.#assigned !== null && epoch !== this.#memberEpoch;
+        this.#assigned = assigned.find(({ partitions }) => partitions.length > 0) ?? this.#assigned;
+        this.#memberEpoch = epoch;
+        if (!this.#distribute() || mayHaveGrown) void this.#lookups.run();
       },
       onFailure: (error) => this.#fail(error),
     });
@@ -141,6 +158,7 @@ export class ShareWorker {
    */
   stop(): void {
     this.#isStopping = true;
+    this.#slots.stop();
     this.#lookups.stop();
     this.#emptyChecks.stop();
     this.#pumpSoon();
@@ -151,8 +169,9 @@ export class ShareWorker {
    * record can be delivered again.
    */
   endAtLimit({ deliveryCount }: Delivery): string | null {
-    if (deliveryCount < this.#queue.deliveryLimit) return null;
-    return `given up at the delivery limit${this.#queue.hasDeadLetters ? "" : " and dropped"}`;
+    const { settings } = this.#queue;
+    if (deliveryCount < Number(settings.valueOf(DELIVERY_LIMIT) ?? Infinity)) return null;
+    return `given up at the delivery limit${settings.valueOf(DeadLetterConfig.topic) ? "" : " and dropped"}`;
   }
 
   #fail(error: unknown): void {
@@ -178,93 +197,106 @@ export class ShareWorker {
     const { clock, timers } = this.#cluster.options;
     const nowMs = clock.monotonicMs();
     const sessions = [...this.#sessions.values()];
+    this.#slots.start();
     const all = this.#isStopping || !this.#mayAcquire ? [] : sessions.filter(({ wanted }) => wanted.size > 0);
-    const freeSlots = this.#options.parallel - this.#running - this.#ready.size -
-      sum([...this.#busy.values()]);
-    const plan = planFetches(all.filter((one) => !this.#busy.has(one)), { all, freeSlots, nowMs });
-    let wakeMs = Infinity;
+    const reserved = sum([...this.#busy.values()].map(({ slots, untilMs }) => untilMs > nowMs ? slots : 0));
+    const answering = all.filter((one) => (this.#busy.get(one)?.untilMs ?? Infinity) > nowMs);
+    const freeSlots = this.#slots.free - reserved;
+    const plan = planFetches(all.filter((one) => !this.#busy.has(one)), { all: answering, freeSlots, nowMs });
+    const wakes = [this.#slots.pauseEndMs];
     for (const session of sessions) {
-      if (this.#busy.has(session)) continue;
-      const { renewalMs, hasAcknowledgements } = session;
+      const { renewalMs, expiresMs } = session.locks.next;
       const limits = plan.get(session) ?? null;
-      if (limits !== null || hasAcknowledgements || renewalMs <= nowMs) void this.#exchange(session, limits);
-      else {
-        const dueMs = all.includes(session) ? fetchDueMs(session, all) : Infinity;
-        wakeMs = Math.min(wakeMs, renewalMs, dueMs > nowMs ? dueMs : Infinity);
+      if (expiresMs <= nowMs) {
+        session.locks.expire();
+        this.#pumpSoon();
       }
+      if (
+        !this.#busy.has(session) && (limits !== null || session.hasAcknowledgements || renewalMs <= nowMs)
+      ) {
+        void this.#exchange(session, limits);
+      }
+      const fetchMs = all.includes(session) ? fetchDueMs(session, answering) : Infinity;
+      wakes.push(expiresMs, renewalMs, this.#busy.get(session)?.untilMs ?? fetchMs);
     }
+    const wakeMs = Math.min(...wakes.filter((ms) => ms > nowMs));
+    const isDrained = this.#isStopping && this.#slots.isIdle && this.#busy.size === 0;
     this.#timer?.cancel();
-    this.#timer = wakeMs === Infinity ? null : timers.after(wakeMs - nowMs, () => this.#pump());
-    if (this.#isStopping && this.#running === 0 && this.#busy.size === 0) this.#drained.resolve();
+    this.#timer = wakeMs === Infinity || isDrained ? null : timers.after(wakeMs - nowMs, () => this.#pump());
+    if (isDrained) this.#drained.resolve();
   }
 
   async #exchange(session: ShareSession, limits: FetchLimits | null): Promise<void> {
-    this.#busy.set(session, limits?.maxRecords ?? 0);
+    const untilMs = this.#cluster.options.clock.monotonicMs() + (limits?.maxWaitMs ?? 0) + OVERDUE_MS;
+    this.#busy.set(session, { slots: limits?.maxRecords ?? 0, untilMs });
     try {
-      for (const delivery of await session.exchange(limits)) this.#ready.pushLast([session, delivery]);
+      for (const lock of await session.exchange(limits)) this.#slots.add({ session, lock });
     } catch (error) {
       this.#fail(error);
     }
     this.#busy.delete(session);
-    this.#startJobs();
-  }
-
-  #startJobs(): void {
-    while (this.#ready.size > 0 && this.#running < this.#options.parallel) {
-      void this.#runJob(...this.#ready.takeFirst()!);
-    }
+    this.#slots.start();
     this.#pumpSoon();
   }
 
-  async #runJob(session: ShareSession, delivery: Delivery): Promise<void> {
-    this.#running++;
+  #runJob(lock: Lock): Promise<Outcome | Deferral> {
     this.#tellWaitingMs = null;
-    this.#warnIfEarly(delivery);
-    const outcome = await this.#options.handle(delivery).catch((error): Outcome => {
+    this.#warnIfEarly(lock.delivery);
+    return this.#options.handle(lock.delivery, lock).catch((error): Outcome => {
       this.#fail(error);
       return { type: "release", reason: messageOf(error) };
     });
-    session.settle(delivery, outcome);
-    this.#running--;
-    this.#startJobs();
   }
 
   #warnIfEarly({ headers }: Delivery): void {
-    const due = this.#isEarlyTold ? null : headers.findLast(({ key }) => key === DELIVER_AT_HEADER)?.value;
-    const { clock, logger } = this.#cluster.options;
-    if (!due || !(Number(textOf(due)) > clock.wallMs() + CLOCK_SKEW_MS)) return;
+    if (this.#isEarlyTold || this.#queue.settings.valueOf(DELAYED_DELIVERY) === "true") return;
+    const due = headers.findLast(({ key }) => key === DELIVER_AT_HEADER)?.value;
+    if (!due || !(Number(textOf(due)) > this.#cluster.brokerWallMs() + CLOCK_SKEW_MS)) return;
     this.#isEarlyTold = true;
-    logger.warn("delayed records were delivered before their due time", {
+    this.#cluster.options.logger.warn("delayed records were delivered before their due time", {
       reason:
         `delayed delivery requires ${DELAYED_DELIVERY}=true on group "${this.#groupId}"; Apache Kafka ` +
         "does not support this config",
     });
   }
 
-  /**
-   * Adds each assigned partition to the share session with that partition's leader. Returns whether all leaders are
-   * known.
-   */
+  /** Warns when the topic has grown, because a key's new jobs may then go to another partition than its old ones. */
+  #notePartitions(count: number): void {
+    const before = this.#partitionCount;
+    this.#partitionCount = Math.max(before, count);
+    if (before === 0 || count <= before || this.#queue.settings.valueOf(KEY_ORDER) !== "true") return;
+    this.#cluster.options.logger.warn("new jobs of a key may run before its older jobs", {
+      reason:
+        `topic "${this.#options.topic}" has grown from ${before} to ${count} partitions, and the order by key ` +
+        "holds only within a partition",
+    });
+  }
+
+  /** Adds each partition to the share session with its leader. Returns whether all leaders are known. */
   #distribute(): boolean {
+    if (this.#assigned === null) return true;
     const { topic } = this.#options;
+    const { topicId, partitions: assigned } = this.#assigned;
     const known = this.#cluster.known(topic);
+    const partitions = known?.topicId === topicId ? known.partitions : [];
+    const isComplete = assigned.every((index) => index < partitions.length) &&
+      partitions.every(({ leaderId }) => leaderId >= 0);
+    this.#notePartitions(partitions.length);
     const wanted = new Map<number, Map<string, SharePlace>>();
-    let isComplete = true;
-    for (const { topicId, partitions } of this.#assigned) {
-      for (const partition of partitions) {
-        const leaderId = known?.topicId === topicId ? known.partitions[partition]?.leaderId ?? -1 : -1;
-        const place = { topic, topicId, partition };
-        if (leaderId < 0) isComplete = false;
-        else wanted.set(leaderId, (wanted.get(leaderId) ?? new Map()).set(keyOfPlace(place), place));
-      }
+    for (const { index: partition, leaderId } of partitions.filter(({ leaderId }) => leaderId >= 0)) {
+      const place = { topic, topicId, partition };
+      wanted.set(leaderId, (wanted.get(leaderId) ?? new Map()).set(keyOfPlace(place), place));
     }
     for (const brokerId of wanted.keys()) {
       if (this.#sessions.has(brokerId)) continue;
       const { memberId } = this.#membership;
-      const onStale = () => void this.#lookups.run();
       this.#sessions.set(
         brokerId,
-        new ShareSession(this.#cluster, { brokerId, groupId: this.#groupId, memberId, onStale }),
+        new ShareSession(this.#cluster, {
+          ...{ brokerId, groupId: this.#groupId, memberId },
+          onStale: () => void this.#lookups.run(),
+          isAssigned: ({ partition }) => this.#assigned!.partitions.includes(partition),
+        }),
       );
     }
     for (const [brokerId, session] of this.#sessions) session.wanted = wanted.get(brokerId) ?? new Map();
@@ -303,11 +335,11 @@ export class ShareWorker {
     const sessions = [...this.#sessions.values()].filter(({ wanted }) => wanted.size > 0);
     // A worker without assigned partitions does not count as idle, because the group may not have accepted the worker
     // yet.
-    const isIdle = this.#assigned.length > 0 && this.#running === 0 &&
+    const isIdle = this.#assigned !== null && this.#slots.isIdle &&
       (!this.#mayAcquire || sessions.every(({ isDry }) => isDry));
     try {
       if (isIdle && await this.#queue.isEmpty()) this.stop();
-      else if (isIdle && this.#mayAcquire && this.#running === 0) this.#noteWaiting();
+      else if (isIdle && this.#mayAcquire && this.#slots.isIdle) this.#noteWaiting();
       this.#outageSinceMs = null;
     } catch (error) {
       const nowMs = this.#cluster.options.clock.monotonicMs();

@@ -18,6 +18,10 @@ export interface AcknowledgementBatch {
   readonly acknowledgeTypes: readonly number[];
   /** The worker's reason for a release or a rejection; only Sluice's clients send it. */
   readonly reason?: string | null;
+  /** For a release, the pause that the worker has chosen instead of the group's back-off; -1 for none. */
+  readonly retryAfterMs?: number;
+  /** For a release, true if the worker has not run the records, so that the delivery does not count. */
+  readonly isUnused?: boolean;
 }
 
 /**
@@ -37,17 +41,17 @@ export interface Acknowledged {
   readonly first: number;
   readonly last: number;
   readonly type: number;
-  readonly reason: string | null;
+  readonly batch: AcknowledgementBatch;
 }
 
 /** Splits a batch into ranges with a single acknowledge type, starting at `startOffset`. */
 export function* rangesOf(batch: AcknowledgementBatch, startOffset: number): Generator<Acknowledged> {
-  const { firstOffset, lastOffset, acknowledgeTypes: types, reason = null } = batch;
+  const { firstOffset, lastOffset, acknowledgeTypes: types } = batch;
   for (let from = 0, to = 1; from < types.length; from = to++) {
     while (types[to] === types[from]) to++;
     const last = to === types.length ? lastOffset : firstOffset + to - 1;
     const first = Math.max(startOffset, firstOffset + from);
-    if (first <= last) yield { first, last, type: types[from]!, reason };
+    if (first <= last) yield { first, last, type: types[from]!, batch };
   }
 }
 

@@ -1,6 +1,7 @@
 /**
  * The records that wait for their due time, ordered by due time and then by offset. There may be millions, so they are
  * stored as a binary heap in typed arrays. Each entry takes twelve bytes: 48 bits for the time and 48 for the offset.
+ * With ordering by key, the hash of the key takes four more.
  */
 
 import { OffsetSet } from "./offset_set.ts";
@@ -29,6 +30,8 @@ export class DelayedRecords {
    * - the high 16 bits of the due time and of the offset.
    */
   readonly #chunks: Uint32Array[] = [];
+  /** The key hashes of the entries, in chunks of the same length; 0 for no key. A chunk without keys is missing. */
+  readonly #keyChunks: (Int32Array | undefined)[] = [];
   #length = 0;
 
   /** The due time of the first record, on the wall clock; Infinity when there is none. */
@@ -40,24 +43,25 @@ export class DelayedRecords {
     return this.#length === 0 ? Infinity : this.#offsetAt(0);
   }
 
-  add(dueMs: number, offset: number): void {
+  /** `key` is a hash of 32 bits other than 0. */
+  add(dueMs: number, offset: number, key: number | null): void {
     const due = Math.min(dueMs, MAX_DUE_MS);
     this.offsets.add(offset);
     let at = this.#length++;
     if (at === this.#chunks.length * CHUNK_ENTRIES) this.#chunks.push(new Uint32Array(3 * CHUNK_ENTRIES));
     for (let parent = (at - 1) >> 1; at > 0; at = parent, parent = (at - 1) >> 1) {
       if (!isDueBefore(due, offset, this.#dueAt(parent), this.#offsetAt(parent))) break;
-      this.#set(at, this.#dueAt(parent), this.#offsetAt(parent));
+      this.#copy(parent, at);
     }
-    this.#set(at, due, offset);
+    this.#set(at, due, offset, key ?? 0);
   }
 
-  /** Takes the first record if it is due at `wallMs`, and returns its offset. */
-  takeDue(wallMs: number): number | undefined {
+  /** Takes the first record if it is due at `wallMs`. */
+  takeDue(wallMs: number): { readonly offset: number; readonly key: number | null } | undefined {
     while (this.#length > 0 && this.nextDueMs <= wallMs) {
-      const offset = this.nextOffset;
+      const [offset, key] = [this.nextOffset, this.#keyAt(0) || null];
       this.#removeTop();
-      if (this.offsets.delete(offset)) return offset;
+      if (this.offsets.delete(offset)) return { offset, key };
     }
     return undefined;
   }
@@ -65,7 +69,7 @@ export class DelayedRecords {
   /** Forgets the records below `offset`. */
   deleteBelow(offset: number): void {
     this.offsets.deleteBelow(offset);
-    if (this.offsets.size === 0) this.#chunks.length = this.#length = 0;
+    if (this.offsets.size === 0) this.#chunks.length = this.#keyChunks.length = this.#length = 0;
   }
 
   #removeTop(): void {
@@ -78,10 +82,10 @@ export class DelayedRecords {
         isDueBefore(this.#dueAt(right), this.#offsetAt(right), this.#dueAt(child), this.#offsetAt(child));
       if (isRight) child = right;
       if (!isDueBefore(this.#dueAt(child), this.#offsetAt(child), due, offset)) break;
-      this.#set(at, this.#dueAt(child), this.#offsetAt(child));
+      this.#copy(child, at);
     }
-    this.#set(at, due, offset);
-    if (length <= (this.#chunks.length - 2) * CHUNK_ENTRIES) this.#chunks.pop();
+    this.#copy(length, at);
+    if (length <= (this.#chunks.length - 2) * CHUNK_ENTRIES) this.#keyChunks.length = --this.#chunks.length;
   }
 
   #dueAt(index: number): number {
@@ -96,7 +100,19 @@ export class DelayedRecords {
     return words[at + 1]! + (words[at + 2]! & 0xffff) * WORD;
   }
 
-  #set(index: number, dueMs: number, offset: number): void {
+  #keyAt(index: number): number {
+    return this.#keyChunks[index >> CHUNK_BITS]?.[index & (CHUNK_ENTRIES - 1)] ?? 0;
+  }
+
+  #copy(from: number, to: number): void {
+    this.#set(to, this.#dueAt(from), this.#offsetAt(from), this.#keyAt(from));
+  }
+
+  #set(index: number, dueMs: number, offset: number, key: number): void {
+    if (key !== this.#keyAt(index)) {
+      (this.#keyChunks[index >> CHUNK_BITS] ??= new Int32Array(CHUNK_ENTRIES))[index & (CHUNK_ENTRIES - 1)] =
+        key;
+    }
     const words = this.#chunks[index >> CHUNK_BITS]!;
     const at = 3 * (index & (CHUNK_ENTRIES - 1));
     words[at] = dueMs;

@@ -22,6 +22,12 @@ export class OffsetSet {
     return this.#first;
   }
 
+  has(offset: number): boolean {
+    const at = offset % BLOCK_OFFSETS;
+    const block = this.#blocks.get(offset - at);
+    return block !== undefined && has(block, at);
+  }
+
   /** Adds an offset, which must not be in the set yet. */
   add(offset: number): void {
     const at = offset % BLOCK_OFFSETS;
@@ -43,7 +49,7 @@ export class OffsetSet {
     block.bits[at >> 3]! &= ~(1 << (at & 7));
     this.#size--;
     if (--block.size === 0) this.#blocks.delete(offset - at);
-    if (offset === this.#first) this.#first = this.#firstFrom(offset);
+    if (offset === this.#first) this.#first = this.next(offset);
     return true;
   }
 
@@ -55,21 +61,20 @@ export class OffsetSet {
       this.#size -= size;
       this.#blocks.delete(base);
     }
-    this.#first = this.#firstFrom(this.#first);
+    this.#first = this.next(this.#first);
     while (this.#first < offset) this.delete(this.#first);
   }
 
-  /** Finds the lowest offset in the set. The set must contain no offset below `offset`. */
-  #firstFrom(offset: number): number {
-    let base = offset - offset % BLOCK_OFFSETS;
-    let at = offset - base;
-    if (!this.#blocks.has(base)) {
-      [base, at] = [Infinity, 0];
-      for (const other of this.#blocks.keys()) base = Math.min(base, other);
-    }
+  /** The lowest offset at or after `from`; Infinity if there is none. */
+  next(from: number): number {
+    const base = from - from % BLOCK_OFFSETS;
     const block = this.#blocks.get(base);
-    while (block !== undefined && !has(block, at)) at++;
-    return base + at;
+    for (let at = from - base; block !== undefined && at < BLOCK_OFFSETS; at++) {
+      if (has(block, at)) return base + at;
+    }
+    let later = Infinity;
+    for (const other of this.#blocks.keys()) if (other > base) later = Math.min(later, other);
+    return later === Infinity ? later : this.next(later);
   }
 }
 

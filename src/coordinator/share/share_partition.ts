@@ -1,6 +1,14 @@
 /**
  * Tracks the record locks and delivery counts of one share group in one partition, on the partition's leader (KIP-932).
- * It uses no promises, timers or clocks. After each call, the caller must:
+ *
+ * This is the way of one record:
+ * 1. Ready. A fetch reads it, and admission.ts lets it in. It may first wait for its due time or for its key.
+ * 2. Locked. {@link SharePartition.acquire} gives it to one member, and counts the delivery.
+ * 3. Settled. {@link SharePartition.acknowledge} notes its next state; so do a lost session and an expired lock.
+ * 4. Stored. {@link SharePartition.onWritten} makes that state true. The record is then finished, or ready again after
+ *    its back-off, or given up. In a group with dead letters it is finished only when its letter is written.
+ *
+ * The class uses no promises, timers or clocks. After each call, the caller must:
  * - send the result of {@link SharePartition.takeWrite} to the share coordinator,
  * - write {@link SharePartition.deadLetters} to the dead-letter topic,
  * - set a timer for {@link SharePartition.nextDeadlineMs}.
@@ -10,6 +18,7 @@
  * next write contains all changes made meanwhile.
  */
 
+import { assert } from "../../core/assert.ts";
 import type { Refusal } from "../group/consumer/refusals.ts";
 import type { Moment } from "../shard.ts";
 import {
@@ -22,7 +31,9 @@ import {
   invalidState,
   rangesOf,
 } from "./acknowledgements.ts";
-import { Acquisition, type Demand, MAX_RUNS, nextOffset, roomOf } from "./acquisition.ts";
+import { Acquisition, type Demand, nextOffset } from "./acquisition.ts";
+import { admitDue, type OfferedRecord } from "./admission.ts";
+import { Jobs } from "./jobs.ts";
 import { StateBatches } from "./state_batches.ts";
 import { batchOf, checkpointOf, restoreWindow } from "./stored_window.ts";
 import {
@@ -33,26 +44,25 @@ import {
   type StateWrite,
   type StoredState,
 } from "./types.ts";
-import { isReady, newRun, NO_CHANGE, type Run, type Window } from "./window.ts";
+import { NO_CHANGE, type Run, type Window } from "./window.ts";
 
-/** Records that go to the dead-letter topic. */
-export type DeadLetters = Readonly<Pick<Run, "first" | "last" | "count" | "isRejected" | "reason">>;
+/** Records that were rejected or have reached the delivery limit. */
+export type GivenUp = Readonly<Pick<Run, "first" | "last" | "count" | "isRejected" | "reason">>;
 
 /**
  * A checkpoint is written after this many offset ranges have been added to the share coordinator's state. The
  * checkpoint replaces all stored ranges with a compact form of the whole state.
  */
 const CHECKPOINT_RANGES = 8_000;
-/**
- * The maximum number of offset ranges that are ready for delivery. Once this limit is reached, delayed records that
- * become due stay in the heap of delayed records, where they use less memory.
- */
-const READY_RUNS = 500;
+/** The number of offset ranges that fit into one log record of the share coordinator. */
+const MAX_STORED_RANGES = 51_000;
 /**
  * The maximum timer delay for a delayed record. The due time is rechecked this often, because the wall clock may jump.
  */
 const CLOCK_CHECK_MS = 1_000;
 const MAX_REASON_LENGTH = 1_000;
+const LOST_SESSION = "the worker stopped or lost its connection";
+const EXPIRED_LOCK = "the lock expired";
 
 export class SharePartition {
   /** The group's settings. The caller replaces them when the configs change. */
@@ -121,6 +131,18 @@ export class SharePartition {
     this.#takeDue(now);
   }
 
+  /** A view of the unfinished records, for operators. */
+  jobs(now: Moment): Pick<Jobs, "nextOffset" | "describe"> {
+    return new Jobs(this.#window, this.settings, now);
+  }
+
+  /** Cancels a record or ends its wait. Without an error, the response must wait for the next write. */
+  changeJob(action: "cancel" | "runNow", record: OfferedRecord, now: Moment): Refusal | null {
+    const refusal = new Jobs(this.#window, this.settings, now)[action](record);
+    this.#mustWrite ||= refusal === null;
+    return refusal;
+  }
+
   /**
    * Applies a member's acknowledgements. Returns true if the response must wait until the share coordinator has stored
    * the new state.
@@ -145,19 +167,28 @@ export class SharePartition {
         else return invalidState("Renewing acquisition locks is not enabled for the group.");
       }
     }
-    for (const { first, last, type, reason } of changes) {
+    let isChanged = false;
+    for (const { first, last, type, batch } of changes) {
       for (const run of window.within(first, last)) {
-        this.#change(run, type);
-        run.reason = reason?.slice(0, MAX_REASON_LENGTH) ?? null;
+        if (type === AcknowledgeType.RELEASE && batch.isUnused) {
+          // The stored state never knew of this delivery.
+          Object.assign(run, { state: RecordState.AVAILABLE, count: run.count - 1, member: "", dueMs: 0 });
+          continue;
+        }
+        this.#change(run, type, batch.reason?.slice(0, MAX_REASON_LENGTH) ?? null);
+        run.pauseMs = batch.retryAfterMs ?? -1;
+        isChanged = true;
       }
     }
-    return changes.length > 0;
+    return isChanged;
   }
 
   /** Releases all records of a member, because its session has ended. */
   release(member: string): void {
     for (const run of this.#window.runs) {
-      if (run.member === member && run.next === NO_CHANGE) this.#change(run, AcknowledgeType.RELEASE);
+      if (run.member === member && run.next === NO_CHANGE) {
+        this.#change(run, AcknowledgeType.RELEASE, LOST_SESSION);
+      }
     }
   }
 
@@ -188,7 +219,7 @@ export class SharePartition {
         if (run.dueMs > now.monotonicMs) this.#setDue(run, run.dueMs);
         else if (run.state !== RecordState.ACQUIRED) run.dueMs = 0;
         else {
-          this.#change(run, AcknowledgeType.RELEASE);
+          this.#change(run, AcknowledgeType.RELEASE, EXPIRED_LOCK);
           expired += run.last - run.first + 1;
         }
       }
@@ -230,43 +261,48 @@ export class SharePartition {
     const write = {
       startOffset,
       deliveryCompleteCount,
-      stateBatches: changed.map(batchOf),
+      stateBatches: changed.map((run) => batchOf(run, window)),
       checkpoint: null,
     };
     if (!hasWaiting(this.settings) && window.waitingCount === 0) return write;
     this.#stored.merge(write.stateBatches, startOffset);
-    if (this.#stored.size < this.#checkpointAt || this.#isRestoring) return write;
+    if (this.#stored.size < this.#checkpointAt || window.isRestoring) return write;
     return { ...write, ...checkpointOf(window) };
   }
 
   /**
    * Called when a state write to the share coordinator has succeeded or failed. After a failure, the affected records
-   * keep their previous state, and their locks may expire.
+   * keep their previous state, and their locks may expire. Returns the records that are given up with this write.
    */
-  onWritten(write: StateWrite, isStored: boolean, now: Moment): void {
+  onWritten(write: StateWrite, isStored: boolean, now: Moment): GivenUp[] {
+    assert(this.#isWriting, "only a write that has begun can end");
     this.#isWriting = false;
     if (isStored && write.checkpoint !== null) {
       this.#stored = new StateBatches(write.stateBatches);
-      this.#checkpointAt = this.#stored.size + CHECKPOINT_RANGES;
+      this.#checkpointAt = Math.min(this.#stored.size + CHECKPOINT_RANGES, MAX_STORED_RANGES);
     }
+    const givenUp: GivenUp[] = [];
     for (const run of this.#window.runs) {
-      if (!run.isSent || (isStored && isFinal(run.next))) continue;
+      if (!run.isSent) continue;
+      if (isStored && isGivenUp(run)) givenUp.push({ ...run });
+      if (isStored && isFinal(run.next)) continue;
       run.isSent = false;
       if (isStored) this.#apply(run, now);
-      // These records are already in the dead-letter topic, so the failed state write is retried. If their state were
-      // reverted instead, they would be sent to the dead-letter topic a second time.
-      else if (run.state === RecordState.ARCHIVING) this.#mustWrite = true;
+      // No member can repeat this change: the records have their dead letter, or an operator has changed them.
+      else if (run.state !== RecordState.ACQUIRED) this.#mustWrite = true;
       else {
         run.next = NO_CHANGE;
         this.#setDue(run, run.dueMs);
       }
     }
     this.#window.finish(({ isSent }) => isSent);
+    this.#window.forgetEarly(now.wallMs);
     this.#takeDue(now);
+    return givenUp;
   }
 
   /** The ranges of records that still have to be written to the dead-letter topic. */
-  get deadLetters(): DeadLetters[] {
+  get deadLetters(): GivenUp[] {
     return this.#window.runs.filter(({ state, next }) =>
       state === RecordState.ARCHIVING && next === NO_CHANGE
     )
@@ -279,17 +315,9 @@ export class SharePartition {
    */
   onDeadLetters(first: number, last: number): void {
     for (const run of this.#window.within(first, last)) {
-      if (run.state === RecordState.ARCHIVING) run.next = RecordState.ARCHIVED;
+      if (run.state === RecordState.ARCHIVING && run.next === NO_CHANGE) run.next = RecordState.ARCHIVED;
     }
     this.#mustWrite = true;
-  }
-
-  /**
-   * True while the delayed records are being restored after a leader change. The stored checkpoint does not list them,
-   * so they must be found by reading the log.
-   */
-  get #isRestoring(): boolean {
-    return this.#window.runs.some(({ checkpoint }) => checkpoint !== null);
   }
 
   #renew({ first, last }: Acknowledged, now: Moment): void {
@@ -298,8 +326,14 @@ export class SharePartition {
     }
   }
 
-  #change(run: Run, type: number): void {
+  #change(run: Run, type: number, reason: string | null): void {
+    assert(
+      run.state === RecordState.ACQUIRED && run.next === NO_CHANGE,
+      "a record is settled once for each lock",
+    );
     const { deliveryLimit, hasDeadLetters } = this.settings;
+    run.reason = reason;
+    run.hasFailed = type === AcknowledgeType.RELEASE || type === AcknowledgeType.REJECT;
     run.isRejected = type === AcknowledgeType.REJECT;
     if (type === AcknowledgeType.ACCEPT) run.next = RecordState.ACKNOWLEDGED;
     else if (type === AcknowledgeType.RELEASE && run.count < deliveryLimit) run.next = RecordState.AVAILABLE;
@@ -321,9 +355,10 @@ export class SharePartition {
 
   #backOff(run: Run, now: Moment): void {
     const { backoffMs, maxBackoffMs } = this.settings;
-    if (backoffMs === 0 || run.count === 0) return;
-    const pauseMs = Math.min(backoffMs * 2 ** (run.count - 1), Math.max(backoffMs, maxBackoffMs));
-    this.#setDue(run, now.monotonicMs + pauseMs);
+    const pauseMs = run.pauseMs >= 0
+      ? run.pauseMs
+      : Math.min(backoffMs * 2 ** (run.count - 1), Math.max(backoffMs, maxBackoffMs));
+    if (pauseMs > 0 && run.count > 0) this.#setDue(run, now.monotonicMs + pauseMs);
   }
 
   #setDue(run: Run, dueMs: number): void {
@@ -331,23 +366,12 @@ export class SharePartition {
     this.#nextDueMs = Math.min(this.#nextDueMs, dueMs);
   }
 
-  /**
-   * Makes delayed records deliverable once they are due. If the group orders records by key, the records must first be
-   * read from the log again, because their keys are not kept in memory.
-   */
   #takeDue(now: Moment): void {
-    const window = this.#window;
-    const { delays, ordersKeys } = this.settings;
-    const wallMs = delays ? now.wallMs : Infinity;
-    if (window.delayed.offsets.size === 0 || window.delayed.nextDueMs > wallMs || this.#isRestoring) return;
-    const ready = window.runs.filter((run) => run.unit === null || isReady(run)).length;
-    const room = hasWaiting(this.settings)
-      ? Math.max(roomOf(window, this.settings), ready === 0 ? 1 : 0)
-      : Infinity;
-    for (let left = Math.min(READY_RUNS - ready, room, MAX_RUNS - window.runs.length); left > 0; left--) {
-      const offset = window.delayed.takeDue(wallMs);
-      if (offset === undefined) return;
-      window.insert({ ...newRun(offset, offset), unit: ordersKeys ? null : { size: 1 } });
-    }
+    admitDue(this.#window, this.settings, now.wallMs);
   }
+}
+
+/** Whether the pending change of a run ends its deliveries after a failure. */
+function isGivenUp({ state, next, hasFailed }: Run): boolean {
+  return state === RecordState.ACQUIRED && hasFailed && next !== RecordState.AVAILABLE;
 }

@@ -19,10 +19,17 @@ export function nameOf({ groupId, topicId, partition }: ShareKey): string {
   return `${groupId}:${topicId}:${partition}`;
 }
 
+/** What a partition leader says about its log when it reads a state. */
+export interface LeaderLog {
+  readonly endOffset: number;
+  /** The latest leader epochs, in ascending order. */
+  readonly epochs: readonly { readonly epoch: number; readonly startOffset: number }[];
+}
+
 /** One partition in a share state request (API keys 83 to 87). */
 export type StateOperation =
   | { readonly type: "initialize"; readonly stateEpoch: number; readonly startOffset: number }
-  | { readonly type: "read"; readonly leaderEpoch: number }
+  | { readonly type: "read"; readonly leaderEpoch: number; readonly log?: LeaderLog | null }
   | { readonly type: "write"; readonly stateEpoch: number; readonly leaderEpoch: number } & StateWrite
   | { readonly type: "delete" }
   | { readonly type: "summary" };

@@ -16,6 +16,7 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { appendErrorToResponse } from "../append_error.ts";
 import { InFlightAppends, notify, type OnSettled, type PendingAppend } from "../group/in_flight.ts";
 import type { Moment, ShardAppend, ShardEffects, ShardReply } from "../shard.ts";
+import { cutToLog } from "./shorter_log.ts";
 import { StateBatches } from "./state_batches.ts";
 import {
   checkStateRequest,
@@ -46,6 +47,8 @@ export interface StateSources {
 export interface StateEffects extends ShardEffects<StateRecord, StateResponse> {
   /** If it is time to prune the log, the offset below which records may be deleted. Otherwise null. */
   readonly neededFrom: number | null;
+  /** Set if a state spoke of offsets that the log has lost, and has forgotten all from `offset` on. */
+  readonly cut: { readonly key: ShareKey; readonly offset: number } | null;
 }
 
 interface State {
@@ -89,6 +92,7 @@ export class StateShard {
   #now: Moment = { monotonicMs: 0, wallMs: 0 };
   #replies: ShardReply<StateResponse>[] = [];
   #appends: ShardAppend<StateRecord>[] = [];
+  #cut: StateEffects["cut"] = null;
 
   constructor(config: StateConfig, sources: StateSources) {
     this.#config = config;
@@ -122,8 +126,14 @@ export class StateShard {
     else if (event.type === "topicsDeleted") this.#deleteStates((topicId) => event.topicIds.has(topicId));
     else if (this.#phase === "serving") neededFrom = this.#onTick();
     const nextDeadlineMs = Math.min(this.#inFlight.nextDueMs, this.#snapshotsDueMs, this.#pruneDueMs);
-    const effects = { replies: this.#replies, appends: this.#appends, nextDeadlineMs, neededFrom };
-    [this.#replies, this.#appends] = [[], []];
+    const effects = {
+      replies: this.#replies,
+      appends: this.#appends,
+      nextDeadlineMs,
+      neededFrom,
+      cut: this.#cut,
+    };
+    [this.#replies, this.#appends, this.#cut] = [[], [], null];
     return effects;
   }
 
@@ -192,8 +202,14 @@ export class StateShard {
     if (request.type === "delete" || state === undefined) {
       return state !== undefined || isIncomplete ? { type: "snapshot", key, value: null } : null;
     }
-    if (request.type === "write") return this.#recordOf(state, state.leaderEpoch, request);
+    if (request.type === "write") return this.#recordOf(state, request.leaderEpoch, request);
     const leaderEpoch = request.type === "read" ? request.leaderEpoch : state.leaderEpoch;
+    const log = request.type === "read" ? request.log : null;
+    const cut = log && cutToLog({ ...state, stateBatches: state.batches.toArray() }, log);
+    if (cut) {
+      this.#cut = { key, offset: cut.offset };
+      return this.#snapshotOf(state, { ...cut.state, leaderEpoch });
+    }
     if (leaderEpoch === state.leaderEpoch && !isIncomplete) return null;
     return this.#recordOf(state, leaderEpoch, { ...state, stateBatches: [], checkpoint: null });
   }
@@ -214,11 +230,18 @@ export class StateShard {
       this.#incomplete.has(nameOf(key));
     const before = isSnapshot && write.checkpoint === null ? state.batches.toArray() : [];
     const stateBatches = new StateBatches(before.concat(write.stateBatches), startOffset).toArray();
-    const value = { snapshotEpoch, leaderEpoch, startOffset, deliveryCompleteCount, stateBatches };
-    if (!isSnapshot) return { type: "update", key, value };
-    const checkpoint = write.checkpoint ?? state.checkpoint;
+    const value = { leaderEpoch, startOffset, deliveryCompleteCount, stateBatches };
+    if (!isSnapshot) return { type: "update", key, value: { ...value, snapshotEpoch } };
+    return this.#snapshotOf(state, { ...value, checkpoint: write.checkpoint ?? state.checkpoint });
+  }
+
+  #snapshotOf(
+    { key, snapshotEpoch, stateEpoch }: State,
+    value: StateWrite & { leaderEpoch: number },
+  ): StateRecord {
+    const { checkpoint, startOffset } = value;
     const snapshot = {
-      ...{ ...value, snapshotEpoch: snapshotEpoch + 1, stateEpoch: state.stateEpoch },
+      ...{ ...value, stateBatches: [...value.stateBatches], snapshotEpoch: snapshotEpoch + 1, stateEpoch },
       ...{ createTimestamp: this.#now.wallMs, writeTimestamp: this.#now.wallMs },
       checkpoint: checkpoint !== null && checkpoint.endOffset > startOffset ? checkpoint : null,
     };

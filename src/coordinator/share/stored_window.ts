@@ -7,6 +7,9 @@ import { StateBatches } from "./state_batches.ts";
 import { isFinal, RecordState, type StateBatch, type StoredState } from "./types.ts";
 import { newRun, NO_CHANGE, type Run, Window } from "./window.ts";
 
+/** The delivery count that marks a finished record as one of {@link Window.early}. Nothing reads its real count. */
+const EARLY_COUNT = 0x7fff;
+
 /**
  * Rebuilds the in-memory state of a share partition on a new leader. All records start without a lock. Offsets outside
  * the stored ranges count as not yet delivered.
@@ -26,6 +29,9 @@ export function restoreWindow({ startOffset, stateBatches, checkpoint }: StoredS
     const { firstOffset, lastOffset, deliveryState, deliveryCount } = batch;
     addGap(firstOffset);
     window.endOffset = lastOffset + 1;
+    for (let offset = firstOffset; deliveryCount === EARLY_COUNT && offset <= lastOffset; offset++) {
+      window.early.set(offset, Infinity);
+    }
     if (isFinal(deliveryState)) continue;
     const run = newRun(firstOffset, lastOffset, deliveryCount);
     const isArchiving = deliveryState === RecordState.ARCHIVING;
@@ -38,14 +44,13 @@ export function restoreWindow({ startOffset, stateBatches, checkpoint }: StoredS
 /**
  * Converts a range of records to its stored form. Locks are not stored, so acquired records are stored as available.
  */
-export function batchOf({ first, last, state, count, next }: Run): StateBatch {
+export function batchOf({ first, last, state, count, next }: Run, { early }: Window): StateBatch {
   const isLocked = next === NO_CHANGE && state === RecordState.ACQUIRED;
-  return {
-    firstOffset: first,
-    lastOffset: last,
-    deliveryState: isLocked ? RecordState.AVAILABLE : next === NO_CHANGE ? state : next,
-    deliveryCount: isLocked ? count - 1 : count,
-  };
+  const deliveryState = isLocked ? RecordState.AVAILABLE : next === NO_CHANGE ? state : next;
+  // A record that was delivered does not wait for its due time again, so a new leader runs an early record at once.
+  const leastCount = first !== last || !early.has(first) ? 0 : isFinal(deliveryState) ? EARLY_COUNT : 1;
+  const deliveryCount = Math.max(leastCount, isLocked ? count - 1 : count);
+  return { firstOffset: first, lastOffset: last, deliveryState, deliveryCount };
 }
 
 /**
@@ -53,12 +58,17 @@ export function batchOf({ first, last, state, count, next }: Run): StateBatch {
  * window is still being restored from an earlier checkpoint.
  */
 export function checkpointOf(window: Window): StoredState {
-  const { startOffset, endOffset, runs, delayed, keys } = window;
-  const blocked = Array.from(keys.blocked(), ({ offset, count }) => newRun(offset, offset, count));
-  const unfinished = runs.concat(blocked).sort((one, other) => one.first - other.first).map(batchOf);
+  const { startOffset, endOffset, runs, delayed, keys, early } = window;
+  const blocked = Array.from(keys.blocked(), ({ first, last, count }) => newRun(first, last, count));
+  const finished = [...early.keys()].filter((offset) =>
+    window.runAt(offset) === undefined && !keys.offsets.has(offset)
+  )
+    .map((offset) => ({ ...newRun(offset, offset), next: RecordState.ARCHIVED }));
+  const listed = runs.concat(blocked, finished).sort((one, other) => one.first - other.first)
+    .map((run) => batchOf(run, window));
   const next = delayed.offsets.size === 0
     ? { dueMs: -1, dueOffset: -1 }
     : { dueMs: delayed.nextDueMs, dueOffset: delayed.nextOffset };
-  const stateBatches = new StateBatches(unfinished, startOffset).toArray();
+  const stateBatches = new StateBatches(listed, startOffset).toArray();
   return { startOffset, stateBatches, checkpoint: { endOffset, ...next } };
 }

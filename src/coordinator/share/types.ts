@@ -60,6 +60,11 @@ export interface ShareSettings {
   readonly maxLocks: number;
   readonly mayRenew: boolean;
   readonly hasDeadLetters: boolean;
+  /**
+   * If true, a dead letter also contains the original headers and the consumer's failure reason, and the record waits
+   * until that copy is written.
+   */
+  readonly hasWholeLetters: boolean;
   /** The back-off after the first delivery, doubled after each further delivery; 0 for none. */
   readonly backoffMs: number;
   readonly maxBackoffMs: number;
@@ -73,9 +78,9 @@ export interface ShareSettings {
 }
 
 /**
- * Returns whether records can be held back by a back-off, a delay or ordering by key. The start offset can then stay
- * far behind the delivered records.
+ * Returns whether records can be held back by a back-off, a delay, ordering by key or their dead letter. The start
+ * offset can then stay far behind the delivered records.
  */
-export function hasWaiting({ backoffMs, delays, ordersKeys }: ShareSettings): boolean {
-  return backoffMs > 0 || delays || ordersKeys;
+export function hasWaiting({ backoffMs, delays, ordersKeys, hasWholeLetters }: ShareSettings): boolean {
+  return backoffMs > 0 || delays || ordersKeys || hasWholeLetters;
 }

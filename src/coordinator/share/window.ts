@@ -22,6 +22,7 @@ export interface Unit {
 }
 
 export const NO_CHANGE = -1;
+const MAX_ARGUMENTS = 1_000;
 
 /** Consecutive records in the same state. */
 export interface Run {
@@ -55,12 +56,16 @@ export interface Run {
   next: number;
   /** Whether the pending change (`next`) is part of the write that is in flight to the share coordinator. */
   isSent: boolean;
+  /** Whether the last delivery was released or rejected. */
+  hasFailed: boolean;
   /**
    * Whether a worker rejected the record; `reason` says why. Both fields are used if the record goes to the dead-letter
    * topic.
    */
   isRejected: boolean;
   reason: string | null;
+  /** The pause before the next delivery, if the worker has chosen one; otherwise -1. */
+  pauseMs: number;
   /**
    * The `Checkpoint` (a compact form of stored state) from which this range was restored, if any. Each record in such a
    * range is either finished or delayed. The broker must read the record's due time from the log to find out which.
@@ -81,8 +86,10 @@ export function newRun(first: number, last: number, count = 0): Run {
     key: null,
     next: NO_CHANGE,
     isSent: false,
+    hasFailed: false,
     isRejected: false,
     reason: null,
+    pauseMs: -1,
     checkpoint: null,
   };
 }
@@ -92,8 +99,13 @@ export function sizeOf({ first, last }: Run): number {
 }
 
 /** Returns true if a share fetch may acquire this range of records now. */
-export function isReady({ state, dueMs, unit }: Run): boolean {
-  return state === RecordState.AVAILABLE && dueMs === 0 && unit !== null;
+export function isReady({ state, dueMs, unit, next }: Run): boolean {
+  return state === RecordState.AVAILABLE && dueMs === 0 && unit !== null && next === NO_CHANGE;
+}
+
+/** Returns true if a fetch must read this range from the log to learn what its records wait for. */
+export function isUnread({ unit, next }: Run): boolean {
+  return unit === null && next === NO_CHANGE;
 }
 
 export class Window {
@@ -101,6 +113,11 @@ export class Window {
   runs: Run[] = [];
   readonly delayed = new DelayedRecords();
   readonly keys = new KeyOrder();
+  /**
+   * The records that were cancelled or delivered before their turn, with their due times. A checkpoint must list them,
+   * because it would otherwise count them among the waiting records. Each is alone in its run.
+   */
+  readonly early = new Map<number, number>();
   /** The first offset that has not yet been read from the log for this share group. */
   endOffset: number;
 
@@ -119,6 +136,22 @@ export class Window {
     return this.delayed.offsets.size + this.keys.offsets.size;
   }
 
+  /**
+   * True while the delayed records are being restored after a leader change. The stored checkpoint does not list them,
+   * so they must be found by reading the log.
+   */
+  get isRestoring(): boolean {
+    return this.runs.some(({ checkpoint }) => checkpoint !== null);
+  }
+
+  /** Forgets the early records whose turn has passed. */
+  forgetEarly(wallMs: number): void {
+    if (this.early.size === 0) return;
+    const { startOffset, early } = this;
+    const passedMs = this.isRestoring ? -Infinity : Math.min(wallMs, this.delayed.nextDueMs);
+    for (const [offset, dueMs] of early) if (offset < startOffset || dueMs < passedMs) early.delete(offset);
+  }
+
   /** Counts the records in all ranges for which `test` returns true. */
   count(test: (run: Run) => boolean): number {
     let count = 0;
@@ -130,6 +163,11 @@ export class Window {
   indexAt(offset: number): number {
     const { runs } = this;
     return partitionPoint(runs.length, (index) => runs[index]!.last < offset);
+  }
+
+  runAt(offset: number): Run | undefined {
+    const run = this.runs[this.indexAt(offset)];
+    return run !== undefined && run.first <= offset ? run : undefined;
   }
 
   /**
@@ -151,12 +189,11 @@ export class Window {
     return this.runs.slice(from, this.cut(last + 1));
   }
 
-  /** Replaces a run with `runs`. */
-  replace(run: Run, runs: readonly Run[]): void {
-    const index = this.indexAt(run.first);
-    if (runs.length === 1) this.runs[index] = runs[0]!;
-    else if (runs.length === 0) this.runs.splice(index, 1);
-    else this.runs = this.runs.slice(0, index).concat(runs, this.runs.slice(index + 1));
+  /** Replaces the consecutive runs `before`, which must not be empty. */
+  replace(before: readonly Run[], after: readonly Run[]): void {
+    const index = this.indexAt(before[0]!.first);
+    if (after.length < MAX_ARGUMENTS) this.runs.splice(index, before.length, ...after);
+    else this.runs = this.runs.slice(0, index).concat(after, this.runs.slice(index + before.length));
   }
 
   insert(run: Run): void {
@@ -197,5 +234,6 @@ function continues(one: Run, next: Run): boolean {
   return one.last + 1 === next.first && one.unit === next.unit && one.unit !== null &&
     one.state === next.state &&
     one.count === next.count && one.member === next.member && one.dueMs === next.dueMs &&
+    one.reason === next.reason &&
     one.next === NO_CHANGE && next.next === NO_CHANGE && one.state !== RecordState.ARCHIVING;
 }

@@ -3,9 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ReceivedRecord, RecordToSend } from "./index.d.cts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
-import { dueAt } from "../../client/share/due_time.ts";
 import { UsageError } from "../../core/errors.ts";
-import type { Clock } from "../../platform/platform.ts";
 import type { RecordHeader } from "../../records/record.ts";
 import { msOf } from "../../stream/dsl/groups/windows.ts";
 import { type AnySerde, isBytes, type Serdes } from "../../stream/serdes/serde.ts";
@@ -20,7 +18,8 @@ export interface Encoding {
   readonly serdes: Serdes;
   /** The formats that the caller has named. */
   readonly formats: { readonly key?: unknown; readonly value?: unknown };
-  readonly clock: Clock;
+  /** Gives a record its due time. */
+  delayed(record: ProducerRecord, delayMs: number): ProducerRecord;
 }
 
 const FIELDS: Readonly<Record<keyof RecordToSend, Rule>> = {
@@ -34,7 +33,15 @@ const FIELDS: Readonly<Record<keyof RecordToSend, Rule>> = {
 /** A received record or job also tells where it came from. Its timestamp is -1 if it has none. */
 const RECEIVED_FIELDS: Readonly<Record<string, Rule>> = {
   ...FIELDS,
-  ...{ topic: ANY, offset: ANY, rawHeaders: ANY, tombstone: ANY, deliveryCount: ANY, reject: ANY },
+  ...{
+    topic: ANY,
+    offset: ANY,
+    rawHeaders: ANY,
+    tombstone: ANY,
+    deliveryCount: ANY,
+    reject: ANY,
+    retryIn: ANY,
+  },
   timestamp: integer(-1, Number.MAX_SAFE_INTEGER),
 };
 const HEADER_NAME: Rule = ["a string", (name) => typeof name === "string"];
@@ -45,7 +52,7 @@ const NO_HEADERS: readonly RecordHeader[] = [];
 export function encodeRecord(record: RecordToSend, encoding: Encoding): ProducerRecord {
   const source = sourceOf(record);
   checkOptions("send: a record", record, source === undefined ? FIELDS : RECEIVED_FIELDS);
-  const { topic, serdes, clock } = encoding;
+  const { topic, serdes } = encoding;
   const { key = null, value, headers, partition, timestamp, delay } = record;
   if (value === undefined) throw new UsageError("send: missing value in a record; use null for a tombstone");
   const encoded = source !== undefined ? encodeReceived(record, source, encoding) : {
@@ -58,7 +65,7 @@ export function encodeRecord(record: RecordToSend, encoding: Encoding): Producer
   if (delay === undefined) return encoded;
   // Rounds a numeric delay up, because callers that add jitter pass fractions.
   const delayMs = msOf(typeof delay === "number" ? Math.ceil(delay) : delay, "send: delay");
-  return dueAt(encoded, clock.wallMs() + delayMs);
+  return encoding.delayed(encoded, delayMs);
 }
 
 /** Encodes a record that was read. Each part that the program has not changed keeps its bytes. */

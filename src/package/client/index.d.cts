@@ -347,10 +347,18 @@ export interface Consumer<V = unknown, K = string>
 export interface Job<V = unknown, K = string> extends ReceivedRecord<V, K> {
   /** 1 for the first delivery. */
   readonly deliveryCount: number;
-  /** Aborted with a "TimeoutError" when the job has reached {@link WorkOptions.timeout}. */
+  /**
+   * Aborted when the job should end, because its record may be delivered again: with a "TimeoutError" when the job has
+   * reached {@link WorkOptions.timeout}, and with an "AbortError" when the worker has lost the record's lock.
+   */
   readonly signal: RuntimeSignal;
   /** Marks the record as rejected, so that it is not delivered again. This takes effect when the handler ends. */
   reject(reason?: string): void;
+  /**
+   * Marks the delivery as failed, and chooses the pause before the next one instead of the group's back-off. This takes
+   * effect when the handler ends. Apache Kafka delivers the record again at once.
+   */
+  retryIn(delay: Duration, reason?: string): void;
 }
 
 export interface WorkOptions<V = unknown, K = string> extends Formats<V, K> {

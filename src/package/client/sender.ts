@@ -11,6 +11,7 @@ import { recordBytes } from "../../client/producer/batch.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
 import type { Producer } from "../../client/producer/producer.ts";
 import type { SendBuffer } from "../../client/producer/send_buffer.ts";
+import type { Delays } from "../../client/share/due_time.ts";
 import { assert } from "../../core/assert.ts";
 import { sum } from "../../core/collections/lists.ts";
 import type { Platform } from "../../platform/platform.ts";
@@ -36,6 +37,7 @@ export interface SenderParts {
   readonly platform: Pick<Platform, "clock" | "timers">;
   readonly formats: ClientFormats;
   readonly partitions: PartitionCounts;
+  readonly delays: Delays;
   readonly buffer: SendBuffer;
   readonly deliveryTimeoutMs: number;
 }
@@ -75,8 +77,14 @@ export class RecordSender {
     if (options.signal?.aborted) throw options.signal.reason;
     const records: readonly RecordToSend[] = Array.isArray(given) ? given : [given];
     if (records.length === 0) return [];
-    const encoding = { topic, serdes, formats: options, clock: this.#parts.platform.clock };
-    const sent = await this.#store(records, encoding, options);
+    const { delays } = this.#parts;
+    let longestDelayMs = 0;
+    const delayed = (record: ProducerRecord, delayMs: number) => {
+      longestDelayMs = Math.max(longestDelayMs, delayMs);
+      return delays.delayed(record, delayMs);
+    };
+    const sent = await this.#store(records, { topic, serdes, formats: options, delayed }, options);
+    if (longestDelayMs > 0) await delays.checkRetention(topic, longestDelayMs);
     return records === given ? sent : sent[0]!;
   }
 

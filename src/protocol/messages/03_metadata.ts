@@ -15,7 +15,9 @@ import {
   type Encodable,
   int16,
   int32,
+  int64,
   message,
+  OWN_TAGS,
   string,
   uuid,
 } from "../schema.ts";
@@ -31,6 +33,8 @@ export const metadataRequest = message("MetadataRequest", {
     allowAutoTopicCreation: bool("4+", { default: true }),
     includeClusterAuthorizedOperations: bool("8-10", { default: false }),
     includeTopicAuthorizedOperations: bool("8+", { default: false }),
+    /** Sluice extension: asks for `clockMs`. */
+    wantsClock: bool("9+", { tag: OWN_TAGS }),
   },
 });
 
@@ -65,6 +69,8 @@ export const metadataResponse = message("MetadataResponse", {
     }),
     clusterAuthorizedOperations: int32("8-10", { default: -2147483648 }),
     errorCode: int16("13+", { default: 0 }),
+    /** Sluice extension: the broker's time in Unix milliseconds, from which delays count; 0 unless requested. */
+    clockMs: int64("9+", { tag: OWN_TAGS }),
   },
 });
 

@@ -46,6 +46,10 @@ export const shareFetchRequest = message("ShareFetchRequest", {
           acknowledgeTypes: arrayOf(int8, "0+"),
           /** Sluice extension: why the consumer releases or rejects these records; copied to dead letters. */
           reason: string("0+", { nullable: "0+", default: null, tag: OWN_TAGS }),
+          /** For a release: the pause before the next delivery; -1 for the group's back-off. */
+          retryAfterMs: int32("0+", { default: -1, tag: OWN_TAGS + 1 }),
+          /** For a release: true if the consumer has not used the records, so that the delivery does not count. */
+          isUnused: bool("0+", { tag: OWN_TAGS + 2 }),
         }),
       }),
     }),
@@ -53,6 +57,8 @@ export const shareFetchRequest = message("ShareFetchRequest", {
       topicId: uuid("0+"),
       partitions: arrayOf(int32, "0+"),
     }),
+    /** Sluice extension: asks for the own fields of the response. */
+    isSluiceWorker: bool("0+", { tag: OWN_TAGS }),
   },
 });
 
@@ -82,6 +88,8 @@ export const shareFetchResponse = message("ShareFetchResponse", {
           lastOffset: int64("0+"),
           deliveryCount: int16("0+"),
         }),
+        /** Sluice extension: unfinished records that retention has deleted since a worker was last told. */
+        deletedRecords: int64("0+", { tag: OWN_TAGS }),
       }),
     }),
     nodeEndpoints: array("0+", {
@@ -90,6 +98,8 @@ export const shareFetchResponse = message("ShareFetchResponse", {
       port: int32("0+"),
       rack: string("0+", { nullable: "0+", default: null }),
     }),
+    /** Sluice extension: true if the broker acts on `retryAfterMs` and `isUnused`. */
+    knowsSluiceWorkers: bool("0+", { tag: OWN_TAGS }),
   },
 });
 

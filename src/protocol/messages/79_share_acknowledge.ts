@@ -38,6 +38,10 @@ export const shareAcknowledgeRequest = message("ShareAcknowledgeRequest", {
           acknowledgeTypes: arrayOf(int8, "0+"),
           /** Sluice extension: why the consumer releases or rejects these records; copied to dead letters. */
           reason: string("0+", { nullable: "0+", default: null, tag: OWN_TAGS }),
+          /** For a release: the pause before the next delivery; -1 for the group's back-off. */
+          retryAfterMs: int32("0+", { default: -1, tag: OWN_TAGS + 1 }),
+          /** For a release: true if the consumer has not used the records, so that the delivery does not count. */
+          isUnused: bool("0+", { tag: OWN_TAGS + 2 }),
         }),
       }),
     }),

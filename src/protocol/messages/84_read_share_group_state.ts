@@ -28,6 +28,14 @@ export const readShareGroupStateRequest = message("ReadShareGroupStateRequest", 
       partitions: array("0+", {
         partition: int32("0+"),
         leaderEpoch: int32("0+"),
+        /** Sluice extension: the leader's log. The state forgets the offsets that the log has lost. */
+        log: struct("0+", {
+          endOffset: int64("0+"),
+          epochs: array("0+", {
+            epoch: int32("0+"),
+            startOffset: int64("0+"),
+          }),
+        }, { nullable: "0+", default: null, tag: OWN_TAGS }),
       }),
     }),
   },

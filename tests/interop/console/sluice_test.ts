@@ -204,6 +204,10 @@ Deno.test(
     }
     await page.getByText("3 letters of dlq.jobs sent.").waitFor();
     await page.locator(".figures dd").first().filter({ hasText: /^3/ }).waitFor();
+    await page.reload();
+    await page.getByRole("button", { name: /^Cancel job: .*@3$/ }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Cancel job" }).click();
+    await page.getByRole("button", { name: /^Cancel job: .*@3$/ }).waitFor({ state: "detached" });
     assert.deepEqual(complaints, []);
   },
 );

@@ -34,6 +34,8 @@ export class Jobs {
   readonly ordersKeys: boolean;
   /** The names of jobs that were acknowledged to their producer, and have not ended. */
   readonly open = new Set<string>();
+  /** The names of the jobs in which a worker hangs. No other job may wait for them. */
+  readonly hanging = new Set<string>();
   readonly #findings: Findings;
   readonly #ended = new Set<string>();
   /** When the broker confirmed that a job is accepted, and in which epoch. */

@@ -10,6 +10,9 @@ import { Client } from "../client.ts";
 import type { ClientOptions } from "../client_context.ts";
 import { clientCluster, isPassing } from "../streams/client_cluster.ts";
 
+/** The size of a large job before compression. Its dead letter fits into its topic only if it is compressed too. */
+export const LARGE_JOB_BYTES = 20_000;
+
 interface JobPlan {
   readonly topic: string;
   readonly jobs: Jobs;
@@ -21,6 +24,7 @@ export class JobProducer extends Client {
   readonly #plan: JobPlan;
   readonly #cluster: Cluster;
   readonly #producer: Producer;
+  readonly #sendsLarge: boolean;
   #next = 0;
   #isDone = false;
 
@@ -28,7 +32,9 @@ export class JobProducer extends Client {
     super({ ...options, platform: boot.platform });
     this.#plan = plan;
     this.#cluster = clientCluster(options.context, options.name, boot);
-    this.#producer = new Producer(this.#cluster, { deliveryTimeoutMs: 20_000 });
+    const compression = options.prng.pick(["none", "gzip", "lz4"] as const);
+    this.#sendsLarge = compression !== "none";
+    this.#producer = new Producer(this.#cluster, { deliveryTimeoutMs: 20_000, compression });
   }
 
   get isSettled(): boolean {
@@ -41,7 +47,7 @@ export class JobProducer extends Client {
 
   protected async act(): Promise<number> {
     const { context, prng } = this.options;
-    for (let count = prng.below(8); count > 0; count--) await this.#send();
+    for (let count = prng.below(prng.chance(0.03) ? 40 : 8); count > 0; count--) await this.#send();
     return context.pace * prng.below(200);
   }
 
@@ -56,12 +62,14 @@ export class JobProducer extends Client {
     const { topic, jobs, delays } = this.#plan;
     const job: Job = {
       name: `job-${this.#next++}`,
-      key: prng.chance(0.3) ? null : `key-${prng.below(20)}`,
+      key: prng.chance(0.3) ? null : `key-${prng.chance(0.1) ? "hot" : prng.below(20)}`,
       dueMs: delays && prng.chance(0.3) ? Math.floor(platform.clock.wallMs()) + prng.below(5000) : -1,
     };
     const record = {
       key: job.key === null ? null : encodeUtf8(job.key),
-      value: encodeUtf8(JSON.stringify(job)),
+      value: encodeUtf8(
+        JSON.stringify(job).padEnd(this.#sendsLarge && prng.chance(0.02) ? LARGE_JOB_BYTES : 0),
+      ),
       headers: job.dueMs < 0 ? [] : [{ key: DELIVER_AT_HEADER, value: encodeUtf8(String(job.dueMs)) }],
     };
     try {

@@ -10,8 +10,9 @@ import type { KnownTopic } from "../../model/topic_catalog.ts";
 import type { Client } from "../client.ts";
 import type { ClientOptions } from "../client_context.ts";
 import { Session } from "../session.ts";
-import { JobProducer } from "./job_producer.ts";
+import { JobProducer, LARGE_JOB_BYTES } from "./job_producer.ts";
 import { LetterReader } from "./letter_reader.ts";
+import { ShippedWorker } from "./shipped_worker.ts";
 import { Worker } from "./worker.ts";
 
 const GROUP = "workers";
@@ -27,8 +28,11 @@ export async function shareClients(
   const { context: { world }, prng } = options;
   const jobs = new Jobs(world.findings, prng.chance(0.5));
   const delays = prng.chance(0.5);
+  // Plain workers send the requests that the shipped one never does. They keep to their assigned partitions.
+  const plainWorkers = prng.pick([0, 2]);
   await configure(options, [ConfigResourceType.TOPIC, to.name], {
     "errors.deadletterqueue.group.enable": true,
+    "max.message.bytes": LARGE_JOB_BYTES / 2,
   });
   await configure(options, [ConfigResourceType.GROUP, GROUP], {
     "share.auto.offset.reset": "earliest",
@@ -44,9 +48,15 @@ export async function shareClients(
   const boot = (host: string) => world.addMachine(host).boot();
   return [
     new JobProducer(newOptions("jobs"), boot("10.0.2.1"), { topic: from.name, jobs, delays }),
-    ...[1, 2, 3, 4].map((number) =>
-      new Worker(newOptions(`worker-${number}`), { groupId: GROUP, topic: from, jobs })
-    ),
+    ...[1, 2, 3, 4].map((number) => {
+      const plan = { groupId: GROUP, topic: from, jobs };
+      return number <= plainWorkers
+        ? new Worker(newOptions(`worker-${number}`), plan)
+        : new ShippedWorker(newOptions(`worker-${number}`), boot(`10.0.3.${number}`), {
+          ...plan,
+          hangs: number > 2 && plainWorkers === 0,
+        });
+    }),
     new LetterReader(newOptions("letters"), boot("10.0.4.1"), { topic: to, jobs }),
   ];
 }

@@ -2,108 +2,12 @@
 
 import assert from "node:assert/strict";
 import { AcknowledgeType } from "../../../../src/coordinator/share/acknowledgements.ts";
-import type { OfferedRecord } from "../../../../src/coordinator/share/acquisition.ts";
-import { SharePartition } from "../../../../src/coordinator/share/share_partition.ts";
 import { StateBatches } from "../../../../src/coordinator/share/state_batches.ts";
-import type { Checkpoint, ShareSettings, StateBatch } from "../../../../src/coordinator/share/types.ts";
-import { partitionPoint } from "../../../../src/core/collections/lists.ts";
+import type { StateBatch } from "../../../../src/coordinator/share/types.ts";
 import { Prng } from "../../../../src/core/prng.ts";
+import { plain, World } from "./share_world.ts";
 
 const { ACCEPT, RELEASE, REJECT } = AcknowledgeType;
-const plain: ShareSettings = {
-  ...{ lockMs: 1000, deliveryLimit: 5, maxLocks: 100, mayRenew: true, hasDeadLetters: true },
-  ...{ backoffMs: 0, maxBackoffMs: 400, delays: false, ordersKeys: false },
-};
-
-/** A log, the state that a coordinator has stored, and a leader. */
-class World {
-  readonly batches: OfferedRecord[][] = [];
-  readonly records = new Map<number, OfferedRecord>();
-  readonly settings: ShareSettings;
-  endOffset = 0;
-  nowMs = 1;
-  stored = {
-    startOffset: 0,
-    batches: new StateBatches(),
-    checkpoint: null as Checkpoint | null,
-    complete: 0,
-  };
-  mostRanges = 0;
-  checkpoints = 0;
-  leader!: SharePartition;
-
-  constructor(settings: ShareSettings) {
-    this.settings = settings;
-    this.failOver();
-  }
-
-  get now() {
-    return { monotonicMs: this.nowMs, wallMs: this.nowMs };
-  }
-
-  get lag(): number {
-    return this.endOffset - this.stored.startOffset - this.stored.complete;
-  }
-
-  append(records: readonly Omit<OfferedRecord, "offset">[]): void {
-    this.batches.push(records.map((record) => ({ ...record, offset: this.endOffset++ })));
-    for (const record of this.batches.at(-1)!) this.records.set(record.offset, record);
-  }
-
-  failOver(): void {
-    const { startOffset, batches, checkpoint } = this.stored;
-    this.leader = new SharePartition(
-      { startOffset, stateBatches: batches.toArray(), checkpoint },
-      this.settings,
-      this.now,
-    );
-  }
-
-  /** The acquired offsets. Each read returns two batches. */
-  fetch(member: string, maxRecords: number, isStrict: boolean): number[] {
-    const { batches, leader } = this;
-    leader.tick(this.now);
-    const acquisition = leader.acquire({ member, maxRecords, batchSize: 10, isStrict });
-    for (
-      let at = acquisition.nextOffset();
-      at !== null && at < this.endOffset;
-      at = acquisition.nextOffset()
-    ) {
-      const first = partitionPoint(batches.length, (index) => batches[index]!.at(-1)!.offset < at);
-      for (const [index, records] of batches.slice(first, first + 2).entries()) {
-        const [firstOffset, lastOffset] = [records[0]!.offset, records.at(-1)!.offset];
-        if (index > 0 && !acquisition.wants(firstOffset)) break;
-        acquisition.offer({ firstOffset, lastOffset, isAborted: false, records: () => records }, this.now);
-      }
-      leader.onAcquired(acquisition, this.now);
-    }
-    return acquisition.ranges.flatMap(({ firstOffset, lastOffset }) =>
-      Array.from({ length: lastOffset - firstOffset + 1 }, (_, index) => firstOffset + index)
-    );
-  }
-
-  /** Whether the leader takes the acknowledgement. */
-  acknowledge(member: string, offset: number, type: number): boolean {
-    const batch = { firstOffset: offset, lastOffset: offset, acknowledgeTypes: [type] };
-    return this.leader.acknowledge(member, [batch], this.now) === true;
-  }
-
-  store(isStored = true): void {
-    const write = this.leader.takeWrite();
-    if (write === null) return;
-    if (isStored) {
-      const { stored } = this;
-      if (write.checkpoint !== null) {
-        [stored.batches, stored.checkpoint] = [new StateBatches(), write.checkpoint];
-        this.checkpoints++;
-      }
-      [stored.startOffset, stored.complete] = [write.startOffset, write.deliveryCompleteCount];
-      stored.batches.merge(write.stateBatches, write.startOffset);
-      this.mostRanges = Math.max(this.mostRanges, stored.batches.size);
-    }
-    this.leader.onWritten(write, isStored, this.now);
-  }
-}
 
 function runHistory(seed: number): void {
   const prng = new Prng(seed);
@@ -117,6 +21,8 @@ function runHistory(seed: number): void {
   const finished = new Set<number>();
   const held = new Map<number, { member: string; untilMs: number }>();
   const releasedMs = new Map<number, number>();
+  const sentMs = new Map<number, number>();
+  const runNow = new Set<number>();
   const fetch = (member: string) => {
     const [maxRecords, isStrict] = [1 + prng.below(30), prng.chance(0.5)];
     const offsets = world.fetch(member, maxRecords, isStrict);
@@ -126,7 +32,7 @@ function runHistory(seed: number): void {
       assert.ok(offset > (offsets[index - 1] ?? -1), "offsets ascend");
       assert.ok(!finished.has(offset), `${offset} is not delivered after it is finished`);
       assert.ok((held.get(offset)?.untilMs ?? 0) <= world.nowMs, `${offset} has one holder`);
-      assert.ok(!settings.delays || dueMs <= world.nowMs, `${offset} is not early`);
+      assert.ok(!settings.delays || dueMs <= world.nowMs || runNow.has(offset), `${offset} is not early`);
       assert.ok(
         (releasedMs.get(offset) ?? -Infinity) + settings.backoffMs <= world.nowMs,
         `${offset} backs off`,
@@ -139,7 +45,9 @@ function runHistory(seed: number): void {
           (held.get(other.offset)?.untilMs ?? 0) <= world.nowMs,
           `one record of the key of ${offset} is out`,
         );
-        const isDelayed = settings.delays && other.dueMs >= 0;
+        // A record that was sent first and is due first runs first.
+        const isDelayed = settings.delays && other.dueMs >= 0 &&
+          (other.dueMs > (dueMs < 0 ? sentMs.get(offset)! : dueMs) || runNow.has(offset));
         const isArchiving = world.leader.deadLetters.some((one) =>
           one.first <= other.offset && other.offset <= one.last
         );
@@ -171,22 +79,44 @@ function runHistory(seed: number): void {
     }
     world.store();
   };
+  const operate = () => {
+    if (world.endOffset === 0) return;
+    const offset = Math.max(0, world.endOffset - 1 - prng.below(60));
+    world.leader.tick(world.now);
+    world.store();
+    const state = world.stateOf(offset);
+    assert.equal(state === undefined, finished.has(offset), `the list has ${offset} until it is finished`);
+    const action = prng.pick(["cancel", "runNow"] as const);
+    const isRefused = state === undefined || state === "running" ||
+      (action === "runNow" && (state === "blocked" || state === "failed"));
+    assert.equal(world.changeJob(action, offset), !isRefused, `${action} of ${offset}, which is ${state}`);
+    if (isRefused) return;
+    releasedMs.delete(offset);
+    held.delete(offset);
+    (action === "cancel" ? finished : runNow).add(offset);
+  };
   for (let step = 0; step < 300; step++) {
     const dice = prng.below(100);
     if (dice < 15) {
       world.append(
         Array.from({ length: 1 + prng.below(12) }, () => ({
-          key: prng.chance(0.2) ? null : prng.below(8),
+          key: prng.chance(0.2) ? null : 1 + prng.below(8),
           dueMs: prng.chance(0.3) ? world.nowMs + prng.below(2000) - 200 : -1,
         })).map((one) => ({ ...one, dueMs: Math.max(-1, one.dueMs) })),
       );
+      for (const { offset } of world.batches.at(-1)!) sentMs.set(offset, world.nowMs);
     } else if (dice < 50) fetch(prng.pick(["a", "b", "c"]));
     else if (dice < 75) acknowledge([ACCEPT, ACCEPT, RELEASE, RELEASE, REJECT], prng.chance(0.9));
-    else if (dice < 85) writeLetters();
+    else if (dice < 80) writeLetters();
+    else if (dice < 85) operate();
     else if (dice < 97) world.nowMs += prng.below(300);
     else {
       held.clear();
-      world.failOver();
+      if (dice < 99) world.failOver();
+      else world.loseBatches(Math.max(0, world.batches.length - prng.below(4)));
+      for (const known of [finished, releasedMs, runNow]) {
+        for (const offset of known.keys()) if (offset >= world.endOffset) known.delete(offset);
+      }
     }
   }
   for (let round = 0; round < 5_000 && finished.size < world.endOffset; round++) {
@@ -239,6 +169,66 @@ Deno.test("checkpoints keep the state of many delayed records small, and new lea
   }
   assert.ok(world.checkpoints > 1 && world.mostRanges < 10_000, `${world.checkpoints}, ${world.mostRanges}`);
   assert.equal(world.lag, 0);
+});
+
+Deno.test("a job that was cancelled or run early stays finished through checkpoints and new leaders", () => {
+  const world = new World({ ...plain, maxLocks: 2000, delays: true });
+  const pairs = (count: number) =>
+    Array.from({ length: count }, (_, at) => ({ key: null, dueMs: at % 2 ? -1 : 9000 }));
+  const drain = () => {
+    const ran: number[] = [];
+    for (let offsets; (offsets = world.fetch("a", 500, true)).length > 0; world.store()) {
+      for (const offset of offsets) assert.ok(world.acknowledge("a", offset, ACCEPT));
+      ran.push(...offsets);
+    }
+    return ran;
+  };
+  world.append(pairs(10));
+  drain();
+  assert.ok(world.changeJob("cancel", 2) && world.changeJob("runNow", 4));
+  world.failOver();
+  assert.deepEqual(drain(), [4]);
+  for (let round = 1; round <= 2; round++) {
+    world.append(pairs(18_000));
+    drain();
+    assert.equal(world.checkpoints, round);
+    world.failOver();
+  }
+  assert.deepEqual(drain(), []);
+  world.nowMs = 9000;
+  assert.deepEqual(drain().filter((offset) => offset < 10), [0, 6, 8]);
+});
+
+for (
+  const [name, settings, keyOf] of [
+    ["one slow key", { ordersKeys: true }, (at: number) => at % 2 ? null : 1],
+    ["jobs that fail", { backoffMs: 3_600_000 }, () => null],
+    ["Kafka's settings", {}, () => null],
+  ] as const
+) {
+  Deno.test(`the stored state fits into a record with huge batches and ${name}`, () => {
+    const world = new World({ ...plain, maxLocks: 4000, ...settings });
+    for (const _ of [1, 2]) {
+      world.append(Array.from({ length: 70_000 }, (_, at) => ({ key: keyOf(at), dueMs: -1 })));
+    }
+    let accepted = 0;
+    for (let offsets; (offsets = world.fetch("a", 4000, false)).length > 0; world.store()) {
+      const odd = offsets.filter((offset) => offset % 2 === 1);
+      for (const offset of odd) world.acknowledge("a", offset, ACCEPT);
+      if ("backoffMs" in settings) { for (const offset of odd) world.acknowledge("a", offset - 1, RELEASE); }
+      accepted += odd.length;
+    }
+    assert.ok(
+      accepted >= 10_000 && world.mostRanges <= 51_000,
+      `${accepted} ran, ${world.mostRanges} ranges`,
+    );
+  });
+}
+
+Deno.test("other keys pass any number of consecutive jobs of a slow key", () => {
+  const world = new World({ ...plain, ordersKeys: true });
+  world.append(Array.from({ length: 100_000 }, (_, at) => ({ key: at < 99_999 ? 1 : 2, dueMs: -1 })));
+  assert.deepEqual(world.fetch("a", 10, true), [0, 99_999]);
 });
 
 Deno.test("stored ranges merge as single offsets would: the higher count wins, then the higher state", () => {

@@ -63,3 +63,20 @@ Deno.test("a late repetition of an initialization does not undo acknowledgements
   assert.deepEqual(ask({ type: "initialize", stateEpoch: 1, startOffset: 0 }).appends, []);
   assert.equal(ask({ type: "initialize", stateEpoch: 2, startOffset: 0 }).appends.length, 1);
 });
+
+Deno.test("a state forgets the offsets that a new leader's log has reused, and only those", () => {
+  const readAfter = (before: readonly StateOperation[], epochStart: number, endOffset: number) => {
+    const { step, ask } = initialized();
+    for (const operation of before) ask(operation);
+    const log = { endOffset, epochs: [{ epoch: 0, startOffset: 0 }, { epoch: 1, startOffset: epochStart }] };
+    ask({ type: "read", leaderEpoch: 1, log });
+    const { startOffset, stateBatches } = step({ type: "appended", appendId: 100 }).replies.at(-1)!.response;
+    return [startOffset, stateBatches.map(({ lastOffset }) => lastOffset)];
+  };
+  assert.deepEqual(readAfter([accept(3), accept(7)], 8, 8), [0, [3, 7]]);
+  assert.deepEqual(readAfter([accept(3), accept(7)], 5, 30), [0, [3]]);
+  assert.deepEqual(readAfter([{ ...accept(24), startOffset: 24 } as StateOperation], 5, 30), [5, []]);
+  const reset = { type: "initialize", stateEpoch: 2, startOffset: 20 } as const;
+  assert.deepEqual(readAfter([reset], 5, 30), [20, []], "an operator's offset may be of any epoch");
+  assert.deepEqual(readAfter([reset], 5, 10), [10, []]);
+});

@@ -12,6 +12,7 @@ import { beat, groups as known, history, latestRate } from "../../state/live.ts"
 import { hrefOf, route } from "../../state/route.ts";
 import { type GroupView, groupViews } from "../../state/view.ts";
 import { DeleteGroup, DeleteOffsets, RedriveGroup, ResetGroup } from "./group_reset.tsx";
+import { GroupJobs } from "./group_jobs.tsx";
 import { GroupStores } from "./group_stores.tsx";
 import { GroupTopology } from "./group_topology.tsx";
 import { GroupState } from "./groups.tsx";
@@ -137,6 +138,7 @@ function GroupBody({ group }: { group: GroupView }) {
       <Programs only={groupId} />
       <GroupStores groupId={groupId} />
       <GroupTopology group={group} />
+      {group.type === "share" && <GroupJobs groupId={groupId} />}
       <Panel title="Offsets" flush>
         <Offsets group={group} />
       </Panel>

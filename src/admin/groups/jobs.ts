@@ -1,0 +1,234 @@
+/** The operations on single jobs of a share group: list them, cancel one, or run it now. */
+
+import { askAboutJobs } from "../../client/admin/jobs.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { BrokerError } from "../../client/errors.ts";
+import { GroupAdmin } from "../../client/group/group_admin.ts";
+import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import { comparePlaces, type TopicPartition } from "../../client/leaders.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { JOB_STATES } from "../../protocol/own/share_jobs.ts";
+import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
+import { OperationError } from "../errors.ts";
+import { groupId, partitionIndex, place, topicName } from "../fields.ts";
+import { type Caller, changeOperation, operation } from "../operation.ts";
+import { planOf, step } from "../plan.ts";
+import {
+  boolean,
+  type Infer,
+  integer,
+  list,
+  named,
+  nullable,
+  oneOf,
+  optional,
+  string,
+  struct,
+  withDefault,
+} from "../schema.ts";
+import { letterRanges, letterTopicOf, readLetters, redriveGroupOf } from "./letters.ts";
+
+const STATES = [...JOB_STATES, "dead"] as const;
+const MAX_KEY_BYTES = 256;
+
+const job = named(
+  "Job",
+  struct({
+    ...place,
+    offset: integer(),
+    state: oneOf(STATES, {
+      description:
+        "`blocked` waits for an earlier job with its key, `failed` for its dead letter; `dead` has one.",
+    }),
+    key: nullable(string({ description: `The first ${MAX_KEY_BYTES} bytes, as UTF-8.` })),
+    deliveries: integer(),
+    due: nullable(string({ description: "When its delay or back-off ends, in ISO 8601." })),
+    member: nullable(string({ description: "The worker that runs it." })),
+    reason: nullable(
+      string({ description: "Why it failed last. A change of leader forgets that of a retry." }),
+    ),
+  }),
+);
+type Job = Infer<typeof job>;
+
+interface Wanted {
+  readonly group: string;
+  readonly states: readonly Job["state"][];
+  readonly limit: number;
+}
+
+export const listJobs = operation({
+  name: "listJobs",
+  route: "GET /consumer-groups/{group}/jobs",
+  tag: "Consumer groups",
+  summary: "Lists the waiting, running and failed jobs of a share group",
+  description:
+    "Dead letters are listed until a redrive has sent them back. The user needs READ on the topics.",
+  needs: [GroupRight.DESCRIBE, GroupRight.DESCRIBE_CONFIGS],
+  input: {
+    group: groupId,
+    state: optional(list(oneOf(STATES), { description: `Only jobs in this state: ${STATES.join(", ")}.` })),
+    limit: withDefault(
+      integer({ description: "The most jobs to return.", minimum: 1, maximum: 100_000 }),
+      100,
+    ),
+  },
+  output: struct({
+    jobs: list(job, {
+      description: "Those that were delivered come first, then dead letters, then the others.",
+    }),
+    hasMore: boolean({ description: "Whether the limit has cut the list." }),
+  }),
+  waitsFor: "coordinator",
+  async run(cluster, { group, state, limit }, caller) {
+    const places = await placesOf(cluster, group);
+    for (const { topic } of places) caller.demand(TopicRight.READ, topic);
+    const jobs: Job[] = [];
+    for (
+      const part of [["running", "retrying", "failed"], ["dead"], ["ready", "delayed", "blocked"]] as const
+    ) {
+      const states = part.filter((one) => !state?.length || state.includes(one));
+      const wanted = () => ({ group, states, limit: limit + 1 - jobs.length });
+      if (states[0] === "dead") {
+        for (const one of await deadJobs(cluster, wanted(), caller)) jobs.push(one);
+      } else if (states.length > 0) {
+        for (const where of places) {
+          for (const one of await openJobs(cluster, where, wanted())) jobs.push(one);
+        }
+      }
+    }
+    return { jobs: jobs.slice(0, limit), hasMore: jobs.length > limit };
+  },
+});
+
+export const cancelJob = jobChange("cancel", {
+  name: "cancelJob",
+  route: "POST /consumer-groups/{group}/jobs/cancel",
+  summary: "Cancels a job of a share group that is not running",
+  description: "The group never runs it, and it gets no dead letter. Its record stays in the topic.",
+});
+
+export const runJobNow = jobChange("runNow", {
+  name: "runJobNow",
+  route: "POST /consumer-groups/{group}/jobs/run",
+  summary: "Ends the delay or back-off of a job of a share group",
+  description: "The job is then ready for the next free worker.",
+});
+
+function jobChange<const Name extends string>(
+  action: "cancel" | "runNow",
+  texts: { name: Name; route: `POST /${string}`; summary: string; description: string },
+) {
+  return changeOperation({
+    ...texts,
+    tag: "Consumer groups",
+    needs: [GroupRight.READ],
+    input: {
+      group: groupId,
+      topic: topicName,
+      partition: partitionIndex,
+      offset: integer({ description: "The offset of the job.", minimum: 0 }),
+    },
+    waitsFor: "coordinator",
+    async plan(cluster, { group, topic, partition, offset }, caller) {
+      caller.demand(TopicRight.READ, topic);
+      const where = { topic, partition };
+      const name = `${keyOf(where)}@${offset}`;
+      const isRead = (await placesOf(cluster, group)).some((one) => keyOf(one) === keyOf(where));
+      const ask = (action: string) =>
+        askAboutJobs(cluster, where, { groupId: group, action, offset, states: [] });
+      const found = isRead ? (await ask("list")).jobs.find((one) => one.offset === offset) : undefined;
+      if (found === undefined) {
+        throw new OperationError("missing", `group "${group}" has no unfinished job ${name}`);
+      }
+      const change = action === "cancel"
+        ? { action: "delete", details: [`of group ${group}`], risk: "data" } as const
+        : { action: "change", details: [`of group ${group}`, "due now"] } as const;
+      const { topicId } = await cluster.topic(topic);
+      return planOf({
+        ...step({ ...change, details: [...change.details], kind: "job", name }, () => ask(action)),
+        ground: topicId,
+      });
+    },
+  });
+}
+
+/** The partitions that a share group has begun to read. */
+async function placesOf(cluster: Cluster, group: string): Promise<TopicPartition[]> {
+  const admin = new GroupAdmin(cluster, group);
+  if ((await admin.describe()).protocolType !== SHARE_PROTOCOL) {
+    const reason = "there is no share group with this id; its first worker creates it";
+    throw new BrokerError(`cannot find the jobs of group "${group}"`, ErrorCode.GROUP_ID_NOT_FOUND, reason);
+  }
+  return (await admin.committed(SHARE_PROTOCOL)).map(({ topic, partition }) => ({ topic, partition })).sort(
+    comparePlaces,
+  );
+}
+
+async function openJobs(
+  cluster: Cluster,
+  where: TopicPartition,
+  { group, states, limit }: Wanted,
+): Promise<Job[]> {
+  const jobs: Job[] = [];
+  for (let offset = 0; offset >= 0 && jobs.length < limit;) {
+    const question = { groupId: group, action: "list", offset, states, maxJobs: limit - jobs.length };
+    const response = await askAboutJobs(cluster, where, question);
+    for (const { offset, state, key, deliveryCount: deliveries, dueMs, member, reason } of response.jobs) {
+      // A header may name a time that no date can express.
+      const due = dueMs < 0 ? null : new Date(dueMs).toJSON();
+      jobs.push({
+        ...where,
+        offset,
+        state: state as Job["state"],
+        key: keyText(key),
+        deliveries,
+        due,
+        member: member || null,
+        reason,
+      });
+    }
+    offset = response.nextOffset;
+  }
+  return jobs;
+}
+
+async function deadJobs(cluster: Cluster, { group, limit }: Wanted, caller: Caller): Promise<Job[]> {
+  const topic = limit > 0 ? await letterTopicOf(cluster, group) : "";
+  if (topic === "") return [];
+  caller.demand(TopicRight.READ, topic);
+  caller.demand(GroupRight.DESCRIBE, redriveGroupOf(group));
+  const ranges = await letterRanges(cluster, { group, topic }).catch((error) => {
+    if (error instanceof BrokerError && error.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return [];
+    throw error;
+  });
+  const jobs: Job[] = [];
+  for (const range of ranges) {
+    for (let { begin } = range; begin < range.end && jobs.length < limit;) {
+      const { letters, next } = await readLetters(cluster, { ...range, begin }, {
+        group,
+        limit: limit - jobs.length,
+      });
+      for (const { topic, partition, offset, copy, deliveryCount: deliveries, reason } of letters) {
+        jobs.push({
+          topic,
+          partition,
+          offset,
+          state: "dead",
+          key: keyText(copy.key),
+          deliveries,
+          due: null,
+          member: null,
+          reason,
+        });
+      }
+      begin = next;
+    }
+  }
+  return jobs;
+}
+
+function keyText(key: Uint8Array | null): string | null {
+  return key && new TextDecoder().decode(key.subarray(0, MAX_KEY_BYTES));
+}

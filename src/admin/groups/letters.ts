@@ -1,0 +1,150 @@
+/** Reads the dead letters of a share group (KIP-1191), and keeps the position up to which they were sent back. */
+
+import { describeConfigs, ResourceType } from "../../client/admin/configs.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { fetchOnce } from "../../client/consumer/fetch_once.ts";
+import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
+import { type Position, startingPoints } from "../../client/consumer/positions.ts";
+import { BrokerError } from "../../client/errors.ts";
+import { GroupAdmin } from "../../client/group/group_admin.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import type { TopicPartition } from "../../client/leaders.ts";
+import type { ProducerRecord } from "../../client/producer/options.ts";
+import { textOf } from "../../core/bytes/bytes.ts";
+import { DeadLetterConfig } from "../../core/dead_letters.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { DeadLetterHeader } from "../../protocol/records/queue_headers.ts";
+import { partitionsOf } from "../topics/partitions.ts";
+
+const FETCH = { maxBytes: 131_072, maxWaitMs: 5_000, isolation: "read_uncommitted" } as const;
+const LETTER_HEADERS: ReadonlySet<string> = new Set(Object.values(DeadLetterHeader));
+
+export type Content = Required<Pick<ProducerRecord, "key" | "value" | "headers">>;
+
+/** A dead letter: the topic, partition and offset of the failed record, and any content copied from that record. */
+export interface Letter extends TopicPartition {
+  readonly offset: number;
+  readonly copy: Content;
+  /** The time at which the share group gave up on the record, in Unix milliseconds. */
+  readonly timestamp: number;
+  readonly deliveryCount: number;
+  readonly reason: string;
+  /** The letter's own offset in the dead-letter topic. */
+  readonly at: number;
+}
+
+/** The offsets of a partition of the dead-letter topic from `begin` up to, but without, `end`. */
+export interface LetterRange extends TopicPartition {
+  readonly begin: number;
+  readonly end: number;
+}
+
+/** The consumer group that keeps the position of a share group's redrive. */
+export const redriveGroupOf = (group: string): string => `${group}.redrive`;
+
+/** The group's dead-letter topic; empty if it has none. */
+export async function letterTopicOf(cluster: Cluster, group: string): Promise<string> {
+  const configs = await describeConfigs(cluster, { type: ResourceType.GROUP, name: group });
+  return configs.find(({ name }) => name === DeadLetterConfig.topic)?.value ?? "";
+}
+
+/** The parts of a dead-letter topic after `from`, or else after the last redrive. */
+export async function letterRanges(
+  cluster: Cluster,
+  { group, topic, from }: {
+    readonly group: string;
+    readonly topic: string;
+    readonly from?: Position | undefined;
+  },
+): Promise<LetterRange[]> {
+  const done = from === undefined ? await new GroupAdmin(cluster, redriveGroupOf(group)).committed() : [];
+  const points = await startingPoints(cluster, await partitionsOf(cluster, topic), from ?? { at: "start" });
+  return points.map((point) => {
+    const offset = Number(done.find((one) => keyOf(one) === keyOf(point))?.offset ?? point.offset);
+    // A position beyond the end belongs to an earlier topic of this name.
+    const begin = offset > point.endOffset && from === undefined ? 0 : offset;
+    return {
+      topic,
+      partition: point.partition,
+      begin: Math.max(point.startOffset, begin),
+      end: point.endOffset,
+    };
+  });
+}
+
+/** Reads the first letters of a range, at most `limit`. Returns them, and the offset at which the rest begins. */
+export async function readLetters(
+  cluster: Cluster,
+  range: LetterRange,
+  { group, limit }: { readonly group: string; readonly limit: number },
+): Promise<{ readonly letters: Letter[]; readonly next: number }> {
+  const fetched = await fetchAt(cluster, range, range.begin);
+  const letters: Letter[] = [];
+  for (const record of fetched.records()) {
+    if (record.offset >= range.end || letters.length >= limit) {
+      return { letters, next: Math.min(record.offset, range.end) };
+    }
+    const letter = letterOf(record, group);
+    if (letter !== null) letters.push(letter);
+  }
+  return { letters, next: Math.min(fetched.nextOffset, range.end) };
+}
+
+/** Fetches at least one batch, starting at `offset`. Throws `BrokerError` if the response is empty. */
+export async function fetchAt(
+  cluster: Cluster,
+  { topic, partition }: TopicPartition,
+  offset: number,
+): Promise<FetchedRecords> {
+  const place = { topic, partition };
+  const fetched = await fetchOnce(cluster, place, { ...FETCH, offset });
+  if (!fetched.isEmpty) return fetched;
+  const code = offset < fetched.highWatermark ? ErrorCode.REQUEST_TIMED_OUT : ErrorCode.OFFSET_OUT_OF_RANGE;
+  throw new BrokerError(`cannot read ${keyOf(place)} at offset ${offset}`, code);
+}
+
+/**
+ * Parses a dead letter. Returns null if the record is not a dead letter, or belongs to another group.
+ *
+ * A header name can occur twice: first as a copy from the original record, and then as a header of the dead letter
+ * itself. This function uses the last value.
+ */
+function letterOf(record: FetchedRecord, group: string): Letter | null {
+  const { headers } = record;
+  const text = (name: string) => {
+    const value = headers.findLast(({ key }) => key === name)?.value ?? null;
+    return value === null ? "" : textOf(value) ?? "";
+  };
+  const [topic, partition, offset] = [
+    DeadLetterHeader.topic,
+    DeadLetterHeader.partition,
+    DeadLetterHeader.offset,
+  ]
+    .map(text);
+  if (text(DeadLetterHeader.group) !== group || !/^\d{1,9} \d{1,15}$/.test(`${partition} ${offset}`)) {
+    return null;
+  }
+  return {
+    topic: topic!,
+    partition: Number(partition),
+    offset: Number(offset),
+    copy: contentOf(record),
+    timestamp: Number(record.timestamp),
+    deliveryCount: Number(text(DeadLetterHeader.deliveryCount)) || 0,
+    reason: text(DeadLetterHeader.reason) || text(DeadLetterHeader.message),
+    at: record.offset,
+  };
+}
+
+/**
+ * Copies the key, value and headers of a record, without the dead-letter headers. The copy stays valid after the record
+ * cursor advances.
+ */
+export function contentOf({ key, value, headers }: FetchedRecord): Content {
+  return {
+    key: key?.slice() ?? null,
+    value: value?.slice() ?? null,
+    headers: headers.filter(({ key }) => !LETTER_HEADERS.has(key))
+      .map(({ key, value }) => ({ key, value: value?.slice() ?? null })),
+  };
+}

@@ -1,0 +1,84 @@
+/** Answers an operator's requests about the jobs of a share partition. It reads their keys and due times from the log. */
+
+import { invalidState } from "../../coordinator/share/acknowledgements.ts";
+import type { JobFacts } from "../../coordinator/share/jobs.ts";
+import { outcomeOf, type Steps } from "../../core/work/steps.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { RequestError } from "../../protocol/refusals.ts";
+import { type LedShare, NO_ERROR } from "./led_share.ts";
+import type { ShareBatch } from "./share_batch.ts";
+
+const MAX_JOBS = 1_000;
+const MAX_KEY_BYTES = 256;
+const READ_BYTES = 64 * 1024;
+/** One request reads at most this many times. The client asks again for the rest. */
+const MAX_READS = 100;
+const DELIVERED: ReadonlySet<string> = new Set(["running", "retrying", "failed"]);
+
+interface Wanted {
+  readonly offset: number;
+  readonly maxJobs: number;
+  readonly states: readonly string[];
+}
+
+interface JobList extends RequestError {
+  readonly jobs: (JobFacts & { readonly offset: number; readonly key: Uint8Array | null })[];
+  readonly nextOffset: number;
+}
+
+export function* listJobs(
+  share: LedShare,
+  { offset, maxJobs, states }: Wanted,
+): Steps<JobList | RequestError> {
+  const jobs: JobList["jobs"] = [];
+  const wanted = new Set(states);
+  const wasDelivered = wanted.size > 0 && states.every((state) => DELIVERED.has(state));
+  const until = (nextOffset: number) => ({ ...NO_ERROR, jobs, nextOffset });
+  for (let reads = 0; reads < MAX_READS; reads++) {
+    offset = share.stateToFetch?.jobs(share.now()).nextOffset(offset, { wasDelivered }) ?? offset;
+    if (offset >= share.readableEnd) return share.error ?? until(-1);
+    const batches = yield* readAt(share, offset);
+    if ("errorCode" in batches) return batches;
+    for (const batch of batches) {
+      yield* batch.open();
+      const view = share.stateToFetch?.jobs(share.now());
+      if (view === undefined) return share.error!;
+      for (const record of batch.isAborted ? [] : batch.records()) {
+        const facts = record.offset < offset ? null : view.describe(record);
+        if (facts === null || (wanted.size > 0 && !wanted.has(facts.state))) continue;
+        if (jobs.length >= Math.min(maxJobs, MAX_JOBS)) return until(record.offset);
+        jobs.push({
+          ...facts,
+          offset: record.offset,
+          key: batch.keyOf(record)?.slice(0, MAX_KEY_BYTES) ?? null,
+        });
+      }
+      offset = batch.lastOffset + 1;
+      yield;
+    }
+  }
+  return until(offset);
+}
+
+/** Resolves when the change is stored. */
+export function* changeJob(
+  share: LedShare,
+  action: "cancel" | "runNow",
+  offset: number,
+): Steps<RequestError> {
+  const isInLog = offset >= share.partition.toldStartOffset && offset < share.readableEnd;
+  const batches = isInLog ? yield* readAt(share, offset) : [];
+  if ("errorCode" in batches) return batches;
+  const [batch] = batches;
+  if (batch !== undefined) yield* batch.open();
+  const record = batch?.isAborted === false
+    ? batch.records().find((one) => one.offset === offset)
+    : undefined;
+  if (record === undefined) return invalidState(`there is no job at offset ${offset}`);
+  return yield* outcomeOf(share.change((state, now) => state.changeJob(action, record, now) ?? true));
+}
+
+function* readAt(share: LedShare, offset: number): Steps<readonly ShareBatch[] | RequestError> {
+  const { errorCode, batches } = yield* share.reader.readWaiting({ offset, maxBytes: READ_BYTES });
+  return errorCode === ErrorCode.NONE ? batches : { errorCode, errorMessage: null };
+}

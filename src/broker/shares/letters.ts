@@ -1,0 +1,89 @@
+/** Builds the dead letters of records that a share group has given up (KIP-1191), and packs them into batches. */
+
+import type { GivenUp } from "../../coordinator/share/share_partition.ts";
+import { encodeUtf8 } from "../../core/bytes/utf8.ts";
+import type { Work } from "../../core/work/runner.ts";
+import { DeadLetterHeader } from "../../protocol/records/queue_headers.ts";
+import { BatchBuilder, type RecordToAppend } from "../../records/batch_builder.ts";
+import { compressPayload } from "../../records/compression/in_slices.ts";
+import type { CompressionName } from "../../records/compression/codec.ts";
+import type { KafkaRecord } from "../../records/record.ts";
+import type { LedShare } from "./led_share.ts";
+
+export interface Letter {
+  /** The offset of the record that was given up. */
+  readonly offset: number;
+  readonly record: RecordToAppend;
+  /** The compression of that record's batch. */
+  readonly compression: CompressionName;
+}
+
+/** A record that was given up, as the log has it. */
+export interface Original {
+  readonly record: KafkaRecord;
+  readonly compression: CompressionName;
+}
+
+/** Builds the dead letter for one record. The header that explains the failure uses the same texts as Kafka. */
+export function letterOf(
+  share: LedShare,
+  { first: offset, count, isRejected, reason }: GivenUp,
+  original?: Original,
+): Letter {
+  const { key: { groupId, partition }, partition: { topic }, config: { hasWholeLetters } } = share;
+  const message = isRejected ? "Offset rejected by client." : "Offset delivery count exceeded the threshold.";
+  const facts = {
+    ...{ topic, partition, offset, group: groupId, deliveryCount: count, message },
+    ...hasWholeLetters && reason !== null && { reason },
+  };
+  const headers = Object.entries(facts).map(([name, value]) => ({
+    key: DeadLetterHeader[name as keyof typeof DeadLetterHeader],
+    value: encodeUtf8(String(value)),
+  }));
+  const { key = null, value = null, headers: own = [] } = original?.record ?? {};
+  return {
+    offset,
+    record: {
+      timestamp: share.now().wallMs,
+      key,
+      value,
+      headers: hasWholeLetters ? [...own, ...headers] : headers,
+    },
+    compression: original?.compression ?? "none",
+  };
+}
+
+/** Splits letters into lists that fit into a batch of `maxBytes` each. A single letter may exceed the limit. */
+export function* packed(letters: readonly Letter[], maxBytes: number): Generator<Letter[]> {
+  const empty = new BatchBuilder();
+  let pack: Letter[] = [];
+  let bytes = empty.uncompressedBytes;
+  for (const letter of letters) {
+    const more = empty.uncompressedBytesWith(letter.record) - empty.uncompressedBytes;
+    if (pack.length > 0 && bytes + more > maxBytes) {
+      yield pack;
+      [pack, bytes] = [[], empty.uncompressedBytes];
+    }
+    pack.push(letter);
+    bytes += more;
+  }
+  if (pack.length > 0) yield pack;
+}
+
+/** Builds the batch of a pack. One that is too large is compressed as its record was, or else with gzip. */
+export async function packedBatch(
+  pack: readonly Letter[],
+  maxBytes: number,
+  work: Work,
+): Promise<Uint8Array> {
+  let batch: Uint8Array | undefined;
+  for (const compression of new Set(["none", pack[0]!.compression, "gzip"] as const)) {
+    const builder = new BatchBuilder({ compression });
+    for (const { record } of pack) builder.append(record);
+    batch = compression === "none"
+      ? builder.build()
+      : builder.build(await compressPayload(compression, builder.payload, { ...work, level: undefined }));
+    if (batch.length <= maxBytes) break;
+  }
+  return batch!;
+}

@@ -1,0 +1,128 @@
+/** A batch of the log as a share group reads it. An opened batch knows its records, and can be sent in part. */
+
+import type { AcquiredRange } from "../../coordinator/share/acquisition.ts";
+import type { OfferedBatch, OfferedRecord } from "../../coordinator/share/admission.ts";
+import { present } from "../../core/assert.ts";
+import type { Long } from "../../core/bytes/long.ts";
+import { encodeUtf8 } from "../../core/bytes/utf8.ts";
+import { partitionPoint } from "../../core/collections/lists.ts";
+import type { Work } from "../../core/work/runner.ts";
+import { outcomeOf, type Steps } from "../../core/work/steps.ts";
+import { DELIVER_AT_HEADER } from "../../protocol/records/queue_headers.ts";
+import type { BatchView } from "../../records/batch.ts";
+import { BatchBuilder, headerOf } from "../../records/batch_builder.ts";
+import { crc32c } from "../../records/checksums/crc32c.ts";
+import { payloadOf } from "../../records/payload.ts";
+import { RecordCursor } from "../../records/record.ts";
+import { VarintReader } from "../../records/varint_reader.ts";
+
+/** A record, and its place in the decompressed payload. */
+interface PlacedRecord extends OfferedRecord {
+  readonly timestamp: Long;
+  readonly bodyAt: number;
+  readonly endAt: number;
+}
+
+const RECORDS_PER_STEP = 4_096;
+/** About how much memory a {@link PlacedRecord} takes. */
+const PLACE_BYTES = 100;
+/** A batch of up to this size is always sent whole. */
+const SMALL_BYTES = 1_024;
+
+export class ShareBatch implements OfferedBatch {
+  readonly view: BatchView;
+  readonly firstOffset: number;
+  readonly lastOffset: number;
+  readonly isAborted: boolean;
+  readonly #work: Work;
+  #opened: { readonly payload: Uint8Array; readonly records: readonly PlacedRecord[] } | null = null;
+
+  constructor(view: BatchView, facts: Pick<OfferedBatch, "firstOffset" | "isAborted">, work: Work) {
+    this.view = view;
+    this.firstOffset = facts.firstOffset;
+    this.lastOffset = view.lastOffset;
+    this.isAborted = facts.isAborted;
+    this.#work = work;
+  }
+
+  get isOpen(): boolean {
+    return this.#opened !== null;
+  }
+
+  /** About how much memory the batch keeps, including the read that it is a part of. */
+  get memoryBytes(): number {
+    const { view: { bytes } } = this;
+    const { payload = bytes, records = [] } = this.#opened ?? {};
+    return bytes.length + (payload.buffer === bytes.buffer ? 0 : payload.length) +
+      records.length * PLACE_BYTES;
+  }
+
+  /** Finds the records. Returns whether other work may have run meanwhile. */
+  *open(): Steps<boolean> {
+    if (this.#opened !== null) return false;
+    const { view } = this;
+    const decompressing = payloadOf(view, this.#work);
+    const cursor = new RecordCursor(view, { payload: yield* outcomeOf(decompressing) });
+    const records: PlacedRecord[] = [];
+    while (!view.isControl && cursor.next()) {
+      const { offset, timestamp, bodyAt, endAt } = cursor;
+      const key = cursor.hasKey ? crc32c(cursor.payload, cursor.keyAt, cursor.keyEnd) | 0 || 1 : null;
+      const dueMs = dueTimeOf(cursor.lastHeader(DELIVER_AT));
+      if (records.push({ offset, key, dueMs, timestamp, bodyAt, endAt }) % RECORDS_PER_STEP === 0) yield;
+    }
+    this.#opened = { payload: cursor.payload, records };
+    return decompressing instanceof Promise || records.length >= RECORDS_PER_STEP;
+  }
+
+  records(): readonly PlacedRecord[] {
+    return present(this.#opened, "the records of a batch that was opened").records;
+  }
+
+  keyOf({ bodyAt }: PlacedRecord): Uint8Array | null {
+    const { payload } = this.#opened!;
+    const reader = new VarintReader(payload);
+    reader.position = bodyAt;
+    const length = reader.readVarint();
+    return length < 0 ? null : payload.subarray(reader.position, reader.position + length);
+  }
+
+  /**
+   * The bytes to send for the ranges that a fetch has acquired, which ascend. If that saves half of the bytes, they are a
+   * batch without the other records, such as compaction would leave.
+   */
+  bytesFor(acquired: readonly AcquiredRange[]): Uint8Array {
+    const { view } = this;
+    if (this.#opened === null || view.sizeBytes <= SMALL_BYTES || view.isMessage || view.isControl) {
+      return view.view;
+    }
+    const { payload, records } = this.#opened;
+    const indexOf = (offset: number) => partitionPoint(records.length, (at) => records[at]!.offset < offset);
+    const spans = acquired.slice(
+      partitionPoint(acquired.length, (at) => acquired[at]!.lastOffset < this.firstOffset),
+    )
+      .flatMap(({ firstOffset, lastOffset }) => records.slice(indexOf(firstOffset), indexOf(lastOffset + 1)));
+    const bytes = spans.reduce((sum, { bodyAt, endAt }) => sum + endAt - bodyAt, 0);
+    if (spans.length === records.length || bytes > view.sizeBytes / 2) return view.view;
+    const builder = new BatchBuilder(headerOf(view));
+    for (const record of spans) builder.appendFrom({ ...record, payload });
+    builder.keepLastOffset(this.lastOffset);
+    return builder.build();
+  }
+}
+
+const DELIVER_AT = encodeUtf8(DELIVER_AT_HEADER);
+/** The maximum number of digits in a delivery time header. A longer number is not a plausible time. */
+const MAX_DIGITS = 15;
+const DIGIT_ZERO = 0x30;
+
+/** Parses a header value as a time. Returns -1 if the value is missing or not an integer. */
+function dueTimeOf(value: Uint8Array | null): number {
+  if (value === null || value.length === 0 || value.length > MAX_DIGITS) return -1;
+  let time = 0;
+  for (let at = 0; at < value.length; at++) {
+    const digit = value[at]! - DIGIT_ZERO;
+    if (digit < 0 || digit > 9) return -1;
+    time = time * 10 + digit;
+  }
+  return time;
+}

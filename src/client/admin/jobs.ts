@@ -1,0 +1,48 @@
+/** Asks the leader of a partition about the unfinished records of a share group. Only Sluice brokers know the request. */
+
+import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
+import { shareJobs } from "../../protocol/own/share_jobs.ts";
+import type { Decoded, Encodable } from "../../protocol/schema.ts";
+import type { Cluster } from "../cluster.ts";
+import { BrokerError, mustSucceed } from "../errors.ts";
+import { keyOf } from "../group/topic_partitions.ts";
+import { askLeaders, type TopicPartition } from "../leaders.ts";
+
+type Question = Omit<Encodable<typeof shareJobs.request>, "topicId" | "partition">;
+
+const VERBS: Readonly<Record<string, string>> = {
+  list: "list the jobs",
+  cancel: "cancel a job",
+  runNow: "run a job",
+};
+
+/** Throws `BrokerError` if the leader refuses. */
+export async function askAboutJobs(
+  cluster: Cluster,
+  place: TopicPartition,
+  question: Question,
+): Promise<Decoded<typeof shareJobs.response>> {
+  const action = VERBS[question.action]!;
+  const failure = `cannot ${action} of ${keyOf(place)}`;
+  const [response] = await askLeaders(cluster, [place], {
+    action,
+    async ask(brokerId) {
+      if ((await cluster.connectionTo(brokerId)).versionsOf(shareJobs) === undefined) {
+        throw new BrokerError(
+          failure,
+          ErrorCode.UNSUPPORTED_VERSION,
+          "only Sluice brokers from 0.2.0 on can do that",
+        );
+      }
+      const { topicId } = await cluster.topic(place.topic);
+      const result = await cluster.send(brokerId, shareJobs, {
+        ...question,
+        topicId,
+        partition: place.partition,
+      });
+      if (!errorInfo(result.errorCode).retriable) mustSucceed(failure, result);
+      return [{ errorCode: result.errorCode, result }];
+    },
+  });
+  return response!;
+}

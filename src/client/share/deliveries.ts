@@ -1,0 +1,139 @@
+/** The records that a member of a share group has acquired, and their acknowledgements (KIP-932, KIP-1222). */
+
+import type { KafkaRecord } from "../../records/record.ts";
+import { FetchedRecords } from "../consumer/fetched.ts";
+import type { TopicPartition } from "../leaders.ts";
+
+/**
+ * The acknowledgement types, with Kafka's numbers. A gap is an acquired offset without a record, such as a transaction
+ * marker. An unused record is released without having run.
+ */
+const ACKNOWLEDGE_TYPES = { gap: 0, accept: 1, release: 2, unused: 2, reject: 3, renew: 4 } as const;
+
+export interface SharePlace extends TopicPartition {
+  readonly topicId: string;
+}
+
+/** A record that a worker has acquired. Its key and value point into the buffer of the response. */
+export interface Delivery extends TopicPartition, KafkaRecord {
+  /** How many times the record has been delivered; 1 for the first delivery. */
+  readonly deliveryCount: number;
+}
+
+/**
+ * The result of a job. A Sluice broker writes `reason` into the record's dead letter, and waits `retryAfterMs` instead of
+ * the group's back-off. Kafka ignores both.
+ */
+export type Outcome =
+  | { readonly type: "accept" }
+  | {
+    readonly type: "release" | "reject";
+    readonly reason: string;
+    readonly retryAfterMs?: number | undefined;
+  };
+
+/** The longest pause before a retry that the protocol can express: about 24 days. */
+export const MAX_RETRY_AFTER_MS = 0x7fffffff;
+
+export interface Acknowledgement {
+  readonly place: SharePlace;
+  readonly firstOffset: number;
+  readonly lastOffset: number;
+  readonly type: keyof typeof ACKNOWLEDGE_TYPES;
+  readonly reason?: string;
+  readonly retryAfterMs?: number | undefined;
+}
+
+interface AcquiredRange {
+  readonly firstOffset: number;
+  readonly lastOffset: number;
+  readonly deliveryCount: number;
+}
+
+/** Failure reasons are truncated to this length, because the broker keeps no more. */
+const MAX_REASON_LENGTH = 1_000;
+
+/**
+ * Extracts the acquired records from a ShareFetch response. The batches in the response may also contain records that
+ * were not acquired. If an acquired offset has no record, it is returned in `gaps`. Throws `DecodeError` for a corrupt
+ * batch.
+ */
+export function acquiredIn(
+  place: SharePlace,
+  answer: { readonly records: Uint8Array | null; readonly acquiredRecords: readonly AcquiredRange[] },
+): { readonly deliveries: Delivery[]; readonly gaps: Acknowledgement[] } {
+  const [deliveries, gaps]: [Delivery[], Acknowledgement[]] = [[], []];
+  const ranges = answer.acquiredRecords.toSorted((a, b) => a.firstOffset - b.firstOffset);
+  if (ranges.length === 0) return { deliveries, gaps };
+  const { topic, partition } = place;
+  const records = new FetchedRecords(place, {
+    records: answer.records ?? new Uint8Array(0),
+    fromOffset: ranges[0]!.firstOffset,
+    highWatermark: -1,
+    abortedTransactions: null,
+  }).records();
+  let record = records.next().value;
+  for (const { firstOffset, lastOffset, deliveryCount } of ranges) {
+    let next = firstOffset;
+    const skipTo = (offset: number) => {
+      if (offset > next) gaps.push({ place, firstOffset: next, lastOffset: offset - 1, type: "gap" });
+      next = offset + 1;
+    };
+    for (; record !== undefined && record.offset <= lastOffset; record = records.next().value) {
+      if (record.offset < firstOffset) continue;
+      const { offset, timestamp, key, value, headers } = record;
+      skipTo(offset);
+      deliveries.push({ topic, partition, offset, timestamp, key, value, headers, deliveryCount });
+    }
+    skipTo(lastOffset + 1);
+  }
+  return { deliveries, gaps };
+}
+
+/**
+ * Builds the `topics` field of a share request from partitions (`places`) and acknowledgements. Consecutive offsets
+ * with the same acknowledgement are merged into one range.
+ */
+export function shareTopics(
+  places: readonly SharePlace[],
+  acknowledgements: readonly Acknowledgement[] = [],
+) {
+  const byPlace = Map.groupBy(acknowledgements, ({ place }) => keyOfPlace(place));
+  const named = [...places, ...acknowledgements.map(({ place }) => place)];
+  const distinct = new Map(named.map((place) => [keyOfPlace(place), place]));
+  return [...Map.groupBy(distinct.values(), ({ topicId }) => topicId)].map(([topicId, ofTopic]) => ({
+    topicId,
+    partitions: ofTopic.map((place) => ({
+      partitionIndex: place.partition,
+      acknowledgementBatches: batchesOf(byPlace.get(keyOfPlace(place)) ?? []),
+    })),
+  }));
+}
+
+interface AcknowledgementBatch {
+  readonly firstOffset: number;
+  lastOffset: number;
+  readonly acknowledgeTypes: readonly number[];
+  readonly reason: string | null;
+  readonly retryAfterMs: number;
+  readonly isUnused: boolean;
+}
+
+function batchesOf(acknowledgements: readonly Acknowledgement[]): AcknowledgementBatch[] {
+  const batches: AcknowledgementBatch[] = [];
+  for (const one of acknowledgements.toSorted((a, b) => a.firstOffset - b.firstOffset)) {
+    const { firstOffset, lastOffset, retryAfterMs = -1 } = one;
+    const type: number = ACKNOWLEDGE_TYPES[one.type];
+    const [reason, isUnused] = [one.reason?.slice(0, MAX_REASON_LENGTH) ?? null, one.type === "unused"];
+    const last = batches.at(-1);
+    const continues = last?.lastOffset === firstOffset - 1 && last.acknowledgeTypes[0] === type &&
+      last.reason === reason && last.retryAfterMs === retryAfterMs && last.isUnused === isUnused;
+    if (continues) last.lastOffset = lastOffset;
+    else batches.push({ firstOffset, lastOffset, acknowledgeTypes: [type], reason, retryAfterMs, isUnused });
+  }
+  return batches;
+}
+
+export function keyOfPlace({ topicId, partition }: Pick<SharePlace, "topicId" | "partition">): string {
+  return `${topicId}-${partition}`;
+}

@@ -1,0 +1,178 @@
+/**
+ * Configures the share group of a queue before its worker joins. A config for which the group has a value of its own
+ * stays as it is.
+ */
+
+import { DeadLetterConfig } from "../../core/dead_letters.ts";
+import { Retries } from "../../platform/time/retries.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { apiVersions } from "../../protocol/messages/18_api_versions.ts";
+import { describeConfigs as describeConfigsApi } from "../../protocol/messages/32_describe_configs.ts";
+import { shareGroupDescribe } from "../../protocol/messages/77_share_group_describe.ts";
+import { alterConfigs, type ConfigChange, describeConfigs, ResourceType } from "../admin/configs.ts";
+import type { Cluster } from "../cluster.ts";
+import { BrokerError, isConnectionError, mustSucceed } from "../errors.ts";
+import type { CoordinatorClient } from "../group/coordinator_client.ts";
+import { ensureLetterTopic, letterTopicName } from "./letter_topic.ts";
+
+export const OFFSET_RESET = "share.auto.offset.reset";
+export const DELAYED_DELIVERY = "share.delayed.delivery.enable";
+export const DELIVERY_LIMIT = "share.delivery.count.limit";
+export const KEY_ORDER = "share.key.order.enable";
+const BACKOFF = "share.retry.backoff.ms";
+const ISOLATION = "share.isolation.level";
+const WHOLE_LETTERS = "errors.deadletterqueue.whole.record.enable";
+const COPIED_LETTERS = "errors.deadletterqueue.copy.record.enable";
+
+/** The configs that every group of a worker gets, and those that only a new group gets. */
+const OF_ALL_GROUPS = { [OFFSET_RESET]: "earliest", [DELAYED_DELIVERY]: "true" };
+const OF_NEW_GROUPS = { [BACKOFF]: "1000", [ISOLATION]: "read_committed" };
+/** How long to wait until every broker has the new configs. */
+const CONFIG_WAIT_MS = 10_000;
+
+export class GroupSettings {
+  readonly #cluster: Cluster;
+  readonly #topic: string;
+  readonly #groupId: string;
+  readonly #coordinator: CoordinatorClient;
+  /** The configs that the brokers know; empty if this user may not read them. */
+  readonly #configs = new Map<string, { readonly value: string | null; readonly isOwn: boolean }>();
+
+  constructor(cluster: Cluster, coordinator: CoordinatorClient, queue: { topic: string; groupId: string }) {
+    this.#cluster = cluster;
+    this.#coordinator = coordinator;
+    this.#topic = queue.topic;
+    this.#groupId = queue.groupId;
+  }
+
+  /** The value of a config after {@link prepare}; null if it is unknown. */
+  valueOf(name: string): string | null {
+    return this.#configs.get(name)?.value ?? null;
+  }
+
+  /** Whether the group has a value of its own. */
+  has(name: string): boolean {
+    return this.#configs.get(name)?.isOwn ?? false;
+  }
+
+  /** Sets the configs, as far as the brokers and the user's permissions allow. Warns of what will be dropped. */
+  async prepare(): Promise<void> {
+    let obstacle: string | null;
+    try {
+      obstacle = await this.#configure();
+    } catch (error) {
+      if (!(error instanceof BrokerError) || error.code !== ErrorCode.GROUP_AUTHORIZATION_FAILED) throw error;
+      obstacle = error.message;
+    }
+    if (obstacle === null) return;
+    const harms = [
+      !this.has(DeadLetterConfig.topic) && "jobs that are rejected or reach the delivery limit are dropped",
+      this.has(DeadLetterConfig.topic) && !this.#configs.has(WHOLE_LETTERS) &&
+      "dead letters lack the job's headers, and a job whose letter cannot be written is dropped",
+      !this.has(BACKOFF) && "failed jobs are retried at once",
+      !this.has(ISOLATION) && "jobs of aborted transactions run",
+    ].filter(Boolean);
+    if (harms.length === 0) return;
+    const doubt = this.#configs.size === 0 ? "unless the group was configured otherwise, " : "";
+    this.#cluster.options.logger.warn(doubt + harms.join("; "), { reason: obstacle });
+  }
+
+  /** Returns why the group lacks a part of its protection, or null. */
+  async #configure(): Promise<string | null> {
+    // A group gets its configs before its first member. So the configs of a group that exists by now are complete.
+    const isNew = await this.#isNew();
+    for (const { name, value, source } of await describeConfigs(this.#cluster, this.#resource)) {
+      this.#configs.set(name, { value, isOwn: source === "group" });
+    }
+    const letters = await this.#letterConfigs(isNew);
+    await this.#set({
+      ...OF_ALL_GROUPS,
+      ...isNew && OF_NEW_GROUPS,
+      ...typeof letters !== "string" && letters,
+    });
+    if (typeof letters === "string") return letters;
+    return isNew && !this.#configs.has(BACKOFF) ? "these brokers lack Sluice's configs for queues" : null;
+  }
+
+  /** Returns the configs that give the group dead letters, or why it has none. */
+  async #letterConfigs(isNew: boolean): Promise<Record<string, string> | string> {
+    const cluster = this.#cluster;
+    const isChosen = this.has(DeadLetterConfig.topic);
+    if (!isNew) return isChosen ? {} : `group "${this.#groupId}" has no ${DeadLetterConfig.topic}`;
+    if (!this.#configs.has(DeadLetterConfig.topic) || await this.#shareVersion() < 2) {
+      return "dead letters need the feature share.version 2";
+    }
+    const name = await letterTopicName(cluster, this.#groupId);
+    // The configs of a deleted group stay, but its topic may be gone.
+    if (isChosen && this.valueOf(DeadLetterConfig.topic) !== name) return {};
+    try {
+      await this.#alter([{ name: DeadLetterConfig.topic, value: name }], { validateOnly: true });
+      await ensureLetterTopic(cluster, name, this.#topic);
+    } catch (error) {
+      if (!(error instanceof BrokerError) || error.retriable) throw error;
+      return isChosen ? {} : error.message;
+    }
+    const content = this.#configs.has(WHOLE_LETTERS) ? WHOLE_LETTERS : COPIED_LETTERS;
+    return isChosen ? {} : { [DeadLetterConfig.topic]: name, [content]: "true" };
+  }
+
+  async #isNew(): Promise<boolean> {
+    const { groups } = await this.#coordinator.ask(shareGroupDescribe, {
+      groupIds: [this.#groupId],
+      includeAuthorizedOperations: false,
+    });
+    // A group of another kind has the same error code, but must not be configured.
+    const { errorCode, errorMessage } = groups[0]!;
+    return errorCode === ErrorCode.GROUP_ID_NOT_FOUND && !/not a share group/i.test(errorMessage ?? "");
+  }
+
+  async #shareVersion(): Promise<number> {
+    const { finalizedFeatures } = await this.#cluster.sendToAny(apiVersions, {
+      clientSoftwareName: "sluice",
+      clientSoftwareVersion: this.#cluster.options.softwareVersion,
+    });
+    return finalizedFeatures?.find(({ name }) => name === "share.version")?.maxVersionLevel ?? 0;
+  }
+
+  async #set(wanted: Readonly<Record<string, string>>): Promise<void> {
+    const changes = Object.entries(wanted).filter(([name]) => this.#configs.get(name)?.isOwn === false)
+      .map(([name, value]) => ({ name, value }));
+    if (changes.length === 0) return;
+    await this.#alter(changes);
+    for (const { name, value } of changes) this.#configs.set(name, { value, isOwn: true });
+    await Promise.all([...this.#cluster.brokers.keys()].map((id) => this.#awaitConfigs(id, changes)));
+  }
+
+  async #alter(changes: readonly ConfigChange[], options = {}): Promise<void> {
+    const outcome = await alterConfigs(this.#cluster, this.#resource, changes, options);
+    mustSucceed(`cannot configure group "${this.#groupId}"`, outcome);
+  }
+
+  get #resource() {
+    return { type: ResourceType.GROUP, name: this.#groupId };
+  }
+
+  /**
+   * Waits until a broker has received the new group configs. With the old configs, a worker's first fetch would make
+   * the group skip the existing records permanently.
+   */
+  async #awaitConfigs(brokerId: number, changes: readonly ConfigChange[]): Promise<void> {
+    const retries = new Retries(this.#cluster.options, { timeoutMs: CONFIG_WAIT_MS });
+    const configurationKeys = changes.map(({ name }) => name);
+    const resources = [{ resourceType: ResourceType.GROUP, resourceName: this.#groupId, configurationKeys }];
+    try {
+      do {
+        const { results } = await this.#cluster.send(brokerId, describeConfigsApi, { resources });
+        const isSet = ({ name, value }: ConfigChange) =>
+          results[0]?.configs.some((one) => one.name === name && one.value === value);
+        if (changes.every(isSet)) return;
+      } while (await retries.next());
+      const reason = `broker ${brokerId} did not get the configs within ${CONFIG_WAIT_MS} ms`;
+      throw new BrokerError(`cannot configure group "${this.#groupId}"`, ErrorCode.REQUEST_TIMED_OUT, reason);
+    } catch (error) {
+      // Connection errors are ignored. A broker that is down loads the new configs on restart, before it serves
+      // requests.
+      if (!isConnectionError(error)) throw error;
+    }
+  }
+}

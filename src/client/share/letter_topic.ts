@@ -1,0 +1,53 @@
+/** Creates the dead-letter topic of a group that a worker begins. */
+
+import { encodeUtf8 } from "../../core/bytes/utf8.ts";
+import { DeadLetterConfig, deadLetterTopicProblem } from "../../core/dead_letters.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { brokerConfigValue, topicConfigValues } from "../admin/configs.ts";
+import { createTopics } from "../admin/topics.ts";
+import type { Cluster } from "../cluster.ts";
+import { BrokerError, mustSucceed } from "../errors.ts";
+import { murmur2 } from "../murmur2.ts";
+
+const DEFAULT_PREFIX = "dlq.";
+const MAX_GROUP_LENGTH = 200;
+const DEFAULT_MESSAGE_BYTES = 1_048_588;
+/** The space for a letter's own headers. */
+const HEADER_BYTES = 16_384;
+
+/** Returns `dlq.GROUP`. If the group's id is no valid topic name, a hash keeps the name apart from similar ones. */
+export async function letterTopicName(cluster: Cluster, groupId: string): Promise<string> {
+  const [brokerId = -1] = cluster.brokers.keys();
+  // Without the prefix of the cluster, the default is tried. If that is wrong, the broker's log says so.
+  const prefix = await brokerConfigValue(cluster, brokerId, DeadLetterConfig.prefix).catch(() => null);
+  const name = groupId.replaceAll(/[^\w.-]/g, "-").slice(0, MAX_GROUP_LENGTH);
+  const hash = name === groupId ? "" : `-${(murmur2(encodeUtf8(groupId)) >>> 0).toString(16)}`;
+  return `${prefix ?? DEFAULT_PREFIX}${name}${hash}`;
+}
+
+/**
+ * Makes sure that topic `name` takes the dead letters of the jobs in `topic`, and keeps them for good. Throws
+ * `BrokerError` if it cannot.
+ */
+export async function ensureLetterTopic(cluster: Cluster, name: string, topic: string): Promise<void> {
+  const valueOf = async (of: string, config: string) =>
+    (await topicConfigValues(cluster, [of], config)).get(of);
+  const action = `cannot create topic "${name}"`;
+  const enabled = await valueOf(name, DeadLetterConfig.enabled);
+  if (enabled !== undefined) {
+    const problem = deadLetterTopicProblem(name, { prefix: "", createsTopics: false, enabled });
+    if (problem !== null) throw new BrokerError(action, ErrorCode.TOPIC_ALREADY_EXISTS, problem);
+    return;
+  }
+  const messageBytes = Number(await valueOf(topic, "max.message.bytes") ?? DEFAULT_MESSAGE_BYTES);
+  const configs = Object.entries({
+    [DeadLetterConfig.enabled]: "true",
+    "cleanup.policy": "delete",
+    "retention.ms": "-1",
+    "retention.bytes": "-1",
+    "max.message.bytes": String(Math.min(2 * messageBytes + HEADER_BYTES, 0x7fffffff)),
+  });
+  const [outcome] = await createTopics(cluster, [{ name, partitions: 1, replicationFactor: -1, configs }]);
+  // Another worker of the group may have been quicker.
+  if (outcome!.errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS) mustSucceed(action, outcome!);
+}

@@ -1,0 +1,118 @@
+/** What an operator can see of the unfinished records of a share partition, and how to cancel one or run it now. */
+
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { JobState } from "../../protocol/own/share_jobs.ts";
+import { type Refusal, refuse } from "../group/consumer/refusals.ts";
+import type { Moment } from "../shard.ts";
+import { invalidState } from "./acknowledgements.ts";
+import { isFinishedBy, type OfferedRecord } from "./admission.ts";
+import { isFinal, RecordState, type ShareSettings } from "./types.ts";
+import { newRun, NO_CHANGE, type Run, type Window } from "./window.ts";
+
+/** The maximum number of records that are out of their turn. Each takes up to two ranges of the stored state. */
+const MAX_EARLY = 2_000;
+
+export interface JobFacts {
+  readonly state: JobState;
+  readonly deliveryCount: number;
+  /** The member that holds the lock; empty for none. */
+  readonly member: string;
+  /** The wall-clock time at which the record's delay or back-off ends; -1 for none. */
+  readonly dueMs: number;
+  /** Why its last delivery failed, if this leader knows. */
+  readonly reason: string | null;
+}
+
+export class Jobs {
+  readonly #window: Window;
+  readonly #settings: ShareSettings;
+  readonly #now: Moment;
+
+  constructor(window: Window, settings: ShareSettings, now: Moment) {
+    this.#window = window;
+    this.#settings = settings;
+    this.#now = now;
+  }
+
+  /** The first offset at or after `from` that may be unfinished. With `wasDelivered`, Infinity if there is none. */
+  nextOffset(from: number, { wasDelivered }: { readonly wasDelivered: boolean }): number {
+    const { runs, delayed, keys, endOffset } = this.#window;
+    const run = runs.find(({ last, count }) => last >= from && (count > 0 || !wasDelivered));
+    const others = wasDelivered ? [] : [endOffset, delayed.offsets.next(from), keys.offsets.next(from)];
+    return Math.max(from, Math.min(run?.first ?? Infinity, ...others));
+  }
+
+  /** Returns null for a record that is finished. */
+  describe(record: OfferedRecord): JobFacts | null {
+    const { offset, dueMs } = record;
+    const window = this.#window;
+    const { wallMs, monotonicMs } = this.#now;
+    const unused = { deliveryCount: 0, member: "", dueMs: -1, reason: null };
+    const waiting = this.#settings.delays && dueMs > wallMs && !window.early.has(offset)
+      ? { ...unused, state: "delayed", dueMs } as const
+      : { ...unused, state: "ready" } as const;
+    if (window.keys.offsets.has(offset)) return { ...unused, state: "blocked" };
+    if (offset >= window.endOffset || window.delayed.offsets.has(offset)) return waiting;
+    const run = window.runAt(offset);
+    if (run === undefined || isFinal(run.next) || isFinishedBy(run, record)) return null;
+    const facts = { ...unused, deliveryCount: run.count, member: run.member, reason: run.reason };
+    if (run.state === RecordState.ACQUIRED) return { ...facts, state: "running" };
+    if (run.state === RecordState.ARCHIVING) return { ...facts, state: "failed" };
+    if (run.count === 0) return waiting;
+    return { ...facts, state: "retrying", dueMs: Math.ceil(wallMs + Math.max(0, run.dueMs - monotonicMs)) };
+  }
+
+  /** Finishes a record without a delivery or a dead letter. The caller must store the change. */
+  cancel(record: OfferedRecord): Refusal | null {
+    const state = this.describe(record)?.state;
+    if (state === undefined || state === "running") return wrongState(record, state);
+    const run = this.#takeOut(record);
+    if ("errorCode" in run) return run;
+    run.next = RecordState.ARCHIVED;
+    return null;
+  }
+
+  /** Ends the delay or back-off of a record. The caller must store the change. */
+  runNow(record: OfferedRecord): Refusal | null {
+    const state = this.describe(record)?.state;
+    if (state === "ready") return null;
+    if (state !== "delayed" && state !== "retrying") return wrongState(record, state);
+    const run = this.#takeOut(record);
+    if ("errorCode" in run) return run;
+    run.dueMs = 0;
+    if (state === "delayed") run.next = RecordState.AVAILABLE;
+    return null;
+  }
+
+  /** Returns a run that has only this record, wherever the record has waited. */
+  #takeOut({ offset, dueMs }: OfferedRecord): Run | Refusal {
+    const window = this.#window;
+    const known = window.runAt(offset);
+    if (known !== undefined && known.next !== NO_CHANGE) {
+      return invalidState(`the job at offset ${offset} is changing its state; try again`);
+    }
+    if (known !== undefined && (known.unit !== null || known.count > 0)) {
+      return window.within(offset, offset)[0]!;
+    }
+    window.forgetEarly(this.#now.wallMs);
+    if (window.early.size >= MAX_EARLY) {
+      const message =
+        `${MAX_EARLY} jobs of this partition were cancelled or run before their turn, which is the ` +
+        "limit; it frees up as their due times pass";
+      return refuse(ErrorCode.POLICY_VIOLATION, message);
+    }
+    const wasBlocked = window.keys.offsets.delete(offset);
+    window.delayed.offsets.delete(offset);
+    window.early.set(offset, wasBlocked ? Infinity : dueMs);
+    if (offset >= window.endOffset) {
+      window.runs.push(newRun(window.endOffset, offset));
+      window.endOffset = offset + 1;
+    } else if (known === undefined) window.insert(newRun(offset, offset));
+    return Object.assign(window.within(offset, offset)[0]!, { checkpoint: null });
+  }
+}
+
+function wrongState({ offset }: OfferedRecord, state: JobState | undefined): Refusal {
+  const why = state === "blocked" ? "waits for an earlier job with its key" : `is ${state ?? "finished"}`;
+  return invalidState(`the job at offset ${offset} ${why}`);
+}

@@ -1,0 +1,149 @@
+/** Implements `work`: runs a handler for the jobs of a share group. */
+
+import type { Duration, Job, Worker, WorkOptions } from "./index.d.cts";
+import { Cluster, type ClusterOptions } from "../../client/cluster.ts";
+import { BrokerError } from "../../client/errors.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import { type Delivery, MAX_RETRY_AFTER_MS, type Outcome } from "../../client/share/deliveries.ts";
+import { type JobLock, MAX_PARALLEL, ShareWorker } from "../../client/share/worker.ts";
+import { messageOf, UsageError } from "../../core/errors.ts";
+import type { Timers } from "../../platform/platform.ts";
+import { within } from "../../platform/time/within.ts";
+import { msOf } from "../../stream/dsl/groups/windows.ts";
+import type { Serdes } from "../../stream/serdes/serde.ts";
+import {
+  ANY,
+  checkOptions,
+  checkValue,
+  FUNCTION,
+  integer,
+  onAbort,
+  type Rule,
+  SIGNAL,
+  TEXT,
+  throwPublic,
+} from "./calls.ts";
+import { type ClientFormats, decodeRecord, schemasFor } from "./formats.ts";
+import { closeOwner, runAsJobOf } from "./running_jobs.ts";
+
+const WORK_OPTIONS: Readonly<Record<keyof WorkOptions, Rule>> = {
+  group: TEXT,
+  parallel: integer(1, MAX_PARALLEL),
+  timeout: ANY,
+  key: ANY,
+  value: ANY,
+  signal: SIGNAL,
+};
+
+interface WorkerParts<V, K> {
+  readonly cluster: ClusterOptions;
+  readonly formats: ClientFormats;
+  readonly open: Set<{ close(): Promise<void> }>;
+  handle(job: Job<V, K>): unknown;
+}
+
+export function startWorker<V, K>(
+  topic: string,
+  options: WorkOptions<V, K>,
+  parts: WorkerParts<V, K>,
+): Worker {
+  checkValue("work: the topic", topic, TEXT);
+  checkOptions("work", options, WORK_OPTIONS);
+  checkValue("work: the handler", parts.handle, FUNCTION);
+  const serdes = parts.formats.serdes(options, "deserialize");
+  const timeoutMs = options.timeout === undefined ? null : msOf(options.timeout, "work: timeout", 1);
+  const runner = { serdes, handle: parts.handle, timers: parts.cluster.timers, timeoutMs };
+  const cluster = new Cluster(parts.cluster);
+  const member: ShareWorker = new ShareWorker(cluster, {
+    topic,
+    groupId: options.group,
+    parallel: options.parallel ?? 1,
+    stopsWhenEmpty: false,
+    async handle(delivery, lock) {
+      const outcome = await runAsJobOf([member, parts.open], () => runJob(delivery, lock, runner));
+      // The worker has warned of a lost lock. The broker never hears of that outcome.
+      if (outcome.type === "accept" || !lock.isHeld()) return outcome;
+      const job = `${keyOf(delivery)} at offset ${delivery.offset}, delivery ${delivery.deliveryCount}`;
+      const end = member.endAtLimit(delivery);
+      const failed = end === null ? "a job has failed" : `a job was ${end}`;
+      const message = outcome.type === "reject" ? "a job was rejected" : failed;
+      cluster.options.logger.warn(message, { reason: `${job}: ${outcome.reason}` });
+      return outcome;
+    },
+  });
+  const stopListening = onAbort(options.signal, () => member.stop());
+  const ended = member.run().finally(() => {
+    stopListening();
+    cluster.close();
+    parts.open.delete(worker);
+  });
+  const close = () =>
+    closeOwner(member, () => {
+      member.stop();
+      // Ignores the error here, because the worker's `done` promise reports it.
+      return ended.catch(() => {});
+    });
+  const worker: Worker = { done: ended.catch(throwPublic), close, [Symbol.asyncDispose]: close };
+  parts.open.add(worker);
+  return worker;
+}
+
+interface JobRunner<V, K> {
+  readonly serdes: Serdes;
+  readonly timers: Timers;
+  /** Null for no limit. */
+  readonly timeoutMs: number | null;
+  handle(job: Job<V, K>): unknown;
+}
+
+/**
+ * Decodes one record, runs the handler, and returns the outcome.
+ *
+ * If the schema registry fails, the promise rejects and the worker stops. Treating this as a failed job would let one
+ * registry outage use up the delivery attempts of all records.
+ */
+async function runJob<V, K>(
+  delivery: Delivery,
+  lock: JobLock,
+  { serdes, timers, timeoutMs, handle }: JobRunner<V, K>,
+): Promise<Outcome> {
+  try {
+    await schemasFor(serdes, delivery, delivery);
+  } catch (error) {
+    if (!(error instanceof BrokerError)) throw error;
+    return { type: "release", reason: error.message };
+  }
+  let outcome: Outcome | null = null;
+  const reject = (reason = "no reason was given") =>
+    void (outcome = { type: "reject", reason: messageOf(reason) });
+  const retryIn = (delay: Duration, reason = "the handler asked for a retry") =>
+    void (outcome = { type: "release", reason: messageOf(reason), retryAfterMs: retryMsOf(delay) });
+  try {
+    const { deliveryCount } = delivery;
+    const job = Object.assign(decodeRecord<V, K>(serdes, delivery, delivery), {
+      deliveryCount,
+      reject,
+      retryIn,
+    });
+    const running = handle(
+      Object.defineProperty(job as Job<V, K>, "signal", { get: () => lock.signal }),
+    );
+    if (timeoutMs === null) await running;
+    else if (await within(timers, timeoutMs, Promise.resolve(running).then(() => true)) === null) {
+      const timeout = new DOMException(`timeout after ${timeoutMs} ms`, "TimeoutError");
+      lock.abort(timeout);
+      throw timeout;
+    }
+  } catch (error) {
+    outcome ??= { type: "release", reason: messageOf(error) };
+  }
+  return outcome ?? { type: "accept" };
+}
+
+function retryMsOf(delay: Duration): number {
+  const ms = msOf(typeof delay === "number" ? Math.ceil(delay) : delay, "retryIn: delay");
+  if (ms <= MAX_RETRY_AFTER_MS) return ms;
+  throw new UsageError(
+    `retryIn: delay is ${ms} ms; expected at most ${MAX_RETRY_AFTER_MS}, which is 24 days`,
+  );
+}

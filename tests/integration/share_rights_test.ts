@@ -1,0 +1,46 @@
+/** The permissions around dead letters, and what a worker says when it lacks them. */
+
+import assert from "node:assert/strict";
+import { bootstrapOf, sharedBroker } from "../harness/broker.ts";
+import { runCommand } from "../harness/command.ts";
+import { eventually } from "../harness/eventually.ts";
+import { SHARE_CONFIGS } from "../harness/share_member.ts";
+
+const shared = sharedBroker({
+  http: "127.0.0.1:0",
+  configs: {
+    ...SHARE_CONFIGS,
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "allow.everyone.if.no.acl.found": true,
+  },
+});
+
+const sluice = (line: string, input = "") => {
+  const [command, ...words] = line.split(" ");
+  const at = command === "work" || command === "produce" ? 0 : 1;
+  return runCommand([command!, ...words.toSpliced(at, 0, "-b", bootstrapOf(shared.address))], { input });
+};
+
+Deno.test("nobody directs dead letters into a topic that they cannot write, and a worker says what is dropped", async () => {
+  await sluice("acl add * describe,create topic:dlq.*");
+  await eventually(async () => {
+    const { code, stderr } = await sluice(
+      "config set --group g errors.deadletterqueue.topic.name=dlq.g --dry-run",
+    );
+    assert.deepEqual([code, /needs the permission WRITE on topic "dlq.g"/.test(stderr)], [1, true]);
+  });
+  const response = await fetch(`${shared.broker.httpUrl}/consumer-groups/g/configs`, {
+    method: "PATCH",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify({ configs: { "errors.deadletterqueue.topic.name": "dlq.g" } }),
+  });
+  assert.match(await response.text(), /dlq\.g/);
+  assert.equal(response.status, 403);
+  await sluice("produce jobs", "job\n");
+  const { code, stderr } = await sluice("work jobs --exit -- /bin/true");
+  assert.equal(code, 0, stderr);
+  assert.match(
+    stderr,
+    /jobs that are rejected or reach the delivery limit are dropped.*WRITE on topic "dlq.jobs-workers"/,
+  );
+});

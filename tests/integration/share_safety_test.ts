@@ -1,0 +1,187 @@
+/** A queue loses no job and leaves none waiting: Sluice's workers without configs, and what brokers do for them. */
+
+import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
+import { clientAccess } from "../../src/package/client/access.ts";
+import { connect, connectWith } from "../../src/package/client/client.ts";
+import { bootstrapOf, sharedBroker } from "../harness/broker.ts";
+import { runCommand } from "../harness/command.ts";
+import { becomes, until } from "../harness/eventually.ts";
+import { createTopic, freshTopic, readAll, setConfigs } from "../harness/requests.ts";
+import {
+  ACCEPT,
+  newQueue,
+  progressOf,
+  REJECT,
+  send,
+  SHARE_CONFIGS,
+  ShareMember,
+} from "../harness/share_member.ts";
+import { wireTests } from "../harness/wire_test_case.ts";
+
+const shared = sharedBroker({ configs: { ...SHARE_CONFIGS, "transaction.state.log.num.partitions": 1 } });
+const test = wireTests(shared);
+const text = (bytes: Uint8Array | null | undefined) => bytes && new TextDecoder().decode(bytes);
+const noise = (length: number) => crypto.getRandomValues(new Uint8Array(length / 2)).toHex();
+
+async function client(options: Parameters<typeof connect>[1] = {}) {
+  const warnings: string[] = [];
+  const kafka = await connect(bootstrapOf(shared.address), {
+    ...options,
+    onWarning: (one) => warnings.push(one),
+  });
+  return Object.assign(kafka, { warnings });
+}
+
+test("a new group backs off, keeps whole dead letters and reads only committed jobs", async (wire) => {
+  const topic = freshTopic("safe");
+  const group = `${topic}-workers`;
+  await createTopic(wire, topic);
+  await setConfigs(wire, { group }, { "share.delivery.count.limit": 2 });
+  await using kafka = await client();
+  await assert.rejects(kafka.transaction(topic, async ({ send }) => {
+    await send(topic, { value: "aborted" });
+    throw new Error("declined");
+  }));
+  await kafka.send(topic, { value: "bad", headers: { own: "x" } });
+  const runs: [unknown, number][] = [];
+  kafka.work(topic, {}, ({ value }) => {
+    runs.push([value, performance.now()]);
+    throw new Error("broken");
+  });
+  await until(() => runs.length === 2, "two deliveries");
+  assert.deepEqual(runs.map(([value]) => value), ["bad", "bad"]);
+  assert.ok(runs[1]![1] - runs[0]![1] >= 999, "the retry waits");
+  await becomes(async () => (await readAll(wire, { topic: `dlq.${group}` })).length, 1);
+  const [{ headers }] = await readAll(wire, { topic: `dlq.${group}` }) as [
+    Awaited<ReturnType<typeof readAll>>[number],
+  ];
+  assert.deepEqual([headers[0]!.key, text(headers.at(-1)!.value)], ["own", "broken"]);
+  assert.match(shared.broker.stderr, new RegExp(`gave up on records; they become dead letters.*${group}`));
+  assert.deepEqual(kafka.warnings.filter((one) => !one.startsWith("a job")), []);
+});
+
+test("a group that exists keeps its settings, and its worker says what it drops", async (wire) => {
+  const { topic, groupId: group } = await newQueue(wire);
+  await using kafka = await client();
+  await kafka.send(topic, { value: 1 });
+  kafka.work(topic, { group }, ({ reject }) => reject());
+  await until(
+    () => new RegExp(`they are dropped.*${group}`).test(shared.broker.stderr),
+    "the broker's warning",
+  );
+  assert.match(kafka.warnings[0]!, /reach the delivery limit are dropped; failed jobs are retried at once/);
+});
+
+test("a handler chooses when its job is retried", async (wire) => {
+  const { topic, groupId: group } = await newQueue(wire, { "share.retry.backoff.ms": 3_600_000 });
+  await using kafka = await client();
+  await kafka.send(topic, { value: 1 });
+  const runsMs: number[] = [];
+  kafka.work(topic, { group }, (job) => runsMs.push(performance.now()) === 1 && job.retryIn("300ms"));
+  await until(() => runsMs.length === 2, "the retry");
+  assert.ok(runsMs[1]! - runsMs[0]! >= 299);
+});
+
+test("a worker takes from all partitions in turn, also from those of a busy worker", async (wire) => {
+  const { topic, groupId: group } = await newQueue(wire, {}, { partitions: 2 });
+  await using kafka = await client();
+  const long = Promise.withResolvers<void>();
+  const ran: number[] = [];
+  let isBusy = false;
+  await kafka.send(topic, { value: "long", partition: 0 });
+  kafka.work(topic, { group }, () => (isBusy = true) && long.promise);
+  await until(() => isBusy, "the long job");
+  await kafka.send(topic, [0, 0, 0, 1, 1, 1].map((partition) => ({ value: "short", partition })));
+  kafka.work(topic, { group }, ({ partition }) => sleep(5).then(() => ran.push(partition)));
+  await until(() => ran.length === 6, "the short jobs").finally(long.resolve);
+  assert.deepEqual(ran.slice(0, 4).sort(), [0, 0, 1, 1]);
+});
+
+test("a handler that blocks the event loop past its lock is told so", async (wire) => {
+  const { topic, groupId: group } = await newQueue(wire, { "share.record.lock.duration.ms": 1_000 });
+  await using kafka = await client();
+  await kafka.send(topic, { value: 1 });
+  const aborted: boolean[] = [];
+  kafka.work(topic, { group }, (job) => {
+    if (job.deliveryCount === 1) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_100);
+    aborted.push(job.signal.aborted);
+  });
+  await until(() => aborted.length >= 2, "the second delivery");
+  assert.equal(aborted[0], true);
+  assert.match(kafka.warnings.join("\n"), /lost the lock on a record.*the event loop was blocked/);
+});
+
+test("a worker hears of jobs that were deleted before their end", async (wire) => {
+  const { topic, groupId: group } = await newQueue(wire);
+  await using kafka = await client();
+  await kafka.send(topic, [{ value: "later", delay: "1h" }, { value: "now" }]);
+  let hasRun = false;
+  kafka.work(topic, { group }, () => hasRun = true);
+  await until(() => hasRun, "the first job");
+  const { code } = await runCommand([
+    "topic",
+    "trim",
+    topic,
+    "--before",
+    "1",
+    "-b",
+    bootstrapOf(shared.address),
+  ]);
+  assert.equal(code, 0);
+  await until(
+    () => kafka.warnings.some((one) => /were deleted.*up to 1 unfinished/.test(one)),
+    "the warning",
+  );
+});
+
+test("a delay counts from the broker's clock, and one beyond the retention is warned of", async (wire) => {
+  const topic = freshTopic();
+  await createTopic(wire, topic, { configs: { "retention.ms": "60000" } });
+  const warnings: string[] = [];
+  const access = await clientAccess(bootstrapOf(shared.address), { onWarning: (one) => warnings.push(one) });
+  const { clock } = access.cluster;
+  const late = Object.assign(Object.create(clock), { wallMs: () => clock.wallMs() - 3_600_000 });
+  await using kafka = await connectWith({ ...access, cluster: { ...access.cluster, clock: late } }, {});
+  await kafka.send(topic, { value: 1, delay: "30s", timestamp: Date.now() });
+  const [record] = await readAll(wire, { topic });
+  assert.ok(Math.abs(Number(text(record!.headers[0]!.value)) - Date.now()) < 600_000);
+  assert.equal(warnings.length, 0);
+  await kafka.send(topic, { value: 2, delay: "2m" });
+  assert.match(warnings.join(), /retention may delete the delayed records.*retention.ms=60000/);
+});
+
+test("one job of a large batch is sent without the others", async (wire) => {
+  const queue = await newQueue(wire);
+  await send(wire, queue, Array.from({ length: 2_000 }, () => noise(80)));
+  const member = new ShareMember(wire, queue);
+  const strict = { maxRecords: 1, shareAcquireMode: 1 };
+  assert.deepEqual(await member.take(strict), ["0-0#1"]);
+  const { responses } = await member.fetchOnce({ ...strict, acknowledge: [[0, 0, ACCEPT]] });
+  const { records, acquiredRecords } = responses[0]!.partitions[0]!;
+  assert.deepEqual([acquiredRecords[0]!.firstOffset, records!.length < 200], [1, true]);
+});
+
+for (const kind of ["whole", "copy"]) {
+  test(`a large letter is compressed, and a ${kind} one that still does not fit holds up no other`, async (wire) => {
+    const letters = `dlq.${freshTopic()}`;
+    const configs = { "errors.deadletterqueue.group.enable": "true", "max.message.bytes": "5000" };
+    await createTopic(wire, letters, { configs });
+    const queue = await newQueue(wire, {
+      "errors.deadletterqueue.topic.name": letters,
+      [`errors.deadletterqueue.${kind}.record.enable`]: true,
+    });
+    await send(wire, queue, [noise(40_000), "x".repeat(40_000), "small"]);
+    const member = new ShareMember(wire, queue);
+    await member.take();
+    await member.acknowledge([[0, 2, REJECT]]);
+    const sizes = async () =>
+      (await readAll(wire, { topic: letters })).map(({ value }) => value?.length ?? null);
+    await becomes(
+      async () => JSON.stringify(await sizes()),
+      kind === "copy" ? "[null,40000,5]" : "[40000,5]",
+    );
+    await becomes(async () => (await progressOf(wire, queue))[1], kind === "copy" ? 0 : 1);
+    assert.match(shared.broker.stderr, new RegExp(`a dead letter is too large.*${queue.groupId}`));
+  });
+}
