@@ -6,6 +6,7 @@ import { clientMutations } from "./client_mutations.ts";
 import { clusterMutations } from "./cluster_mutations.ts";
 import { damageMutations } from "./damage_mutations.ts";
 import { queueMutations } from "./queue_mutations.ts";
+import { forwardMutations } from "./forward_mutations.ts";
 import { streamMutations } from "./stream_mutations.ts";
 import { tierMutations } from "./tier_mutations.ts";
 import { transactionMutations } from "./transaction_mutations.ts";
@@ -451,6 +452,7 @@ export const mutations: readonly Mutation[] = [
   ...groups,
   ...replicas.map((mutation) => ({ nodes: "3..5", ...mutation })),
   ...clusterMutations,
+  ...forwardMutations,
   ...damageMutations,
   ...transactionMutations,
   ...streamMutations,

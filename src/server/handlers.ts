@@ -13,6 +13,17 @@ import type { Principal } from "../security/principal.ts";
 import type { LoginGate } from "./access/login_gate.ts";
 import type { ConnectionActivity } from "./connection/connection_activity.ts";
 
+/** Sends responses that no request waits for. Only Sluice's own APIs have them. */
+export interface Pushes {
+  /**
+   * Calls `task` when the code that runs now has ended and all earlier responses are written; never if the connection
+   * closes first. A connection keeps one such task at a time.
+   */
+  whenWritten(task: () => void): void;
+  /** Encodes and writes a response of version 0 at once. Call it only from a task of {@link whenWritten}. */
+  push(handler: Handler, body: unknown): void;
+}
+
 /** The connection on which a request arrived. */
 export interface ConnectionInfo {
   /** The connection id, unique within the process. */
@@ -38,6 +49,8 @@ export interface ConnectionInfo {
    * broker forwarded.
    */
   readonly activity?: ConnectionActivity;
+  /** Only socket connections have it. */
+  readonly pushes?: Pushes;
   readonly closed: boolean;
   close(): void;
   /** Logs that a handler failed. Returns false if the connection must close; the caller then rethrows the error. */

@@ -52,6 +52,7 @@ import { deleteShareGroupOffsetsHandler } from "./92_delete_share_group_offsets.
 import { findSchemaHandler } from "./1000_find_schema.ts";
 import { listConnectionsHandler } from "./1001_list_connections.ts";
 import { shareJobsHandler } from "./1002_share_jobs.ts";
+import { forwardHandler } from "./1003_forward.ts";
 import { forwardedHandlers } from "./forwarded.ts";
 import { AuditLog } from "../../server/access/audit_log.ts";
 
@@ -109,6 +110,7 @@ export function brokerHandlers(broker: BrokerContext): Handler[] {
     findSchemaHandler(broker, audit),
     listConnectionsHandler(broker),
     shareJobsHandler(broker),
+    ...broker.config.get("replica.forwarding.enable") ? [forwardHandler(broker)] : [],
     ...forwardedHandlers(broker),
   ];
 }

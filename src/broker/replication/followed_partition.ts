@@ -15,6 +15,8 @@ import type { ReplicationQuotas } from "./replication_quota.ts";
 /** A partition in a Fetch response. */
 export type FetchedData = Decoded<typeof fetch["response"]>["responses"][number]["partitions"][number];
 
+type Bounds = "highWatermark" | "logStartOffset";
+
 /** The outcome of applying a Fetch response to one partition. It determines what the fetcher does next. */
 export type Taken =
   /** The log has grown, or there are changes to report to the leader: fetch again. */
@@ -43,6 +45,8 @@ export class FollowedPartition {
   isReady = true;
   /** Whether the disk had no room at the last check. The follower then asks for as few records as possible. */
   isFull = false;
+  /** How many more fetches must bring records before the partition is forwarded. A single one is not worth a flow. */
+  fetchesToWait = 1;
   /** Failures since the last success. */
   failures = 0;
   /** The reason why the log rejected the last fetched records; empty if it accepted them. */
@@ -87,7 +91,7 @@ export class FollowedPartition {
   }
 
   /** Appends the received records and applies the leader's high watermark and log start offset. Synchronous. */
-  take(data: FetchedData): Taken {
+  take(data: Pick<FetchedData, "records" | Bounds>): Taken {
     const { partition } = this;
     const { log } = partition;
     const { records } = data;
@@ -114,7 +118,7 @@ export class FollowedPartition {
   }
 
   /** Applies the leader's high watermark and log start offset. Returns whether the log start offset has advanced. */
-  #takeBounds({ highWatermark, logStartOffset }: FetchedData): boolean {
+  #takeBounds({ highWatermark, logStartOffset }: Pick<FetchedData, Bounds>): boolean {
     const { partition, partition: { log } } = this;
     partition.onLeaderHighWatermark(highWatermark);
     const before = log.logStartOffset;

@@ -6,6 +6,8 @@
  *
  * If a partition is added while a request is waiting at the leader, the follower sends a second request at once, so
  * that the new partition is not delayed.
+ *
+ * A partition that is in sync and gets records leaves the session for the {@link ForwardLink}, until that gives it back.
  */
 
 import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";
@@ -17,10 +19,12 @@ import type { Address } from "../../platform/network/network.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { fetch } from "../../protocol/messages/01_fetch.ts";
+import { forward } from "../../protocol/own/forward.ts";
 import type { Decoded } from "../../protocol/schema.ts";
 import type { Partition } from "../replica/partition.ts";
 import { FetchRequests } from "./fetch_requests.ts";
 import { type FetchedData, FollowedPartition } from "./followed_partition.ts";
+import { ForwardLink } from "./forward_link.ts";
 import { backoffAfter, LogRepairs } from "./log_repairs.ts";
 import type { ReplicationQuotas } from "./replication_quota.ts";
 
@@ -39,13 +43,14 @@ export interface LeaderFetcherParts {
   readonly hasRoom: (partition: Partition) => boolean;
 }
 
-/** The `replica.fetch.*` configs. */
+/** The `replica.fetch.*` configs, and `replica.forwarding.enable`. */
 export interface FetcherSettings {
   readonly maxBytes: number;
   readonly maxResponseBytes: number;
   readonly maxWaitMs: number;
   readonly minBytes: number;
   readonly backoffMs: number;
+  readonly isForwarding: boolean;
 }
 
 /**
@@ -62,6 +67,7 @@ export class LeaderFetcher {
   readonly #parts: LeaderFetcherParts;
   readonly #requests: FetchRequests;
   readonly #repairs: LogRepairs;
+  readonly #link: ForwardLink;
   /**
    * The response buffers can safely be reused, because the records of a response are appended before the next request
    * is sent.
@@ -83,6 +89,7 @@ export class LeaderFetcher {
   constructor(parts: LeaderFetcherParts) {
     this.#parts = parts;
     this.#requests = new FetchRequests(parts.settings.maxBytes);
+    this.#link = new ForwardLink({ ...parts, giveBack: (followed) => this.#resume(followed, 0) });
     this.#repairs = new LogRepairs({
       leaderId: parts.leaderId,
       localId: parts.self().id,
@@ -127,7 +134,8 @@ export class LeaderFetcher {
    */
   tell(partition: Partition): void {
     const known = this.#find(partition.topicId, partition.index);
-    if (known?.partition !== partition || !known.isReady) return;
+    if (known?.partition !== partition) return;
+    if (!known.isReady) return this.#link.tell(known);
     this.#requests.onChanged(known);
     this.#pump();
   }
@@ -142,6 +150,7 @@ export class LeaderFetcher {
     const known = this.#connection?.address;
     if (known !== undefined && (known.host !== address?.host || known.port !== address.port)) {
       this.#connection?.close();
+      this.#link.disconnect();
     }
     this.#backoff?.cancel();
     this.#backoff = null;
@@ -153,6 +162,7 @@ export class LeaderFetcher {
     this.#backoff?.cancel();
     this.#connection?.close();
     for (const followed of this.#all()) followed.isActive = false;
+    this.#link.close();
     this.#followed.clear();
     this.#size = 0;
     this.#readyCount = 0;
@@ -175,6 +185,7 @@ export class LeaderFetcher {
     const ofTopic = this.#followed.get(topicId);
     if (followed.isReady) this.#readyCount--;
     followed.isActive = false;
+    this.#link.drop(followed);
     this.#requests.onUnready(followed);
     ofTopic?.delete(index);
     if (ofTopic?.size === 0) this.#followed.delete(topicId);
@@ -247,6 +258,8 @@ export class LeaderFetcher {
     connection.close();
     this.#requests.restart(this.#ready());
     this.#backOff(error);
+    // The other connection may be dead without knowing it, as after a power cut of the leader.
+    this.#link.disconnect();
   }
 
   #backOff(reason: unknown): void {
@@ -335,7 +348,15 @@ export class LeaderFetcher {
       ? Math.max(...followed.quotas(this.#parts.quotas).map((one) => one.take(bytes)), 0)
       : 0;
     if (waitMs > 0) this.#resume(followed, waitMs);
+    else if (bytes > 0 && !isBehind && this.#handOver(followed)) this.#hold(followed);
     else this.#requests.onChanged(followed);
+  }
+
+  /** Offers a partition to the forward link, if both brokers take part in forwarding. */
+  #handOver(followed: FollowedPartition): boolean {
+    const connection = this.#connection!;
+    return this.#parts.settings.isForwarding && connection.versionsOf(forward) !== undefined &&
+      this.#link.take(followed, connection.address);
   }
 
   /** Stops fetching a partition. */
@@ -346,6 +367,7 @@ export class LeaderFetcher {
   }
 
   #resume(followed: FollowedPartition, delayMs: number): void {
+    this.#link.drop(followed);
     if (delayMs > 0) {
       this.#hold(followed);
       this.#parts.connection.timers.after(delayMs, () => this.#resume(followed, 0));

@@ -106,5 +106,6 @@ export function fetcherSettings(
     maxWaitMs: config.get("replica.fetch.wait.max.ms"),
     minBytes: config.get("replica.fetch.min.bytes"),
     backoffMs: config.get("replica.fetch.backoff.ms"),
+    isForwarding: config.get("replica.forwarding.enable"),
   };
 }

@@ -16,7 +16,9 @@ import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
 import type { VersionRange } from "../../protocol/versions.ts";
 import type { ClientLogin } from "../../security/sasl/client_login.ts";
 import { NotServedError } from "../errors.ts";
+import { PUSHED } from "../../protocol/own/forward.ts";
 import { readFrames } from "./frame_reader.ts";
+import { ResponseBuffers } from "./response_buffers.ts";
 import { choosesAnother, logIn } from "./log_in.ts";
 
 /** The options of a connection. */
@@ -68,6 +70,13 @@ interface Pending {
   reject(error: unknown): void;
 }
 
+/** The receiver of the responses that the other side pushes. */
+interface Listener {
+  readonly buffers: ResponseBuffers;
+  onPushed(reader: ByteReader): void;
+  onClosed(reason: unknown): void;
+}
+
 /** A login is renewed after this fraction of its lifetime. Kafka's clients use between 0.85 and 0.95. */
 const RENEWED_AFTER = 0.85;
 /** The largest response that is accepted. */
@@ -81,6 +90,7 @@ export class ClientConnection {
   #pending: Pending[] = [];
   #writes: Promise<void> = Promise.resolve();
   #correlationId = 0;
+  #listener: Listener | null = null;
   #closed: unknown;
   /**
    * The error for new requests after the connection has been retired. Earlier requests still wait for their responses.
@@ -159,6 +169,32 @@ export class ClientConnection {
     return this.#renewing.then(() => this.#send(api, version, request, options));
   }
 
+  /** Sends a request of version 0 that has no response. A failure closes the connection. */
+  post<A extends Api>(api: A, request: Encodable<A["request"]>): void {
+    const close = (error: unknown) => this.close(error);
+    if (this.closed || this.obstacle !== null) {
+      return void this.send(api, request, { version: 0, noResponse: true }).catch(close);
+    }
+    const frame = this.#encode(api, 0, request, { correlationId: 0, sizeHintBytes: 0 });
+    const done = this.#stream.writeNow?.(frame, frame.length) ?? 0;
+    if (done < frame.length) this.#write(frame.subarray(done)).catch(close);
+  }
+
+  /** Receives the responses of version 0 that the other side pushes. Their bytes are valid only during the call. */
+  listen<A extends Api>(
+    api: A,
+    onPushed: (response: Decoded<A["response"]>) => void,
+    onClosed: (reason: unknown) => void,
+  ): void {
+    const codec = codecOf(api.response, 0);
+    this.#listener = {
+      buffers: new ResponseBuffers(1),
+      onPushed: (reader) => onPushed(codec.decode(reader) as Decoded<A["response"]>),
+      onClosed,
+    };
+    if (this.closed) onClosed(this.#closed);
+  }
+
   /** Accepts no new requests, and closes when all pending ones are answered or have timed out. */
   retire(reason: unknown): void {
     this.#retired ??= reason;
@@ -174,6 +210,7 @@ export class ClientConnection {
     const waiting = this.#pending;
     this.#pending = [];
     for (const one of waiting) one.reject(reason);
+    this.#listener?.onClosed(reason);
   }
 
   async #negotiate(timeoutMs: number): Promise<void> {
@@ -313,13 +350,15 @@ export class ClientConnection {
   #readAll(): Promise<void> {
     return readFrames(this.#stream, {
       maxFrameBytes: MAX_RESPONSE_BYTES,
-      allocate: (length) => this.#pending[0]?.allocate?.(length) ?? new Uint8Array(length),
+      allocate: (length) =>
+        (this.#pending[0] ?? this.#listener?.buffers)?.allocate?.(length) ?? new Uint8Array(length),
       onFrame: (frame) => this.#onResponse(new ByteReader(frame)),
     }).catch((error) => this.close(error));
   }
 
   #onResponse(reader: ByteReader): void {
     const correlationId = reader.readInt32();
+    if (correlationId === PUSHED && this.#listener !== null) return this.#listener.onPushed(reader);
     const pending = this.#pending.shift();
     if (pending?.correlationId !== correlationId) {
       pending?.reject(new DecodeError("cannot read response: its correlation id does not match the request"));

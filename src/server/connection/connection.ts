@@ -20,7 +20,7 @@ import type { FairTurns } from "./fair_turns.ts";
 import { type NameCertificate, shakeHands } from "../access/handshake.ts";
 import { type ListenerLogin, LoginGate } from "../access/login_gate.ts";
 import { ReceiveBuffer } from "./receive_buffer.ts";
-import { type ConnectionInfo, type HandlerTable, NO_RESPONSE } from "../handlers.ts";
+import { type ConnectionInfo, type HandlerTable, NO_RESPONSE, type Pushes } from "../handlers.ts";
 import { FREE_REQUEST_BYTES } from "../limits/request_memory.ts";
 import { type FrameHandler, type ReaderTools, RequestReader } from "./request_reader.ts";
 import { type PendingResponse, ResponseQueue, type ResponseTools } from "./response_queue.ts";
@@ -419,6 +419,10 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   /** Whether the client has logged in at least once. Always true on a listener that requires no login. */
   get isLoggedIn(): boolean {
     return this.gate === null || this.principal !== ANONYMOUS;
+  }
+
+  get pushes(): Pushes {
+    return this.#responses;
   }
 
   /** Whether no request is in progress. */

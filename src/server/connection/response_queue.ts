@@ -4,18 +4,20 @@
  * server's memory with encoded responses.
  */
 
+import { assert } from "../../core/assert.ts";
 import type { BoundedLog } from "../../core/bounded_log.ts";
 import type { ByteWriter } from "../../core/bytes/bytes.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import type { Connection } from "../../platform/network/network.ts";
 import type { Clock, Timers } from "../../platform/platform.ts";
+import { PUSHED } from "../../protocol/own/forward.ts";
 import type { BufferPool } from "./buffer_pool.ts";
 import type { ConnectionTimes } from "./connection_times.ts";
 import type { ServerConnection } from "./connection.ts";
 import { type Dispatched, encodeLongResponse, encodeResponse } from "../dispatcher.ts";
 import { holdingFor, releaseHeld, writeParts } from "./outgoing.ts";
-import { NO_RESPONSE } from "../handlers.ts";
-import type { ApiStats, RequestTimes } from "../stats.ts";
+import { type Handler, NO_RESPONSE, type Pushes } from "../handlers.ts";
+import type { ApiStats, RequestTimes, ServerStats } from "../stats.ts";
 import type { UnsentAnswer, UnsentAnswers } from "../limits/unsent_answers.ts";
 
 /** Responses are written together up to about this size, in bytes. */
@@ -38,11 +40,12 @@ export interface ResponseTools {
   readonly timers: Timers;
   readonly buffers: BufferPool;
   readonly refusals: BoundedLog;
+  readonly stats: ServerStats;
   /** Limits the memory of responses that clients do not read; unlimited by default. */
   readonly unsent?: UnsentAnswers | null;
 }
 
-export class ResponseQueue {
+export class ResponseQueue implements Pushes {
   readonly #stream: Connection;
   readonly #connection: ServerConnection;
   readonly #tools: ResponseTools;
@@ -50,6 +53,7 @@ export class ResponseQueue {
   readonly #pending: PendingResponse[] = [];
   #writing = false;
   #isFlushDue = false;
+  #whenWritten: (() => void) | null = null;
 
   constructor(
     stream: Connection,
@@ -91,6 +95,44 @@ export class ResponseQueue {
     }
     if (this.size > 1) void this.#flushSoon();
     else this.flush();
+  }
+
+  whenWritten(task: () => void): void {
+    assert(this.#whenWritten === null, "one task waits for the responses to be written");
+    this.#whenWritten = task;
+    void Promise.resolve().then(this.#runWhenWritten);
+  }
+
+  readonly #runWhenWritten = (): void => {
+    const task = this.#whenWritten;
+    if (task === null || this.size > 0 || this.#connection.closed) return;
+    this.#whenWritten = null;
+    try {
+      task();
+    } catch (error) {
+      this.#connection.fail(error);
+    }
+  };
+
+  push(handler: Handler, body: unknown): void {
+    assert(this.size === 0, "a pushed response waits behind no other");
+    const nowMs = this.#tools.clock.monotonicMs();
+    this.#times.nowMs = nowMs;
+    this.add({
+      handler,
+      version: 0,
+      correlationId: PUSHED,
+      stats: this.#tools.stats.of(handler.api),
+      receivedMs: nowMs,
+      startedMs: nowMs,
+      handledMs: nowMs,
+      readyMs: nowMs,
+      encodedMs: nowMs,
+      body,
+      ready: true,
+      isLong: false,
+    });
+    this.flush();
   }
 
   /**
@@ -225,5 +267,6 @@ export class ResponseQueue {
     else this.#pending.splice(0, count);
     this.#tools.buffers.releaseWriter(writer);
     this.#connection.onAnswered();
+    if (this.#whenWritten !== null) void Promise.resolve().then(this.#runWhenWritten);
   }
 }

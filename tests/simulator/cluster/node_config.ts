@@ -111,6 +111,8 @@ export function drawNodeConfig(
     "metadata.log.max.record.bytes.between.snapshots": prng.pick([500, 5000, 20_971_520]),
     "internal.metadata.log.segment.bytes": prng.pick([2000, 20_000, 1_048_576]),
     "internal.metadata.delete.delay.millis": prng.pick([0, 1000]),
+    // Some nodes only fetch, like those of Kafka and of older releases.
+    "replica.forwarding.enable": prng.chance(0.8),
     // Segments that are in the store must be deleted from the disk during the run.
     ...(cluster.plan.isTiered
       ? { "log.retention.check.interval.ms": 500, "log.initial.task.delay.ms": 500 }

@@ -33,6 +33,11 @@ export const replicationConfigs = {
   "replica.fetch.wait.max.ms": int("How long a leader lets a follower's fetch wait for new records.", 500, {
     acts: true,
   }),
+  "replica.forwarding.enable": boolean(
+    "Whether leaders send new batches to followers that are in sync without waiting for a fetch. Both brokers need it.",
+    true,
+    { own: true, acts: true },
+  ),
   "replica.high.watermark.checkpoint.interval.ms": long(
     "How often the high watermarks are checkpointed.",
     5000,

@@ -1,0 +1,226 @@
+/**
+ * The follower's side of forwarding (see forwarder.ts), on a standing connection to one leader.
+ *
+ * A partition is either fetched or forwarded, never both. It goes back to its fetcher when the leader ends its flow, when
+ * the log does not simply take the records, and when the connection is lost or silent.
+ */
+
+import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";
+import { assert } from "../../core/assert.ts";
+import { messageOf } from "../../core/errors.ts";
+import type { NodeId } from "../../core/ids.ts";
+import type { Logger } from "../../core/logger.ts";
+import { type Address, NetworkError } from "../../platform/network/network.ts";
+import type { Timer } from "../../platform/platform.ts";
+import { forward } from "../../protocol/own/forward.ts";
+import type { Decoded, Encodable } from "../../protocol/schema.ts";
+import type { Partition } from "../replica/partition.ts";
+import type { FollowedPartition } from "./followed_partition.ts";
+
+export interface ForwardLinkParts {
+  readonly leaderId: NodeId;
+  readonly connection: ClientConnectionOptions;
+  readonly logger: Logger;
+  readonly self: () => { readonly id: NodeId; readonly epoch: number };
+  readonly settings: { readonly maxBytes: number; readonly maxWaitMs: number };
+  readonly hasRoom: (partition: Partition) => boolean;
+  /** Makes the fetcher fetch a partition again. */
+  readonly giveBack: (followed: FollowedPartition) => void;
+}
+
+interface Flow {
+  readonly id: number;
+  readonly followed: FollowedPartition;
+  /** The log end offset after the last forwarded records. */
+  endOffset: number;
+}
+
+/** After a flow or the link has ended, this many fetches with records come before the next attempt. */
+const FETCHES_BETWEEN = 10;
+const MIN_PING_MS = 50;
+
+export class ForwardLink {
+  readonly #parts: ForwardLinkParts;
+  readonly #flows = new Map<number, Flow>();
+  readonly #byPartition = new Map<FollowedPartition, Flow>();
+  #connection: ClientConnection | null = null;
+  #isConnecting = false;
+  #fetchesToWait = 0;
+  #lastId = 0;
+  /** The epoch that this broker had when it connected. */
+  #brokerEpoch = -1;
+  /** The news for the next request. */
+  #begun: Encodable<typeof forward.request>["begun"][number][] = [];
+  readonly #changed = new Set<Flow>();
+  #ended: number[] = [];
+  #isSendComing = false;
+  #ping: Timer | null = null;
+  /** For how long the leader has sent nothing, counted in pings. */
+  #silentMs = 0;
+  #closed = false;
+
+  constructor(parts: ForwardLinkParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * Offers a partition that has just appended the records of a Fetch from `address`. Returns whether it is forwarded from
+   * now on; the fetcher must then leave it alone.
+   */
+  take(followed: FollowedPartition, address: Address): boolean {
+    const { partition, leaderEpoch } = followed;
+    const isInSync = partition.state.isr.includes(partition.localId);
+    if (!isInSync || !this.#isPlain(partition) || followed.fetchesToWait-- > 0) return false;
+    if (this.#connection === null) {
+      if (!this.#isConnecting && this.#fetchesToWait-- <= 0) void this.#connect(address);
+      return false;
+    }
+    assert(!this.#byPartition.has(followed), "a partition is fetched or forwarded, never both");
+    const { topicId, index, log: { logEndOffset: offset } } = partition;
+    const flow = { id: ++this.#lastId, followed, endOffset: offset };
+    this.#flows.set(flow.id, flow);
+    this.#byPartition.set(followed, flow);
+    this.#begun.push({
+      id: flow.id,
+      topicId,
+      partition: index,
+      leaderEpoch,
+      offset,
+      maxBytes: this.#parts.settings.maxBytes,
+    });
+    this.tell(followed);
+    return true;
+  }
+
+  /** Reports the bounds of a partition's log to the leader, if the partition is forwarded. */
+  tell(followed: FollowedPartition): void {
+    const flow = this.#byPartition.get(followed);
+    if (flow === undefined) return;
+    this.#changed.add(flow);
+    this.#sendSoon();
+  }
+
+  /** Ends the flow of a partition, if it has one, without giving it back. */
+  drop(followed: FollowedPartition): void {
+    const flow = this.#byPartition.get(followed);
+    if (flow === undefined) return;
+    this.#flows.delete(flow.id);
+    this.#byPartition.delete(followed);
+    this.#changed.delete(flow);
+    followed.fetchesToWait = FETCHES_BETWEEN;
+    this.#ended.push(flow.id);
+    this.#sendSoon();
+  }
+
+  /** Closes the connection, and gives all partitions back. */
+  disconnect(): void {
+    const connection = this.#connection;
+    this.#connection = null;
+    this.#ping?.cancel();
+    connection?.close();
+    for (const flow of [...this.#flows.values()]) this.#giveBack(flow);
+    [this.#begun, this.#ended, this.#lastId] = [[], [], 0];
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.disconnect();
+  }
+
+  /** Whether an append is all that the partition's records need. */
+  #isPlain(partition: Partition): boolean {
+    return !partition.isCutting && !partition.acksNeedFlush && this.#parts.hasRoom(partition);
+  }
+
+  async #connect(address: Address): Promise<void> {
+    this.#isConnecting = true;
+    const connection = await ClientConnection.open(address, this.#parts.connection).catch((error) =>
+      this.#onLost(error)
+    );
+    this.#isConnecting = false;
+    if (connection === undefined) return;
+    if (this.#closed || connection.versionsOf(forward) === undefined) return connection.close();
+    this.#connection = connection;
+    this.#brokerEpoch = this.#parts.self().epoch;
+    this.#silentMs = 0;
+    connection.listen(forward, (response) => this.#onResponse(response), (reason) => {
+      if (this.#connection === connection) this.#onLost(reason);
+    });
+    this.#pingLater();
+  }
+
+  /** The fetcher warns if the leader is really out of reach. */
+  #onLost(reason: unknown): void {
+    const { logger, leaderId: leader } = this.#parts;
+    logger.debug("forwarding from a leader has ended", { leader, reason: messageOf(reason) });
+    this.#fetchesToWait = FETCHES_BETWEEN;
+    this.disconnect();
+  }
+
+  #onResponse({ flows, ended }: Decoded<typeof forward.response>): void {
+    this.#silentMs = 0;
+    for (const news of flows) {
+      const flow = this.#flows.get(news.id);
+      if (flow === undefined) continue;
+      const { followed, followed: { partition, partition: { log } } } = flow;
+      assert(followed.isActive && !followed.isReady, "a forwarded partition is followed, and not fetched");
+      const { logStartOffset } = log;
+      const isAppendable = log.logEndOffset === flow.endOffset && this.#isPlain(partition);
+      const taken = isAppendable ? followed.take(news) : "retry";
+      if (taken === "retry" || taken === "failed") this.#giveBack(flow);
+      else if (log.logEndOffset > flow.endOffset || log.logStartOffset > logStartOffset) {
+        flow.endOffset = log.logEndOffset;
+        this.tell(followed);
+      }
+    }
+    for (const id of ended) this.#giveBack(this.#flows.get(id));
+  }
+
+  #giveBack(flow: Flow | undefined): void {
+    if (flow === undefined) return;
+    this.drop(flow.followed);
+    this.#parts.giveBack(flow.followed);
+  }
+
+  /** The responses that arrive together get one request. */
+  #sendSoon(): void {
+    if (this.#isSendComing) return;
+    this.#isSendComing = true;
+    void Promise.resolve().then(this.#send);
+  }
+
+  readonly #send = (): void => {
+    this.#post(false);
+    this.#isSendComing = false;
+  };
+
+  #post(isPing: boolean): void {
+    const { id: replicaId, epoch: brokerEpoch } = this.#parts.self();
+    // The leader must learn a new broker epoch for every partition, also for an idle one (KIP-903).
+    if (brokerEpoch !== this.#brokerEpoch) return this.disconnect();
+    const progress = [];
+    for (const flow of this.#changed) {
+      const { logEndOffset, logStartOffset } = flow.followed.partition.log;
+      if (logEndOffset === flow.endOffset) progress.push({ id: flow.id, logEndOffset, logStartOffset });
+      else this.#giveBack(flow);
+    }
+    this.#changed.clear();
+    const request = { replicaId, brokerEpoch, begun: this.#begun, progress, ended: this.#ended, isPing };
+    [this.#begun, this.#ended] = [[], []];
+    this.#connection?.post(forward, request);
+  }
+
+  /** A ping tells the leader that this follower is alive, as a waiting Fetch would, and proves the same of the leader. */
+  #pingLater(): void {
+    const { connection: { timers, requestTimeoutMs }, settings } = this.#parts;
+    const pingMs = Math.max(MIN_PING_MS, settings.maxWaitMs);
+    this.#ping = timers.after(pingMs, () => {
+      this.#silentMs += pingMs;
+      if (this.#silentMs > requestTimeoutMs + pingMs) {
+        return this.#onLost(new NetworkError("timeout", `no response within ${requestTimeoutMs} ms`));
+      }
+      this.#pingLater();
+      this.#post(true);
+    });
+  }
+}
