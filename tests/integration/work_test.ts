@@ -123,9 +123,7 @@ Deno.test("work: --post keeps a record until the service is up, and waits for pr
   assert.deepEqual(seen.sort(), [
     fields,
     "bad 1",
-    "busy 1",
-    "busy 1",
-    "busy 1",
+    ...Array(BUSY.length + 1).fill("busy 1"),
     "flaky 1",
     "flaky 2",
     "late 1",
