@@ -129,7 +129,7 @@ export class ForwardLink {
 
   /** Whether an append is all that the partition's records need. */
   #isPlain(partition: Partition): boolean {
-    return !partition.isCutting && !partition.acksNeedFlush && this.#parts.hasRoom(partition);
+    return !partition.role.isCutting && !partition.acksNeedFlush && this.#parts.hasRoom(partition);
   }
 
   async #connect(address: Address): Promise<void> {

@@ -106,7 +106,14 @@ class World implements AsyncDisposable {
         softwareVersion: "1.0",
         requestTimeoutMs: 30_000,
       },
-      settings: { maxBytes: 1e6, maxResponseBytes: 1e7, maxWaitMs: 500, minBytes: 1, backoffMs: 1000 },
+      settings: {
+        maxBytes: 1e6,
+        maxResponseBytes: 1e7,
+        maxWaitMs: 500,
+        minBytes: 1,
+        backoffMs: 1000,
+        isForwarding: false,
+      },
     });
   }
 
