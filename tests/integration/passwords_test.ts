@@ -68,6 +68,12 @@ acls: [{ user: guest, operations: read, resources: "topic:mine" }]`;
   assert.deepEqual(registry.asked, ["GET /subjects", "DELETE /subjects/mine-value"]);
 });
 
+Deno.test("a command does not give the password for the brokers to a registry that asks for none", async () => {
+  await using registry = mockRegistry();
+  await asAdmin(["schema", "list", "--registry", registry.url]);
+  assert.equal(registry.asked[0], "GET /schemas");
+});
+
 Deno.test("a login with the prefix schema.registry is that of the registry", async () => {
   await using registry = mockRegistry();
   const path = `${temporaryDirectory()}/client.properties`;

@@ -1,18 +1,26 @@
 /** What a plan shows is what it does, on every way in: commands, REST and `kafka.admin`. */
 
 import assert from "node:assert/strict";
+import { freePort } from "../../scripts/testing/free_ports.ts";
+import { addAcls } from "../../src/admin/access/acls.ts";
+import { parseResource } from "../../src/admin/access/resource.ts";
 import { connect } from "../../src/package/client/client.ts";
+import { AclOperation } from "../../src/security/acl/names.ts";
 import { bootstrapOf } from "../harness/broker.ts";
+import { clientOf } from "../harness/client.ts";
 import { runCommand } from "../harness/command.ts";
 import { checkPlansOfFiles, checkResultsOfFailures } from "../harness/plan_properties.ts";
 import { type RestNode, startRestNode } from "../harness/rest.ts";
-import { freePort } from "../../scripts/testing/free_ports.ts";
+
+const AUTHORIZER = {
+  "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  "super.users": "User:ANONYMOUS",
+};
 
 let node: RestNode;
 Deno.test.beforeAll(async () => {
   node = await startRestNode({
-    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-    "super.users": "User:ANONYMOUS",
+    ...AUTHORIZER,
     "offsets.topic.num.partitions": 1,
     "transaction.state.log.num.partitions": 1,
   });
@@ -114,6 +122,46 @@ Deno.test("a preview in a pipe names what loses data or may lock people out", as
   for (const line of ["acl add * all cluster --deny", "config set max.connections=1 --all-brokers"]) {
     assert.match((await done(`${line} --dry-run`)).stderr, /^warning: may lock out: /m);
   }
+});
+
+Deno.test("the first ACL of a resource that is open to everybody is warned of", async () => {
+  await using open = await startRestNode({ ...AUTHORIZER, "allow.everyone.if.no.acl.found": true });
+  const acl = (resource: string) => ({ user: "ann", operations: ["read"], resources: [resource] });
+  await open.rest.done("POST", "/acls", { ...acl("topic:shop-*"), user: "ben" });
+  const riskOf = async ({ rest }: RestNode, resource: string) =>
+    (await rest.done("POST", "/acls?plan=true", acl(resource))).changes[0].risk;
+  assert.deepEqual(
+    [
+      await riskOf(open, "topic:bills"),
+      await riskOf(open, "topic:shop-1"),
+      await riskOf(node, "topic:bills"),
+    ],
+    ["access", undefined, undefined],
+  );
+});
+
+Deno.test("a batch of ACLs that is refused in part says which were made", async () => {
+  using cluster = clientOf([node.address]);
+  const send = cluster.sendToController.bind(cluster);
+  // The controller refuses a creation without a name, and makes the others.
+  cluster.sendToController = (api, request) => {
+    const { creations } = request as unknown as { creations: { resourceName: string }[] };
+    creations[1]!.resourceName = "";
+    return send(api, request);
+  };
+  const input = {
+    user: "half",
+    operations: [AclOperation.READ],
+    resources: ["topic:a", "topic:b", "topic:c"].map(parseResource),
+  };
+  const error = await addAcls.run(cluster, input).catch((error) => error);
+  assert.match(error.message, /of 3 changes, 2 were made/);
+  assert.deepEqual(error.changes.map(({ outcome }: { outcome: string }) => outcome), [
+    "done",
+    "refused",
+    "done",
+  ]);
+  assert.equal((await node.rest.done("GET", "/acls?user=half")).acls.length, 2);
 });
 
 Deno.test("a plan whose ground has changed is shown again, and not run", async () => {

@@ -178,6 +178,18 @@ Deno.test("a copy through JSON leaves aborted records out, and says so", async (
   ]);
 });
 
+Deno.test("REST warns of each copy of a record that is not committed", async () => {
+  await rest().done("POST", "/topics/unsettled", { partitions: 1 });
+  using cluster = clientOf([shared.address]);
+  await writeTransactions(cluster, "unsettled", "resender");
+  const { records } = await search("unsettled", {});
+  const copies = await rest().done("POST", "/topics/unsettled-copy/produce", { records });
+  assert.deepEqual(
+    copies.records.map(({ warning }: { warning?: string }) => warning?.split(",")[0]),
+    [undefined, "the original is aborted", "the original is pending", undefined],
+  );
+});
+
 Deno.test("consume says how many records its filter could not test", async () => {
   await rest().done("POST", "/topics/undecoded/produce", { valueBase64: "AAAAY2MC" });
   const { stdout, stderr } = await sluice(["consume", "undecoded", "--exit", "--filter", "value.n != 1"]);

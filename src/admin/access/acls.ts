@@ -31,6 +31,7 @@ import { batch, planOf, type Step } from "../plan.ts";
 import { whyUnmatchable } from "./unmatchable.ts";
 import { type Cluster } from "../../client/cluster.ts";
 import { type AclFilter, matchesFilter } from "../../security/acl/filter.ts";
+import { openResources } from "./open_resources.ts";
 
 /** Returns the command-line name of an ACL operation code, such as `describe-configs`. */
 export function operationText(code: number): string {
@@ -144,6 +145,23 @@ export function aclSteps(
   });
 }
 
+/** The steps that create ACLs beside the `existing` ones. `user` is the user who makes the change. */
+export async function aclCreationSteps(
+  cluster: Cluster,
+  acls: readonly Acl[],
+  { existing, user }: { readonly existing: readonly Acl[]; readonly user: string | undefined },
+): Promise<Step[]> {
+  if (acls.length === 0) return [];
+  const keys = new Set(existing.map(aclKey));
+  const isOpen = await openResources(cluster, existing);
+  return aclSteps(cluster, acls, (acl) => {
+    const change = aclChange("create", acl, user);
+    if (keys.has(aclKey(acl))) return { ...change, details: [...change.details, "exists already"] };
+    const warning = "everybody may use this resource until its first ACL; users without one lose that access";
+    return isOpen(acl) ? { warning, ...change, risk: "access" } : change;
+  });
+}
+
 /** The filter that matches every ACL. */
 export const ANY_ACL: AclFilter = {
   ...parseResource("any"),
@@ -196,16 +214,9 @@ export const addAcls = changeOperation({
   },
   async plan(cluster, rule, caller) {
     const acls = aclsOf(rule);
-    const existing = new Set(
-      (await client.listAcls(cluster, { ...ANY_ACL, principal: withType(rule.user) })).map(aclKey),
-    );
+    const existing = await client.listAcls(cluster, ANY_ACL);
     // An ACL that seems to exist is sent too, because this broker may not have heard of its removal yet.
-    return planOf(...aclSteps(cluster, acls, (acl) => {
-      const change = aclChange("create", acl, userOf(cluster, caller));
-      return existing.has(aclKey(acl))
-        ? { ...change, details: [...change.details, "exists already"] }
-        : change;
-    }));
+    return planOf(...await aclCreationSteps(cluster, acls, { existing, user: userOf(cluster, caller) }));
   },
 });
 

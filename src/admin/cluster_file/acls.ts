@@ -10,6 +10,7 @@ import { type Acl, aclKey, aclText } from "../../security/acl/acl.ts";
 import { ResourceType, WILDCARD } from "../../security/acl/names.ts";
 import {
   aclChange,
+  aclCreationSteps,
   aclResource,
   aclsOf,
   aclSteps,
@@ -90,7 +91,7 @@ export const aclsSection: Section = {
           : { ...change, details: [...change.details, `warning: ${warning}`] };
       };
       return [
-        ...aclSteps(cluster, missing, (acl) => aclChange("create", acl, user)),
+        ...await aclCreationSteps(cluster, missing, { existing: [...existing.values()], user }),
         ...aclSteps(cluster, others, deletion),
       ];
     };

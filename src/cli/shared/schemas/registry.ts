@@ -99,8 +99,11 @@ async function loginOf(
   const own = ownLogin(config);
   if (own !== null && (named !== null || !isVisitor)) return { login: own };
   const login = passwordOf(await jaasWithPassword(config, options, context));
-  // A schema command with a named registry talks to no broker, so its --user is the registry's.
-  const isForRegistry = context.command.startsWith("sluice schema ") && options.user !== undefined;
+  // A schema command that names a registry and no broker has its --user for the registry.
+  const namesBrokers = options.bootstrap ?? config.get("bootstrap.servers") ??
+    context.process.env("SLUICE_BOOTSTRAP");
+  const isForRegistry = context.command.startsWith("sluice schema ") && options.user !== undefined &&
+    !namesBrokers;
   const inherits = config.get("basic.auth.credentials.source").toUpperCase() === "SASL_INHERIT";
   if (login === null || named === null || isForRegistry || inherits) return { login };
   const advice = "set basic.auth.user.info=NAME:PASSWORD, or basic.auth.credentials.source=SASL_INHERIT";

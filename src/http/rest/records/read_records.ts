@@ -1,7 +1,5 @@
 /** Reads the records to store from the body of a request. */
 
-import type { ProducerRecord } from "../../../client/producer/options.ts";
-import type { Long } from "../../../core/bytes/long.ts";
 import { runSteps } from "../../../core/work/runner.ts";
 import { mapSteps } from "../../../core/work/steps.ts";
 import { PROGRAMS_TOPIC } from "../../../protocol/records/stream_programs.ts";
@@ -10,14 +8,11 @@ import { MAX_BATCH_RECORDS } from "../context.ts";
 import { Problem } from "../../../admin/problem.ts";
 import { InvalidValue, list, named, optional, struct } from "../../../admin/schema.ts";
 import { readValue } from "../serve.ts";
-import { type NewRecord, newRecord, recordOf } from "./record_json.ts";
+import { type NewRecord, newRecord, recordOf, type SentRecord } from "./record_json.ts";
 import { type Destination, schemaChoice, type Write, writerFor } from "./write/schema_writer.ts";
 
 /** The label under which metrics report the time spent on parsing records. */
 const WORK = "reading records";
-
-/** A record with its creation time. */
-export type SentRecord = ProducerRecord & { readonly timestamp: Long };
 
 /** The schema of a request body with several records to produce. */
 export const newRecords = named(

@@ -72,7 +72,9 @@ export const newRecord = named(
     offset: optional(integer({ description: READ_ONLY })),
     keyProblem: optional(string({ description: READ_ONLY })),
     valueProblem: optional(string({ description: READ_ONLY })),
-    transaction: optional(string({ description: READ_ONLY })),
+    transaction: optional(
+      string({ description: "Part of records that were read. The copy is not aborted, and gets a warning." }),
+    ),
     decodedKey: optional(anyJson({ description: decodedNote("key") })),
     decodedValue: optional(
       anyJson({ description: decodedNote("value") }),
@@ -90,8 +92,11 @@ export type ReadyRecord = Omit<NewRecord, "key" | "value"> & {
   readonly value?: Json | Uint8Array | undefined;
 };
 
+/** A record with its creation time. `copies` is the state of the transaction of a record that was read and is sent again. */
+export type SentRecord = ProducerRecord & { readonly timestamp: Long; readonly copies?: string | undefined };
+
 /** Converts a JSON record to a record for the producer. Throws `InvalidValue` if its fields conflict. */
-export function recordOf(given: ReadyRecord, nowMs: number): ProducerRecord & { readonly timestamp: Long } {
+export function recordOf(given: ReadyRecord, nowMs: number): SentRecord {
   const { partition, headers } = given;
   return {
     key: bytesOf("key", given.key, given.keyBase64),
@@ -99,6 +104,7 @@ export function recordOf(given: ReadyRecord, nowMs: number): ProducerRecord & { 
     headers: headersOf(headers),
     partition: partition ?? undefined,
     timestamp: given.timestamp ?? nowMs,
+    ...given.transaction !== undefined && { copies: given.transaction },
   };
 }
 

@@ -22,8 +22,8 @@ import {
   withDefault,
 } from "../../../../admin/schema.ts";
 import { acksNames, type Producers, type ProduceTarget } from "./producers.ts";
-import { newRecords, recordsOf, recordsOfLines, type SentRecord } from "../read_records.ts";
-import { newRecord } from "../record_json.ts";
+import { newRecords, recordsOf, recordsOfLines } from "../read_records.ts";
+import { newRecord, type SentRecord } from "../record_json.ts";
 
 const JSON_TYPE = "application/json";
 const LINES_TYPE = "application/x-ndjson";
@@ -35,6 +35,7 @@ const place = {
   timestamp: long({
     description: "Unix milliseconds: the record's, or the broker's with LogAppendTime.",
   }),
+  warning: optional(string({ description: "Set for the copy of a record that was not committed." })),
 };
 const stored = named("Stored", struct(place));
 const outcome = named(
@@ -43,6 +44,7 @@ const outcome = named(
     partition: optional(place.partition),
     offset: optional(place.offset),
     timestamp: optional(place.timestamp),
+    warning: place.warning,
     problem: optional(problemSchema),
   }, { description: "The result for one record: its offset, or an error." }),
 );
@@ -123,12 +125,14 @@ export function store(producer: Producer, topic: string, record: SentRecord): Pr
   });
 }
 
-function placeOf({ partition, offset, logAppendTimeMs }: RecordResult, { timestamp }: SentRecord) {
-  return {
+function placeOf({ partition, offset, logAppendTimeMs }: RecordResult, { timestamp, copies }: SentRecord) {
+  const place = {
     partition,
     offset: offset < 0 ? null : offset,
     timestamp: logAppendTimeMs < 0 ? timestamp : logAppendTimeMs,
   };
+  if (copies !== "aborted" && copies !== "pending") return place;
+  return { ...place, warning: `the original is ${copies}, but readers of committed records see this copy` };
 }
 
 async function produceMany(producer: Producer, topic: string, records: readonly SentRecord[]) {

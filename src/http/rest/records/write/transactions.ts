@@ -25,8 +25,7 @@ import {
 import { readValue } from "../../serve.ts";
 import { store } from "./produce.ts";
 import { MAX_RECORD_BYTES } from "./producers.ts";
-import type { SentRecord } from "../read_records.ts";
-import { newRecord, recordOf } from "../record_json.ts";
+import { newRecord, recordOf, type SentRecord } from "../record_json.ts";
 import { writerFor } from "./schema_writer.ts";
 
 const JSON_TYPE = "application/json";
