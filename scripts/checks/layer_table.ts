@@ -121,7 +121,9 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
  */
 export const frontEnds: readonly string[] = ["cli", "http", "package"];
 
-/** The administrative requests: `client/admin`, those of groups, and all messages but those of producers and consumers. */
+/**
+ * The administrative requests: `client/admin`, those of groups, and all messages but those of producers and consumers.
+ */
 export const adminRequests =
   /^src\/(client\/admin\/|client\/group\/group_admin\.ts|protocol\/messages\/(?!(0\d|1[0-4]|18)_)\d+_)/;
 

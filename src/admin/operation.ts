@@ -1,7 +1,7 @@
 /**
  * Defines admin operations. Each is declared once, with its name, input, output, required rights, and a function that
- * reads from the cluster or plans a change. An operation uses only the Kafka protocol, so it works with any Kafka cluster. The REST API, the command line and the
- * dashboard share these declarations.
+ * reads from the cluster or plans a change. An operation uses only the Kafka protocol, so it works with any Kafka
+ * cluster. The REST API, the command line and the dashboard share these declarations.
  */
 
 import type { Cluster } from "../client/cluster.ts";

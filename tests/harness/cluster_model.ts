@@ -15,7 +15,7 @@ import { createTopics, deleteTopics, growTopic, listTopics } from "../../src/cli
 import type { Cluster } from "../../src/client/cluster.ts";
 import * as names from "../../src/security/acl/names.ts";
 import { SCRAM_MECHANISMS } from "../../src/security/sasl/scram/scram_keys.ts";
-import { eventually } from "./eventually.ts";
+import { becomes } from "./eventually.ts";
 
 type Fields = Readonly<Record<string, string>>;
 /** The fields of each resource, by `KIND NAME`. Names lack the prefix that keeps the runs on one cluster apart. */
@@ -72,6 +72,8 @@ export function differences(a: Model, b: Model): string[] {
   return Object.keys({ ...a, ...b }).filter((key) => text(a[key]) !== text(b[key])).sort();
 }
 
+let lastMark = 0;
+
 /** The part of a cluster whose names begin with `prefix`. */
 export class ModelledCluster {
   readonly #cluster: Cluster;
@@ -111,6 +113,7 @@ export class ModelledCluster {
   }
 
   async read(): Promise<Model> {
+    await this.#catchUp();
     const cluster = this.#cluster;
     const model: Record<string, Fields> = {};
     const put = (kind: string, name: string, fields: Fields) => {
@@ -140,9 +143,14 @@ export class ModelledCluster {
     return model;
   }
 
-  /** Waits until the brokers show the model; those of Apache Kafka learn of a change after its controller. */
-  becomes(model: Model): Promise<void> {
-    return eventually(async () => assert.deepEqual(await this.read(), model));
+  /** Waits until the broker knows all changes so far. One of Apache Kafka learns of them in order, but late. */
+  async #catchUp(): Promise<void> {
+    const [entity, mark] = [[{ entityType: "user", entityName: "the-model" }], ++lastMark];
+    await alterQuota(this.#cluster, entity, new Map([["producer_byte_rate", mark]]));
+    await becomes(
+      async () => (await listQuotas(this.#cluster, entity))[0]?.limits["producer_byte_rate"],
+      mark,
+    );
   }
 
   /** Makes the cluster as the model says, behind the back of every plan. */
@@ -152,7 +160,7 @@ export class ModelledCluster {
       const [kind, name] = key.split(" ") as [string, string];
       await this.#writeOne(kind, this.#prefix + name, [before[key], model[key]]);
     }
-    await this.becomes(model);
+    assert.deepEqual(await this.read(), model);
   }
 
   async #writeOne(kind: string, name: string, [before, after]: (Fields | undefined)[]): Promise<void> {

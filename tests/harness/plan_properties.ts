@@ -11,9 +11,8 @@ import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
 import { type Address, type Network, NetworkError } from "../../src/platform/network/network.ts";
 import { bootstrapOf } from "./broker.ts";
 import { clientOf } from "./client.ts";
-import { differences, grownTo, type Model, ModelledCluster, models } from "./cluster_model.ts";
+import { differences, grownTo, ModelledCluster, models } from "./cluster_model.ts";
 import { runCommand } from "./command.ts";
-import { eventually } from "./eventually.ts";
 
 /** Runs a property with `RUNS` cases of the seed `SEED`. A run changes its cluster, so a failure is not shrunk. */
 export function holds<Case>(
@@ -51,7 +50,7 @@ export async function checkPlansOfFiles(address: Address, runs: number): Promise
     }
     assert.deepEqual(await ours.read(), before, "a plan changes nothing");
     assert.deepEqual(await apply(file, "--yes"), plan);
-    await ours.becomes(wanted);
+    assert.deepEqual(await ours.read(), wanted);
     assert.deepEqual(await apply(file, "--plan"), []);
     // One resource returns to its earlier state.
     const key = differences(grownTo(before, wanted), wanted)[pick];
@@ -129,14 +128,12 @@ export async function checkResultsOfFailures(address: Address, runs: number): Pr
     const keysWith = (...outcomes: Result["outcome"][]) =>
       [...byKey].flatMap(([key, all]) => all.every(({ outcome }) => outcomes.includes(outcome)) ? key : []);
     for (const { outcome } of results) seen.add(outcome);
-    await eventually(async () => {
-      const after: Model = await part.read();
-      const [open, changed] = [differences(after, wanted), differences(before, after)];
-      assert.deepEqual(keysWith("done").filter((key) => open.includes(key)), [], "done, but not there");
-      assert.deepEqual(keysWith("refused", "skipped").filter((key) => changed.includes(key)), [], "changed");
-      const rest = (await planFile(cluster, file)).flatMap(({ changes }) => changes);
-      assert.deepEqual([...new Set(rest.map((one) => part.keyOf(one)))].sort(), open);
-    });
+    const after = await part.read();
+    const [open, changed] = [differences(after, wanted), differences(before, after)];
+    assert.deepEqual(keysWith("done").filter((key) => open.includes(key)), [], "done, but not there");
+    assert.deepEqual(keysWith("refused", "skipped").filter((key) => changed.includes(key)), [], "changed");
+    const rest = (await planFile(cluster, file)).flatMap(({ changes }) => changes);
+    assert.deepEqual([...new Set(rest.map((one) => part.keyOf(one)))].sort(), open);
   });
   assert.deepEqual([...seen].sort(), ["done", "skipped", "unknown"]);
   await part.write({});

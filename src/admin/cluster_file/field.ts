@@ -187,7 +187,9 @@ export class Field {
     return new Map([...maps.flatMap((one) => [...one.entries(merges + 1)]), ...found]);
   }
 
-  /** Returns the entries of a YAML map. Throws if the map has a key that is not in `keys`, unless `ignores` matches it. */
+  /**
+   * Returns the entries of a YAML map. Throws if the map has a key that is not in `keys`, unless `ignores` matches it.
+   */
   fields<const Key extends string>(
     keys: readonly Key[],
     { ignores }: { readonly ignores?: RegExp } = {},

@@ -42,8 +42,7 @@ const ELEMENT_COST = 2;
 export interface Filter {
   /**
    * Returns whether the record matches the filter; null if that depends on a key or value that could not be decoded.
-   * Throws {@link UsageError} if testing the record exceeds the cost
-   * limit.
+   * Throws {@link UsageError} if testing the record exceeds the cost limit.
    */
   matches(record: ReadableRecord, partition: number): boolean | null;
   /** If the filter requires `key == "..."`, this is the required key. Otherwise it is null. */

@@ -17,7 +17,9 @@ export class Scope {
   readonly partition: number;
   /** The current array element of each enclosing `some` or `every` call, outermost first. */
   readonly elements: unknown[] = [];
-  /** Whether the filter has read a key or value that could not be decoded, and whether it has asked for a field of it. */
+  /**
+   * Whether the filter has read a key or value that could not be decoded, and whether it has asked for a field of it.
+   */
   undecoded: "unused" | "read" | "field" = "unused";
   /** The stored texts that stand in for such keys and values. */
   #standIns: string[] | null = null;

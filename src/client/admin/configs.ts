@@ -53,7 +53,9 @@ export interface ConfigEntry {
   readonly isSensitive: boolean;
   /** The description of the config. Set only if the option `documentation` was given. */
   readonly documentation?: string | null;
-  /** The settings that give the config a value, the effective one first. Set only if the option `synonyms` was given. */
+  /**
+   * The settings that give the config a value, the effective one first. Set only if the option `synonyms` was given.
+   */
   readonly synonyms?: readonly Pick<ConfigEntry, "name" | "value" | "source">[];
 }
 

@@ -169,8 +169,8 @@ function sharedEntrance(access: RemoteAccess, siteOptions: SiteOptions): Entranc
 /**
  * Returns true if a request with this method and path always changes the cluster. There are two special cases:
  * - The result is true for a query of a state store. The query is a GET request, but it writes a record.
- * - The result is false for a plan, and for a route that supports a dry run. Such a request is checked later, when its body has been
- *   read.
+ * - The result is false for a plan, and for a route that supports a dry run. Such a request is checked later, when its
+ *   body has been read.
  */
 function alwaysChanges(method: string, path: string, query: URLSearchParams): boolean {
   const route = matchRoute(method, path)?.entry;

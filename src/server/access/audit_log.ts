@@ -1,7 +1,7 @@
 /**
  * The audit log: one line for each request that changed something. A line contains the names of the changed items.
- * Values may be secrets, so a line has only those that the plan of an operation shows. Requests of anonymous clients are logged only if an authorizer is
- * configured.
+ * Values may be secrets, so a line has only those that the plan of an operation shows. Requests of anonymous clients
+ * are logged only if an authorizer is configured.
  */
 
 import { BoundedLog } from "../../core/bounded_log.ts";

@@ -92,7 +92,10 @@ export type ReadyRecord = Omit<NewRecord, "key" | "value"> & {
   readonly value?: Json | Uint8Array | undefined;
 };
 
-/** A record with its creation time. `copies` is the state of the transaction of a record that was read and is sent again. */
+/**
+ * A record with its creation time. `copies` is the state of the transaction of a record that was read and is sent
+ * again.
+ */
 export type SentRecord = ProducerRecord & { readonly timestamp: Long; readonly copies?: string | undefined };
 
 /** Converts a JSON record to a record for the producer. Throws `InvalidValue` if its fields conflict. */

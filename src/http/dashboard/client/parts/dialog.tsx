@@ -78,8 +78,8 @@ export function FormDialog(
 }
 
 /**
- * A dialog whose form describes one change; `change` is null while the form is incomplete. With `showsPlan`, the plan is
- * on the screen before the user confirms it. With `confirms`, the user must also type that name.
+ * A dialog whose form describes one change; `change` is null while the form is incomplete. With `showsPlan`, the plan
+ * is on the screen before the user confirms it. With `confirms`, the user must also type that name.
  */
 export function ChangeDialog(
   { change, showsPlan = false, confirms, onDone, children, ...dialog }: {

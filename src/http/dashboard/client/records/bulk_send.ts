@@ -1,4 +1,7 @@
-/** Sends the matches of a search again. It remembers the result of each record, so that a second try sends only the rest. */
+/**
+ * Sends the matches of a search again. It remembers the result of each record, so that a second try sends only the
+ * rest.
+ */
 
 import { messageOf } from "../../../../core/errors.ts";
 import { printExact } from "../../../../core/text/exact_json.ts";
@@ -13,7 +16,9 @@ export interface Failure {
   readonly detail: string;
 }
 
-/** Stores records, and resolves with a failure or null for each. Rejects with a `status` if none is known to be stored. */
+/**
+ * Stores records, and resolves with a failure or null for each. Rejects with a `status` if none is known to be stored.
+ */
 export type Store = (records: readonly StoredRecord[]) => Promise<readonly (Failure | null)[]>;
 
 /** The matches that the user has seen counted. Records that arrive later, such as the copies, are not among them. */
