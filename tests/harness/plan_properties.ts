@@ -11,17 +11,23 @@ import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
 import { type Address, type Network, NetworkError } from "../../src/platform/network/network.ts";
 import { bootstrapOf } from "./broker.ts";
 import { clientOf } from "./client.ts";
-import { differences, grownTo, ModelledCluster, models } from "./cluster_model.ts";
+import { differences, grownTo, type Model, ModelledCluster, models } from "./cluster_model.ts";
 import { runCommand } from "./command.ts";
 
 /** Runs a property with `RUNS` cases of the seed `SEED`. A run changes its cluster, so a failure is not shrunk. */
 export function holds<Case>(
   cases: fc.Arbitrary<Case>,
-  runs: number,
+  { runs, examples = [] }: { readonly runs: number; readonly examples?: readonly Case[] },
   check: (one: Case) => Promise<void>,
 ): Promise<void> {
   const [seed, numRuns] = [Number(Deno.env.get("SEED") ?? 1), Number(Deno.env.get("RUNS") ?? runs)];
-  return fc.assert(fc.asyncProperty(cases, check), { seed, numRuns, endOnFailure: true, unbiased: true });
+  return fc.assert(fc.asyncProperty(cases, check), {
+    seed,
+    numRuns: numRuns + examples.length,
+    examples: examples.map((one): [Case] => [one]),
+    endOnFailure: true,
+    unbiased: true,
+  });
 }
 
 /** The plan is exactly what changes, the next plan is empty, and a change behind its back shows in the plan. */
@@ -38,7 +44,7 @@ export async function checkPlansOfFiles(address: Address, runs: number): Promise
   };
   const keysOf = (changes: readonly Pick<ChangeResult, "kind" | "name">[]) =>
     changes.map((one) => ours.keyOf(one)).sort();
-  await holds(fc.tuple(models, models, fc.nat(5)), runs, async ([drifted, written, pick]) => {
+  await holds(fc.tuple(models, models, fc.nat(5)), { runs }, async ([drifted, written, pick]) => {
     const before = grownTo(drifted, await ours.read());
     const wanted = grownTo(written, before);
     const file = ours.fileOf(wanted, pick);
@@ -112,7 +118,14 @@ export async function checkResultsOfFailures(address: Address, runs: number): Pr
   const part = new ModelledCluster(cluster, "cut-");
   const seen = new Set<Result["outcome"]>();
   const cases = fc.tuple(models, models, fc.nat(100), fc.constantFrom(...FAULTS));
-  await holds(cases, runs, async ([drifted, written, at, fault]) => {
+  // The client repeats a creation whose response is lost, and hears that the topic exists.
+  const repeated: [Model, Model, number, (typeof FAULTS)[number]] = [
+    {},
+    { "topic a": { partitions: "1" } },
+    0,
+    "response",
+  ];
+  await holds(cases, { runs, examples: [repeated] }, async ([drifted, written, at, fault]) => {
     const before = grownTo(drifted, await part.read());
     const wanted = grownTo(written, before);
     const file = part.fileOf(wanted, at);

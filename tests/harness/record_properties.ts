@@ -34,7 +34,7 @@ export async function checkSearches(address: Address, rest: Rest, runs: number):
     order: fc.constantFrom("partition", "oldest", "newest"),
     limit: fc.constantFrom("1", "4", "100"),
   });
-  await holds(cases, runs, async ({ records, bound, isNegated, ...query }) => {
+  await holds(cases, { runs }, async ({ records, bound, isNegated, ...query }) => {
     const topic = await topicWith(client);
     const { id } = await rest.done("POST", `/subjects/${topic}-value/versions`, { schema });
     const valueOf = ({ form, n }: (typeof records)[number]) =>
@@ -101,7 +101,7 @@ export async function checkExports(address: Address, rest: Rest, runs: number): 
   };
   const stored = async (topic: string) =>
     recordsIn((await tryFetch(client, { topic, partition: 1 }, 0)).records);
-  await holds(fc.array(exported, { minLength: 1, maxLength: 20, size: "max" }), runs, async (records) => {
+  await holds(fc.array(exported, { minLength: 1, maxLength: 20, size: "max" }), { runs }, async (records) => {
     const topic = await newTopic();
     await produceTo(client, { topic, partition: 1 }, batch(records));
     const page = parseExact(

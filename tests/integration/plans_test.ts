@@ -84,6 +84,10 @@ Deno.test("a lower retention is made, with a warning and a mark in the plan", as
   for (const line of ["apply - --plan", "config set retention.ms=7 --topic kept --dry-run", "apply -"]) {
     assert.match((await done(line, file)).stderr, warning);
   }
+  assert.match(
+    (await sluice("topic alter absent -c retention.ms=7")).stderr,
+    /^sluice topic alter: cannot change topic/,
+  );
   assert.equal((await done("config set retention.ms=30d --topic kept")).stderr, "");
   assert.match((await done("config set retention.ms --topic kept")).stderr, /lowered from 30d to 7d/);
   assert.equal((await done("config set log.retention.ms=8d --all-brokers --dry-run")).stderr, "");

@@ -18,6 +18,7 @@ import { type Step, step } from "../plan.ts";
 import { guardOwnState } from "../topics/own_state.ts";
 import { lossesOf, withCoarseRetention } from "./losses.ts";
 import { sentValue, tableOf } from "./values.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
 
 /** The configs of brokers that decide who can connect. */
 const ACCESS_CONFIGS = /^((advertised\.)?listeners$|(listener|ssl|sasl|principal)\.|max\.connections)/;
@@ -41,13 +42,17 @@ export function ownSource({ type, name }: ConfigResource): ConfigEntry["source"]
 export async function configStep(
   cluster: Cluster,
   { resource, configs }: { readonly resource: ConfigResource; readonly configs: readonly WantedConfig[] },
-  options: { readonly force?: boolean; readonly hidesInherited?: boolean } = {},
+  options: { readonly force?: boolean; readonly hidesInherited?: boolean; readonly action?: string } = {},
 ): Promise<Step> {
   const table = tableOf(resource);
   const sent = configs.map((one) => ({ ...one, value: one.value && sentValue(table, one.name, one.value) }));
   const source = ownSource(resource);
   const known = await knownConfigs(cluster, resource, sent);
-  const losses = lossesOf(sent, known.effective, source === "cluster" ? ["broker", source] : [source]);
+  // A topic that the broker does not know has no old records.
+  const isNew = source === "topic" && known.now === null && !await isKnownTopic(cluster, resource.name);
+  const losses = isNew
+    ? []
+    : lossesOf(sent, known.effective, source === "cluster" ? ["broker", source] : [source]);
   if (source === "topic" && losses.length > 0) guardOwnState("delete records of", resource.name, options);
   const change: Change = {
     action: "change",
@@ -59,7 +64,7 @@ export async function configStep(
   };
   const send = async (validateOnly: boolean) =>
     mustSucceed(
-      `cannot set the configs of ${resourceText(resource)}`,
+      `cannot ${options.action ?? "set the configs of"} ${resourceText(resource)}`,
       await alterConfigs(cluster, resource, sent, { validateOnly }),
     );
   return step(change, () => send(false), () => send(true));
@@ -77,6 +82,10 @@ async function knownConfigs(cluster: Cluster, resource: ConfigResource, changes:
     ? now
     : await readableConfigs(cluster, { type: ResourceType.BROKER, name: String(id) });
   return { now, effective: withCoarseRetention((isOfAll ? ofBroker : now) ?? [], ofBroker ?? []) };
+}
+
+async function isKnownTopic(cluster: Cluster, topic: string): Promise<boolean> {
+  return (await cluster.refresh([topic])).topics[0]?.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 }
 
 /** Formats the old and the new value of a config, unless they are secrets. */

@@ -194,7 +194,9 @@ export const alterTopic = changeOperation({
     }
     const resource = { type: ResourceType.TOPIC, name: topic };
     return planOf(
-      ...configs.length === 0 ? [] : [await configStep(cluster, { resource, configs }, { force })],
+      ...configs.length === 0
+        ? []
+        : [await configStep(cluster, { resource, configs }, { force, action: "change" })],
       ...count === undefined ? [] : [await growStep(cluster, { topic, count, force })],
     );
   },

@@ -80,13 +80,9 @@ export async function runPlan<Output>(
   if (dryRun && !showing.showsDryRun) await printChanges(accepted, context);
   else await showing.show?.(await plan.output(results));
   if (!dryRun && showing.said) await tell(context, ...accepted.map(({ change }) => showing.said!(change)));
-  const errors = results.flatMap(({ error }) => error ?? []);
-  return await complain(
-    context,
-    ...errors.filter((error) => !("code" in error) || error.code !== showing.ignoredCode).map(({ message }) =>
-      message
-    ),
-  );
+  const errors = results.flatMap(({ error }) => error ?? [])
+    .filter((error) => !("code" in error) || error.code !== showing.ignoredCode);
+  return await complain(context, ...new Set(errors.map(({ message }) => message)));
 }
 
 /** Throws the error that has stopped a plan. If the cluster has changed or may have, first says how. */
