@@ -56,6 +56,8 @@ acls: [{ user: guest, operations: read, resources: "topic:mine" }]`;
   ]);
   const guest = new Rest(dashboard.url, "guest:g");
   assert.deepEqual(await guest.done("GET", "/subjects"), ["mine-value"]);
+  const { endOffset, sizeBytes } = await guest.done("GET", "/topics/mine/partitions/0");
+  assert.deepEqual([endOffset, sizeBytes], [0, null], "a size that the user may not see is unknown");
   for (
     const [method, path] of [["DELETE", "/subjects/mine-value"], ["GET", "/subjects/secret-value/versions"], [
       "PUT",

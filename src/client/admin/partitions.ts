@@ -6,6 +6,8 @@ import type { Cluster, PartitionMetadata } from "../cluster.ts";
 import { keyOf } from "../group/topic_partitions.ts";
 import { EARLIEST, EARLIEST_LOCAL, LATEST, reachableOffsets } from "../offsets.ts";
 import { describeLogDirs, type RemoteStorageState, type ReplicaSize } from "./cluster.ts";
+import { BrokerError } from "../errors.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
 
 /** A partition's metadata, offsets and size. A field is null if its value is unknown. */
 export interface PartitionDescription extends PartitionMetadata {
@@ -21,7 +23,7 @@ export interface PartitionDescription extends PartitionMetadata {
 
 /**
  * Describes the given partitions of a topic. The field `stored` lists each partition's replicas on disk, sorted by
- * broker id. It omits replicas whose broker does not respond.
+ * broker id. It omits replicas whose broker does not respond, and all for a user who may not describe the cluster.
  */
 export async function describePartitions(
   cluster: Cluster,
@@ -33,7 +35,10 @@ export async function describePartitions(
     reachableOffsets(cluster, places, EARLIEST),
     reachableOffsets(cluster, places, LATEST),
     reachableOffsets(cluster, places, EARLIEST_LOCAL),
-    describeLogDirs(cluster, places, { storage: true }),
+    describeLogDirs(cluster, places, { storage: true }).catch((error) => {
+      if (error instanceof BrokerError && error.code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) return [];
+      throw error;
+    }),
   ]);
   const replicas = Map.groupBy(dirs.flatMap((one) => one.replicas), (one) => one.partition);
   return await runSteps(
