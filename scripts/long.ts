@@ -15,6 +15,7 @@ const from = Math.floor(Date.now() / DAY_MS) * SEEDS;
 const RUNS: readonly (readonly string[])[] = [
   ["simulate", "--seeds", String(SEEDS), "--from", String(from)],
   ["simulate", "--seeds", String(SEEDS), "--from", String(from), "--nodes", "1"],
+  ["simulate", "--seeds", String(SEEDS), "--from", String(from), "--nodes", "1..5", "--clients", "library"],
   ["crash"],
   ["chaos"],
   ["mutate", "--jobs", String(navigator.hardwareConcurrency), "--out", "tests/simulator/MUTATIONS.md"],

@@ -9,7 +9,7 @@ import type {
   Subscribed,
 } from "../../../src/package/client/index.d.cts";
 import { until } from "../eventually.ts";
-import { clientAt, createTopic, firstRecords, numbers, sorted, type Target } from "./target.ts";
+import { clientAt, createTopic, firstRecords, numbers, sleep, sorted, type Target } from "./target.ts";
 
 /** A loop that runs in the background, and remembers its records and partitions. */
 function startLoop(kafka: Client, topics: Subscribed | Subscribed[], options: ConsumeOptions) {
@@ -54,6 +54,24 @@ async function computingLoop(target: Target): Promise<void> {
     assert(offset < 500, "a timer runs");
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
   }
+}
+
+async function slowLoop(target: Target): Promise<void> {
+  await using kafka = await clientAt(target);
+  await createTopic(kafka, "lib-backlog", 2);
+  await kafka.send("lib-backlog", numbers(3000).map((value) => ({ partition: 0, value })));
+  for await (const { partition, offset } of kafka.consume("lib-backlog")) {
+    if (partition === 1) break;
+    if (offset === 0) await kafka.send("lib-backlog", { partition: 1, value: "urgent" });
+    assert(offset < 2000, "the other partition has its turn");
+    await sleep(20);
+  }
+}
+
+async function missingTopic(target: Target): Promise<void> {
+  await using kafka = await clientAt(target);
+  await using loop = startLoop(kafka, "lib-mistyped", {});
+  await loop.reach(() => kafka.warnings.some((text) => text.includes('"lib-mistyped" did not exist')));
 }
 
 async function runningGroups(target: Target): Promise<void> {
@@ -123,6 +141,8 @@ async function patternAndStaticMember(target: Target): Promise<void> {
 export const readingCases = {
   "a transaction fails when a partition of its records was taken away": transactionOfRevoked,
   "a loop that only computes lets timers run": computingLoop,
+  "the backlog of one partition starves no other": slowLoop,
+  "a topic that a consumer creates is named in a warning": missingTopic,
   "a member joins a running group with that group's assignor": runningGroups,
   "a consumer pauses, seeks, reads batches and commits chosen offsets": pauseAndSeek,
   "an offset that is out of range continues at the option from": outOfRange,

@@ -31,6 +31,8 @@ export interface FakePartition {
   leader: number;
   leaderEpoch: number;
   logStartOffset: number;
+  /** The error code for every fetch of this partition. */
+  fetchError?: number | undefined;
   readonly batches: Uint8Array[];
   /** Producer id to epoch and the last sequences that are remembered. */
   readonly producers: Map<
@@ -60,6 +62,8 @@ export class FakeCluster {
   onRequest: (api: Api, brokerId: number) => Misbehaviour | undefined = () => undefined;
   maxProduceVersion = produce.request.versions.max;
   maxBatchBytes = 1_048_588;
+  /** The throttle time in the responses to Produce and Fetch. The brokers do not enforce it. */
+  throttleTimeMs = 0;
   /** The largest offset that anybody has asked for in a fetch. */
   furthestFetch = -1;
   nextProducerId = 4000;
@@ -267,7 +271,7 @@ export class FakeCluster {
       }));
       return { name, topicId, partitionResponses };
     });
-    return { responses };
+    return { responses, throttleTimeMs: this.throttleTimeMs };
   }
 
   #append(place: { topic: string; partition: number; brokerId: number }, bytes: Uint8Array) {
@@ -333,7 +337,7 @@ export class FakeCluster {
       await runningTime.sleep(5);
       responses = read();
     }
-    return { errorCode: ErrorCode.NONE, responses };
+    return { errorCode: ErrorCode.NONE, responses, throttleTimeMs: this.throttleTimeMs };
   }
 
   #read(
@@ -350,6 +354,7 @@ export class FakeCluster {
       records,
     });
     this.furthestFetch = Math.max(this.furthestFetch, asked.fetchOffset);
+    if (partition?.fetchError !== undefined) return answer(partition.fetchError);
     if (partition === undefined) return answer(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
     if (partition.leader !== brokerId) return answer(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     const endOffset = endOffsetOf(partition);

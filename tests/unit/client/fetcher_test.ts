@@ -16,6 +16,7 @@ import { controlKey, endTxnMarkerValue } from "../../../src/records/control_reco
 import { BatchView } from "../../../src/records/batch.ts";
 import { recordsOf } from "../../../src/records/record.ts";
 import { until } from "../../harness/eventually.ts";
+import { runningTime } from "../../harness/running_time.ts";
 import { endOffsetOf, FakeCluster, type FakePartition } from "./fake_cluster.ts";
 
 function append(partition: FakePartition, values: readonly string[], options: BatchOptions = {}): void {
@@ -399,4 +400,30 @@ Deno.test("the last records of a topic without gaps are found with one look, how
   });
   const { values, fetches } = await tailOf(fill, 37);
   assert.deepEqual([values.length, fetches], [37, 1]);
+});
+
+Deno.test("no fetch is sent before the broker's throttle time is over (KIP-219)", async () => {
+  const fake = new FakeCluster();
+  append(fake.createTopic("t").partitions[0]!, ["a"]);
+  fake.throttleTimeMs = 100;
+  const timesMs: number[] = [];
+  fake.onRequest = (api) => void (api === fetch && timesMs.push(runningTime.clock.monotonicMs()));
+  await withFetcher(fake, {}, async (fetcher) => {
+    fetcher.add({ topic: "t", partition: 0 }, 0);
+    await until(() => timesMs.length > 1, "a second fetch");
+    assert(timesMs[1]! - timesMs[0]! >= 100, `${timesMs}`);
+  });
+});
+
+Deno.test("an odd error of one partition holds up no other, and is outlasted", async () => {
+  const fake = new FakeCluster();
+  const [odd, sound] = fake.createTopic("t", [0, 0]).partitions as [FakePartition, FakePartition];
+  for (const partition of [odd, sound]) append(partition, ["a"]);
+  odd.fetchError = ErrorCode.UNKNOWN_SERVER_ERROR;
+  await withFetcher(fake, {}, async (fetcher) => {
+    for (const partition of [0, 1]) fetcher.add({ topic: "t", partition }, 0);
+    assert.deepEqual(await read(fetcher, 1), ["t-1@0=a"]);
+    odd.fetchError = undefined;
+    assert.deepEqual(await read(fetcher, 1), ["t-0@0=a"]);
+  });
 });

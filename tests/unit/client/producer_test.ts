@@ -372,3 +372,17 @@ Deno.test("sequences go on past 2^31-1 at 0", async () => {
   assert.equal(sequenceAfter(2147483640, 7), 2147483647);
   assert.equal(sequenceAfter(2147483640, 8), 0);
 });
+
+Deno.test("no request is sent before the broker's throttle time is over (KIP-219)", async () => {
+  await withProducer({}, async ({ fake, producer, send }) => {
+    fake.createTopic("t");
+    fake.throttleTimeMs = 100;
+    const timesMs: number[] = [];
+    fake.onProduce = () => void timesMs.push(runningTime.clock.monotonicMs());
+    for (const value of ["a", "b"]) {
+      await send(value);
+      await producer.flush();
+    }
+    assert(timesMs[1]! - timesMs[0]! >= 100, `${timesMs}`);
+  });
+});
