@@ -16,6 +16,9 @@ export const MAX_BATCH_BYTES = 3000;
 export const SLOW = "slow";
 
 const KEYS = ["ant", "bee", "cat", "dog", "elk", "fox", null] as const;
+const PADDINGS = [0, 0, 0, 50, 900];
+/** The paddings of first records that fill two batches, of which the broker refuses the first. */
+const OPENING = [0, 32_000, 900];
 const latin1 = new TextDecoder("latin1");
 
 interface Drawn {
@@ -57,10 +60,20 @@ export class SendingProgram extends Program {
     host.onWrite = (bytes) => {
       for (const [name] of latin1.decode(bytes).matchAll(RECORD_NAME)) this.plan.sent.onLeft(name);
     };
+    const send = (topic: string, records: Drawn[]) =>
+      context.world.spawn(this.name, () => this.#send(kafka, host, topic, records));
+    if (prng.chance(0.3)) {
+      send(
+        this.plan.from.name,
+        OPENING.map((padding) => this.#draw(host, padding, "ant")),
+      );
+    }
     while (context.isProducing && !host.stopping.signal.aborted) {
       for (let calls = prng.pick([1, 1, 2, 6]); calls > 0; calls--) {
         const topic = prng.chance(0.7) ? this.plan.from.name : CHANGING;
-        context.world.spawn(this.name, () => this.#send(kafka, host, topic));
+        const draw = () =>
+          this.#draw(host, prng.chance(0.03) ? MAX_BATCH_BYTES : prng.pick(PADDINGS), prng.pick(KEYS));
+        send(topic, Array.from({ length: prng.pick([1, 1, 1, 4]) }, draw));
       }
       await host.timers.sleep(prng.chance(0.4) ? prng.below(3) : prng.below(context.isOver ? 2000 : 500));
       context.world.findings.require(
@@ -71,20 +84,18 @@ export class SendingProgram extends Program {
     }
   }
 
-  #draw(host: ProgramHost): Drawn {
+  #draw(host: ProgramHost, padding: number, key: string | null): Drawn {
     const { context, prng } = this.options;
     const name = recordName(host.life.name, this.#number++);
     const isSlow = this.#number === 40 && prng.chance(0.3);
-    const padding = prng.chance(0.03) ? MAX_BATCH_BYTES : prng.pick([0, 0, 0, 50, 900]);
     // A JSON string loses its quotes if it is read and written anew.
     const value = `"${name}${isSlow ? SLOW : ""}${"x".repeat(padding)}"`;
     this.plan.sent.onSent(name, { value, round: context.phase === "healed" ? context.round : -1 });
-    return { name, key: prng.pick(KEYS), value: encodeUtf8(value) };
+    return { name, key, value: encodeUtf8(value) };
   }
 
-  async #send(kafka: Client, host: ProgramHost, topic: string): Promise<void> {
+  async #send(kafka: Client, host: ProgramHost, topic: string, records: readonly Drawn[]): Promise<void> {
     const { context, prng } = this.options;
-    const records = Array.from({ length: prng.pick([1, 1, 1, 4]) }, () => this.#draw(host));
     const abort = prng.chance(0.15) ? new AbortController() : undefined;
     const count = topic === CHANGING ? this.plan.changing.knownCount : this.plan.from.partitions;
     const { round } = context;
