@@ -9,6 +9,9 @@ const valuesOf = (records: readonly { readonly value: unknown }[]) => records.ma
 async function refusedFirstBatch(target: Target): Promise<void> {
   await using kafka = await clientAt(target);
   await createTopic(kafka, "lib-prices", 1, { "cleanup.policy": "compact" });
+  // Only an empty partition insists that a producer's first sequence number is 0.
+  await using earlier = await clientAt(target);
+  await earlier.send("lib-prices", { key: "earlier", value: 0 });
   // A compacted topic refuses the record without a key. The others fill several batches.
   const results = await Promise.allSettled(
     numbers(100).map((n) =>
@@ -17,7 +20,7 @@ async function refusedFirstBatch(target: Target): Promise<void> {
   );
   assert.deepEqual(
     results.map((one) => one.status === "fulfilled" ? one.value.offset : one.reason.code),
-    [0, 1, 2, "INVALID_RECORD", ...numbers(96, 3)],
+    [1, 2, 3, "INVALID_RECORD", ...numbers(96, 4)],
   );
 }
 

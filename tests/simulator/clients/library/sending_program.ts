@@ -62,7 +62,7 @@ export class SendingProgram extends Program {
     };
     const send = (topic: string, records: Drawn[]) =>
       context.world.spawn(this.name, () => this.#send(kafka, host, topic, records));
-    if (prng.chance(0.3)) {
+    if (prng.chance(0.8)) {
       send(
         this.plan.from.name,
         OPENING.map((padding) => this.#draw(host, padding, "ant")),
