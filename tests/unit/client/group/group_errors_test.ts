@@ -217,6 +217,7 @@ groupTest(
     groups.assignment = joining.promise;
     groups.inject("syncGroup", ErrorCode.ILLEGAL_GENERATION);
     const work = member.pauseReading();
+    using _ = { [Symbol.dispose]: work.end };
     const joins = groups.count("joinGroup");
     member.consumer.rejoin("a test");
     await until(() => groups.count("joinGroup") > joins, "a join");
@@ -227,7 +228,6 @@ groupTest(
     await until(() => groups.count("heartbeat") > beats + 1, "a new generation");
     await assert.rejects(member.consumer.commit(), /no longer in the group/);
     assert.equal(groups.count("offsetCommit"), 0);
-    work.end();
   },
 );
 
