@@ -313,6 +313,7 @@ const onOneNode: readonly Cause<Single>[] = [
       ["sluice_share_acknowledged_records_total", { type: "reject" }],
       ["sluice_share_expired_locks_total"],
       ["sluice_share_deleted_records_total"],
+      ["sluice_share_given_up_records_total"],
       ["sluice_share_dead_letters_total"],
       ["sluice_share_dead_letter_failures_total"],
     ],
