@@ -240,6 +240,7 @@ const replication: readonly Mutation[] = [
     name: "handover: give the log up before the successor has it",
     exactly: ["planned-move"],
     seconds: 20,
+    seeds: 100,
     in: "ReplicaManager.#moveAway",
     find: "partition?.role.handedOver ?? null",
     replace: "null as Promise<void> | null",

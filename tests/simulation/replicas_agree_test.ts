@@ -2,6 +2,8 @@
 
 import assert from "node:assert/strict";
 import { reportedMissing } from "../../src/broker/repair/damaged_replicas.ts";
+import { alterPartitionReassignments } from "../../src/protocol/messages/45_alter_partition_reassignments.ts";
+import { batch } from "../harness/batches.ts";
 import { unlikeTables } from "../simulator/checks/table_likeness.ts";
 import { place } from "../simulator/disk/copies.ts";
 import type { Directory } from "../simulator/disk/directory.ts";
@@ -127,6 +129,24 @@ for (const isWiped of [true, false]) {
     assert.equal(staged.replica(2, "t")!.log.logEndOffset, 10);
   });
 }
+
+Deno.test("a leader that is moved away keeps its log until its successor has the last record", async () => {
+  const staged = await twoReplicas();
+  await staged.createTopic("moved", [1]);
+  const old = await staged.leaderOf("moved");
+  const links = staged.world.fabric.linksBetween("10.0.0.1", "10.0.0.2");
+  const setCut = (cut: boolean) => links.forEach((link) => link.cut = cut);
+  setCut(true);
+  const topics = [{ name: "moved", partitions: [{ partitionIndex: 0, replicas: [2] }] }];
+  await staged.send(1, alterPartitionReassignments, { timeoutMs: 5000, topics });
+  setCut(false);
+  await staged.reach(() => staged.cluster.partition(old.topicId, 0)?.leader === 2);
+  setCut(true);
+  assert.equal(old.append(batch([{ key: "last", value: "v", timestamp: 1 }])).error, null);
+  await staged.wait(300);
+  setCut(false);
+  assert.deepEqual(tableOf(await staged.read("moved")), ["last=v"]);
+});
 
 Deno.test("a lost segment that is put back on one replica reaches the other", async () => {
   const staged = await twoReplicas();
