@@ -90,5 +90,9 @@ Deno.test("the dashboard and the client work with Apache Kafka", { ignore: tools
   const work =
     `work lib-jobs -b 127.0.0.1:${kafka.port} --connect-timeout 30s --timeout 1m --group all --exit`;
   const worked = await runCommand([...work.split(" "), "--parallel", "4", "--", "/bin/true"]);
-  assert.deepEqual([worked.code, worked.stderr], [0, ""]);
+  assert.equal(worked.code, 0);
+  assert.match(
+    worked.stderr,
+    /^dead letters lack the job's headers.*retried at once: these brokers lack[^\n]*\n$/,
+  );
 });
