@@ -93,8 +93,8 @@ export class TestSchemas {
     const printed = await this.#printedBytes(found.json, input);
     if (printed !== null) return printed;
     const { serde, topic, part } = input;
-    await serde.beforeWriting!(topic);
-    const encode = serde.jsonEncoderFor!(topic);
+    await serde.beforeWriting?.(topic);
+    const encode = serde.jsonEncoderFor?.(topic) ?? encodeUtf8;
     try {
       return encode(found.json);
     } catch (error) {

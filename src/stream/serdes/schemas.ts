@@ -176,10 +176,11 @@ class SchemaSerde {
       );
     }
     const convert = wanted?.converterFrom(writer) ?? ((data: Uint8Array) => data);
-    const surprise = typed === undefined && schema.jsonSurprise;
+    let surprise = typed === undefined && schema.jsonSurprise;
     this.#readers.set(name, (data) => {
       if (typed) return schema.readTyped(convert(data));
       if (surprise) warn(surprise, surprise);
+      surprise = null;
       return decodeValue(schema, convert(data), ({ kind, text }) => warn(kind, text));
     });
   }
@@ -218,8 +219,8 @@ class SchemaSerde {
   }
 
   #warnOnce(kind: string, topic: string, text: string): void {
-    if (this.#warned.has(kind)) return;
-    this.#warned.add(kind);
+    if (this.#warned.has(`${topic} ${kind}`)) return;
+    this.#warned.add(`${topic} ${kind}`);
     this.#place.schemas.warn(`the ${this.#place.part}s of "${topic}": ${text}`);
   }
 }
