@@ -220,3 +220,19 @@ test(
     assert.deepEqual(times.map((time) => time > BEGINNING_MS - HOUR_MS), [true, false, false]);
   },
 );
+
+test(
+  "a join's window closes by the topic that is read directly while its other side is quiet",
+  () =>
+    stream<string>("a").leftJoin(customersBy(), (one, other) => `${one} ${other}`, { within: 10 }).to(
+      "out",
+      json,
+    ),
+  async ({ lab, produce, start, results }) => {
+    await produce("b", [["row", "other", OLD_MS]]);
+    await produce("a", [["k", "first", OLD_MS + 100], ["k", "second", OLD_MS + 200]]);
+    start();
+    await lab.sleep(6_000);
+    assert.deepEqual(await results(), ["first null"]);
+  },
+);

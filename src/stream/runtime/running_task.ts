@@ -4,6 +4,7 @@ import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import type { OffsetToCommit } from "../../client/group/group_offsets.ts";
 import type { Clock } from "../../platform/platform.ts";
 import type { Task } from "../task/task.ts";
+import type { Mark } from "../task/task_parts.ts";
 import type { Subtopology } from "../graph/topology.ts";
 import type { Input } from "./input.ts";
 import type { Lane } from "./order/lane.ts";
@@ -69,6 +70,8 @@ export class RunningTask {
   /** The time up to which the task's inputs have all records of the upstream tasks; see stream_time.ts. */
   #timeLimitMs = -1;
   readonly #hasOneSource: boolean;
+  /** The largest time that the merge has passed in the topics that the program does not write itself. */
+  readonly #direct: Mark | null;
   #isPrepared = false;
 
   constructor({ task, local, fill, inputs, plan, hasOneSource, mustCommit, clock, busy }: RunningTaskParts) {
@@ -85,6 +88,15 @@ export class RunningTask {
     const isPlain = inputs.length === 1 && !(inputs[0] instanceof SortedInput) && !local.state.isTimeHeld;
     this.#plainLane = isPlain ? this.merge.lanes[0]! : null;
     this.#mayOvertake = inputs.length > 1 && mayOvertake(task.subtopology);
+    const plans = this.merge.lanes.map(({ plan }) => plan);
+    const isInOrder = plans.every(({ isInLoop, isAfterLoop }) => !isInLoop && !isAfterLoop);
+    const hasDirect = plans.some(({ upstream }) => upstream.length === 0);
+    this.#direct = local.state.isTimeHeld && isInOrder && hasDirect ? local.state.marks.of("direct") : null;
+  }
+
+  /** A time before which the upstream tasks had no more records when the merge reached it; -1 if none is known. */
+  get directMs(): number {
+    return this.#direct?.ms ?? -1;
   }
 
   /** The task's name in the format of Kafka Streams, such as `0_3`. */
@@ -223,6 +235,9 @@ export class RunningTask {
     }
     if (this.#mayOvertake && lane !== this.#lastLane && !this.task.work.isIdle) return this.task.settle();
     this.#lastLane = lane;
+    if (this.#direct !== null && lane.plan.upstream.length === 0 && !lane.isHeadUntimed) {
+      this.#direct.ms = Math.max(this.#direct.ms, lane.timeMs);
+    }
     this.task.raiseTimeLimit(this.#hasOneSource ? lane.timeMs : Math.min(this.#timeLimitMs, lane.timeMs));
     return lane;
   }

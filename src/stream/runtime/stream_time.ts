@@ -18,7 +18,7 @@ import { markIn } from "../task/marks.ts";
 import { internalTopics, type Subtopology } from "../graph/topology.ts";
 import { isBehind, positionsIn, type ProgressParts } from "./order/progress.ts";
 import type { RunningTask } from "./running_task.ts";
-import { heldSubtopologies, upstreamOf, usesTime } from "./topics/upstream.ts";
+import { ancestorsOf, heldSubtopologies, upstreamOf, usesTime } from "./topics/upstream.ts";
 
 /**
  * The delay, in milliseconds, with which idle upstream tasks follow the time of the other upstream tasks.
@@ -73,6 +73,8 @@ interface Followed {
   quiet: { readonly sinceMs: number; readonly offsets: string; readonly timeMs: number } | null;
   /** The stream time that the task should advance to because it is idle; -1 if the idle timeout has not passed. */
   clockMs: number;
+  /** The task's `directMs` at an earlier look. */
+  direct: { readonly atMs: number; readonly ms: number } | null;
 }
 
 export class StreamTime {
@@ -111,7 +113,7 @@ export class StreamTime {
       const ends = new Map(inputs.map((input, index) => [input, offsets[index]!]));
       for (const running of own) {
         const ofTask = new Map(running.inputs.map((input) => [input.topic, ends.get(input)!]));
-        if (isHeld) this.#addLimit(running, limitMs, ofTask);
+        if (isHeld) this.#addLimit(running, Math.max(limitMs, this.#directLimit(running)), ofTask);
         this.#watchQuiet(running, ofTask, before);
       }
     }
@@ -138,9 +140,23 @@ export class StreamTime {
   }
 
   #stateOf(running: RunningTask): Followed {
-    const followed = this.#followed.get(running) ?? { waiting: [], quiet: null, clockMs: -1 };
+    const followed = this.#followed.get(running) ?? { waiting: [], quiet: null, clockMs: -1, direct: null };
     this.#followed.set(running, followed);
     return followed;
+  }
+
+  /**
+   * Lets a topic that the task reads directly move its time, {@link IDLE_MS} later, while the upstream tasks are idle.
+   * Upstream tasks with windows or timers may still have older results, so these hold the time back.
+   */
+  #directLimit(running: RunningTask): number {
+    const { cluster, topology } = this.#parts;
+    const followed = this.#stateOf(running);
+    const { direct } = followed;
+    const atMs = cluster.options.clock.monotonicMs();
+    if (direct !== null && atMs - direct.atMs < IDLE_MS) return -1;
+    followed.direct = { atMs, ms: running.directMs };
+    return direct === null || [...ancestorsOf(topology, running.subtopology)].some(usesTime) ? -1 : direct.ms;
   }
 
   #addLimit(running: RunningTask, limitMs: number, ends: ReadonlyMap<string, number>): void {

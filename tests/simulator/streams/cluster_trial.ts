@@ -18,8 +18,8 @@ import {
   type Written,
 } from "./trial.ts";
 
-/** Longer than stream time takes to get through the repartition topics of a program whose input has ended. */
-const QUIET_MS = 2_500;
+/** Longer than stream time takes to get through one subtopology of a program whose input has ended. */
+const QUIET_MS = 2_000;
 
 async function runTrial(lab: StreamLab, trial: Trial): Promise<string | null> {
   const { tree, schedule } = trial;
@@ -63,7 +63,10 @@ async function runTrial(lab: StreamLab, trial: Trial): Promise<string | null> {
     }
   };
   await Promise.all([disturb(), feed()]);
-  await lab.untilDone(topology, topology.subtopologies.some(usesTime) ? QUIET_MS : 200);
+  await lab.untilDone(
+    topology,
+    topology.subtopologies.some(usesTime) ? QUIET_MS * topology.subtopologies.length : 200,
+  );
 
   const results = new Map<string, Written[]>();
   for (const topic of sinksOf(tree)) results.set(topic, (await lab.read(topic)).map(writtenOf));

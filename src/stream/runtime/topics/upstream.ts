@@ -3,6 +3,7 @@
  * limits the stream time of the reading subtopology.
  */
 
+import { reachable } from "../../../core/collections/reachable.ts";
 import type { Subtopology, Topology } from "../../graph/topology.ts";
 
 function writersOf({ subtopologies }: Topology, { sources }: Subtopology): Subtopology[] {
@@ -11,10 +12,8 @@ function writersOf({ subtopologies }: Topology, { sources }: Subtopology): Subto
   );
 }
 
-function ancestorsOf(topology: Topology, subtopology: Subtopology): ReadonlySet<Subtopology> {
-  const found = new Set(writersOf(topology, subtopology));
-  for (const one of found) for (const writer of writersOf(topology, one)) found.add(writer);
-  return found;
+export function ancestorsOf(topology: Topology, subtopology: Subtopology): ReadonlySet<Subtopology> {
+  return reachable(writersOf(topology, subtopology), (one) => writersOf(topology, one));
 }
 
 /**
