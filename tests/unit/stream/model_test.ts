@@ -41,7 +41,9 @@ for (const name of Object.keys(goldenCases).filter((name) => !LEFT_OUT.test(name
     assert.deepEqual(
       summaryOf(
         name,
-        [...written].flatMap(([topic, events]) => events.map(({ key, value }) => [topic, key, value])),
+        [...written].flatMap(([topic, events]) =>
+          events.filter(({ isEarly }) => !isEarly).map(({ key, value }) => [topic, key, value])
+        ),
       ),
       summaryOf(
         name,

@@ -14,6 +14,8 @@ export interface Event {
   readonly isLate?: boolean;
   /** Set for a delayed result that only other keys have released. With several partitions it may still be waiting. */
   readonly isOptional?: boolean;
+  /** Set for a result whose window only a tombstone has closed. Kafka Streams emits it with the next record. */
+  readonly isEarly?: boolean;
 }
 
 export const idOf = (key: unknown): string => JSON.stringify(key);

@@ -128,6 +128,10 @@ export class Stream {
       const closed = delayed(one, records, one.time + one.reach + grace, one.key).filter(({ at }) =>
         at <= found
       );
+      if (closed.length === 0 && found === Infinity) {
+        return delayed(one, all, one.time + one.reach + grace, one.key)
+          .map(({ at }) => ({ ...single(), at, isOptional: true, isEarly: true }));
+      }
       // As in Kafka Streams, the record may wait for the length of another window.
       const [sure] = delayed(one, records, one.time + 2 * (one.reach + grace), one.key);
       return closed.map(({ at }) => ({ ...single(), at, isOptional: sure?.isOptional ?? true }));
