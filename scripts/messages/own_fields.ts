@@ -34,6 +34,10 @@ const checkpoint = [
   '  dueOffset: int64("0+"),',
   '}, { nullable: "0+", default: null, tag: OWN_TAGS }),',
 ];
+const retryAt = [
+  "/** Sluice extension: when a worker or an operator wants the next delivery, in Unix milliseconds; or -1. */",
+  'retryAtMs: int64("0+", { default: -1, tag: OWN_TAGS }),',
+];
 const acknowledgement = [
   "/** Sluice extension: why the consumer releases or rejects these records; copied to dead letters. */",
   'reason: string("0+", { nullable: "0+", default: null, tag: OWN_TAGS }),',
@@ -80,6 +84,10 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
   "ReadShareGroupStateResponse.results.partitions": checkpoint,
   "WriteShareGroupStateRequest.topics.partitions": checkpoint,
   ShareSnapshotValue: checkpoint,
+  "ReadShareGroupStateResponse.results.partitions.stateBatches": retryAt,
+  "WriteShareGroupStateRequest.topics.partitions.stateBatches": retryAt,
+  "ShareSnapshotValue.stateBatches": retryAt,
+  "ShareUpdateValue.stateBatches": retryAt,
   FetchRequest: [
     "/** Sluice extension: a node that fetches the metadata log also asks for the keys that sign gossip. */",
     'wantsGossipKeys: bool("12+", { default: false, tag: OWN_TAGS }),',

@@ -18,7 +18,7 @@ const mutations: readonly Mutation[] = [
   {
     name: "a worker acknowledges a job that it has deferred",
     in: "JobSlots.#run",
-    find: "this.#waiting.pushFirst(job);",
+    find: "this.#putOff(key, job);",
     replace: 'job.session.settle(job.lock, { type: "accept" });',
   },
   {

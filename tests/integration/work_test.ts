@@ -134,6 +134,20 @@ Deno.test("work: --post keeps a record until the service is up, and waits for pr
   assert.match(work.process.stderr.text, /rejected: status 422: why\n/);
 });
 
+Deno.test("work: a record that always gets status 503 does not keep the others from their turn", async () => {
+  await sluice(["produce", "turns"], "poison\ngood\n");
+  const seen = new Set<string>();
+  await using service = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async (request) => {
+    const job = `${await request.text()} ${request.headers.get("sluice-delivery-count")}`;
+    seen.add(job);
+    return new Response(null, { status: job.startsWith("poison") ? 503 : 200 });
+  });
+  const work = startWork("turns", "--post", `http://127.0.0.1:${service.addr.port}`);
+  await until(() => seen.has("good 1"), "the second job");
+  work.process.signal("SIGTERM");
+  assert.deepEqual([await work.ended, [...seen]], [0, ["poison 1", "good 1"]]);
+});
+
 Deno.test("work: a worker takes no record before its service is up, and names the last delivery", async () => {
   await sluice(["topic", "create", "limit"]);
   await sluice([

@@ -140,7 +140,10 @@ function jobChange<const Name extends string>(
         askAboutJobs(cluster, where, { groupId: group, action, offset, states: [] });
       const found = isRead ? (await ask("list")).jobs.find((one) => one.offset === offset) : undefined;
       if (found === undefined) {
-        throw new OperationError("missing", `group "${group}" has no unfinished job ${name}`);
+        throw new OperationError(
+          "missing",
+          `group "${group}" has no unfinished job ${name} among the records that it can read so far`,
+        );
       }
       const change = action === "cancel"
         ? { action: "delete", details: [`of group ${group}`], risk: "data" } as const

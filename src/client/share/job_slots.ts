@@ -31,6 +31,7 @@ interface SlotOptions {
 }
 
 const PAUSES = { backoffMs: 100, maxBackoffMs: 5_000 };
+const TURN_MS = 1_000;
 
 export class JobSlots {
   readonly #platform: Pick<Platform, "clock">;
@@ -39,6 +40,8 @@ export class JobSlots {
   /** By record: its running job, and a later delivery of the record that gets the slot when that job has ended. */
   readonly #running = new Map<string, { readonly lock: Lock; next: Job | null }>();
   readonly #waiting = new Deque<Job>();
+  /** The records that were deferred lately. */
+  readonly #deferred = new Set<string>();
   #isStopping = false;
 
   constructor(platform: Pick<Platform, "clock" | "timers" | "random">, options: SlotOptions) {
@@ -101,7 +104,7 @@ export class JobSlots {
     this.#running.delete(key);
     if (outcome.type === "defer") {
       this.#pause(outcome);
-      this.#waiting.pushFirst(job);
+      this.#putOff(key, job);
     } else {
       this.#pauses.reset();
       job.session.settle(job.lock, outcome);
@@ -109,6 +112,21 @@ export class JobSlots {
     if (slot.next !== null) this.#waiting.pushFirst(slot.next);
     this.start();
     this.#options.onEnded();
+  }
+
+  /**
+   * A record that is deferred twice may be the only one that cannot run. It then waits beyond the pause, so that the
+   * records behind it get their turn.
+   */
+  #putOff(key: string, job: Job): void {
+    const { session, lock } = job;
+    if (!this.#deferred.has(key) || !session.takesBackUnused) this.#waiting.pushFirst(job);
+    else {
+      const pauseMs = this.#pauses.notBeforeMs - this.#platform.clock.monotonicMs();
+      session.settle(lock, { type: "unused", retryAfterMs: Math.ceil(pauseMs + TURN_MS) });
+    }
+    if (this.#deferred.size >= 2 * this.#options.parallel) this.#deferred.clear();
+    this.#deferred.add(key);
   }
 
   #pause({ pauseMs = 0 }: Deferral): void {

@@ -4,7 +4,7 @@ import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { DeadLetterConfig, deadLetterTopicProblem } from "../../core/dead_letters.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { brokerConfigValue, topicConfigValues } from "../admin/configs.ts";
-import { createTopics } from "../admin/topics.ts";
+import { countsOf, createTopics } from "../admin/topics.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError, mustSucceed } from "../errors.ts";
 import { murmur2 } from "../murmur2.ts";
@@ -47,7 +47,12 @@ export async function ensureLetterTopic(cluster: Cluster, name: string, topic: s
     "retention.bytes": "-1",
     "max.message.bytes": String(Math.min(2 * messageBytes + HEADER_BYTES, 0x7fffffff)),
   });
-  const [outcome] = await createTopics(cluster, [{ name, partitions: 1, replicationFactor: -1, configs }]);
+  // The letters are as safe as the jobs, as far as the running brokers allow.
+  const replicationFactor = Math.min(
+    countsOf(await cluster.topic(topic)).replicationFactor,
+    cluster.brokers.size,
+  );
+  const [outcome] = await createTopics(cluster, [{ name, partitions: 1, replicationFactor, configs }]);
   // Another worker of the group may have been quicker.
   if (outcome!.errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS) mustSucceed(action, outcome!);
 }

@@ -103,7 +103,7 @@ export class ShareSession {
   }
 
   /** Queues the outcome of a record for the next request. */
-  settle(lock: Lock, outcome: Outcome | { readonly type: "unused" }): void {
+  settle(lock: Lock, outcome: Outcome | { readonly type: "unused"; readonly retryAfterMs?: number }): void {
     const { place, delivery: { offset } } = lock;
     // The broker would reject the acknowledgement of a lost lock, and with it all others for the partition.
     if (this.locks.end(lock)) {

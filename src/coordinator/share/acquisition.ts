@@ -166,7 +166,7 @@ export class Acquisition {
     run.member = this.#demand.member;
     run.dueMs = now.monotonicMs + this.#settings.lockMs;
     run.reason = null;
-    run.pauseMs = -1;
+    run.retryAtMs = -1;
     const deliveryCount = ++run.count;
     const before = this.ranges.at(-1);
     const isSameUnit = run.unit === this.#unit;

@@ -50,7 +50,8 @@ function usageOf(window: Window) {
     if (run.unit === null) continue;
     const ready = isReady(run);
     usage.runs++;
-    usage.records += sizeOf(run);
+    // A range with a time for its retry is larger, and counts twice.
+    usage.records += sizeOf(run) + (run.retryAtMs < 0 ? 0 : 1);
     if (ready) usage.readyRuns++;
     if (ready || run.state === RecordState.ACQUIRED) usage.held += sizeOf(run);
   }

@@ -79,8 +79,8 @@ export class Jobs {
     if (state !== "delayed" && state !== "retrying") return wrongState(record, state);
     const run = this.#takeOut(record);
     if ("errorCode" in run) return run;
-    run.dueMs = 0;
-    if (state === "delayed") run.next = RecordState.AVAILABLE;
+    run.retryAtMs = 0;
+    run.next = RecordState.AVAILABLE;
     return null;
   }
 

@@ -83,8 +83,8 @@ export class SharePartition {
   #nextDueMs = Infinity;
 
   /**
-   * Restores a share partition from `stored`, which must have a start offset. Back-offs are not stored, so they start
-   * again.
+   * Restores a share partition from `stored`, which must have a start offset. The group's back-offs are not
+   * stored, so they start again.
    */
   constructor(stored: StoredState, settings: ShareSettings, now: Moment) {
     this.settings = settings;
@@ -169,14 +169,16 @@ export class SharePartition {
     }
     let isChanged = false;
     for (const { first, last, type, batch } of changes) {
+      const { retryAfterMs = -1 } = batch;
       for (const run of window.within(first, last)) {
         if (type === AcknowledgeType.RELEASE && batch.isUnused) {
           // The stored state never knew of this delivery.
           Object.assign(run, { state: RecordState.AVAILABLE, count: run.count - 1, member: "", dueMs: 0 });
+          if (retryAfterMs > 0) this.#setDue(run, now.monotonicMs + retryAfterMs);
           continue;
         }
         this.#change(run, type, batch.reason?.slice(0, MAX_REASON_LENGTH) ?? null);
-        run.pauseMs = batch.retryAfterMs ?? -1;
+        run.retryAtMs = retryAfterMs < 0 ? -1 : Math.ceil(now.wallMs + retryAfterMs);
         isChanged = true;
       }
     }
@@ -266,7 +268,9 @@ export class SharePartition {
     };
     if (!hasWaiting(this.settings) && window.waitingCount === 0) return write;
     this.#stored.merge(write.stateBatches, startOffset);
-    if (this.#stored.size < this.#checkpointAt || window.isRestoring) return write;
+    const larger = runs.filter(({ retryAtMs }) => retryAtMs >= 0).length;
+    const isFull = this.#stored.size >= Math.min(this.#checkpointAt, MAX_STORED_RANGES - larger);
+    if (!isFull || window.isRestoring) return write;
     return { ...write, ...checkpointOf(window) };
   }
 
@@ -279,7 +283,7 @@ export class SharePartition {
     this.#isWriting = false;
     if (isStored && write.checkpoint !== null) {
       this.#stored = new StateBatches(write.stateBatches);
-      this.#checkpointAt = Math.min(this.#stored.size + CHECKPOINT_RANGES, MAX_STORED_RANGES);
+      this.#checkpointAt = this.#stored.size + CHECKPOINT_RANGES;
     }
     const givenUp: GivenUp[] = [];
     for (const run of this.#window.runs) {
@@ -355,8 +359,8 @@ export class SharePartition {
 
   #backOff(run: Run, now: Moment): void {
     const { backoffMs, maxBackoffMs } = this.settings;
-    const pauseMs = run.pauseMs >= 0
-      ? run.pauseMs
+    const pauseMs = run.retryAtMs >= 0
+      ? run.retryAtMs - now.wallMs
       : Math.min(backoffMs * 2 ** (run.count - 1), Math.max(backoffMs, maxBackoffMs));
     if (pauseMs > 0 && run.count > 0) this.#setDue(run, now.monotonicMs + pauseMs);
   }

@@ -58,21 +58,22 @@ const MAX_ARGUMENTS = 1_000;
 
 /**
  * Returns whether `one` is a newer state than `other`. The comparison is needed because writes may arrive in any order.
- * As in Kafka, the higher delivery count wins. If the counts are equal, the higher state wins.
+ * As in Kafka, the higher delivery count wins. If the counts are equal, the higher state wins. If those are
+ * equal too, `one` wins.
  */
 function isLater(one: StateBatch, other: StateBatch): boolean {
-  return (one.deliveryCount - other.deliveryCount || one.deliveryState - other.deliveryState) > 0;
+  return (one.deliveryCount - other.deliveryCount || one.deliveryState - other.deliveryState) >= 0;
 }
 
 /** Appends an offset range to `list`, unless the range is empty. Copies the delivery state and count from `like`. */
 function append(list: StateBatch[], like: StateBatch, firstOffset: number, lastOffset: number): void {
   if (firstOffset > lastOffset) return;
-  const { deliveryState, deliveryCount } = like;
+  const { deliveryState, deliveryCount, retryAtMs } = like;
   const last = list.at(-1);
   if (
     last?.lastOffset === firstOffset - 1 && last.deliveryState === deliveryState &&
-    last.deliveryCount === deliveryCount
+    last.deliveryCount === deliveryCount && last.retryAtMs === retryAtMs
   ) {
     list[list.length - 1] = { ...last, lastOffset };
-  } else list.push({ firstOffset, lastOffset, deliveryState, deliveryCount });
+  } else list.push({ firstOffset, lastOffset, deliveryState, deliveryCount, retryAtMs });
 }

@@ -26,14 +26,15 @@ export function restoreWindow({ startOffset, stateBatches, checkpoint }: StoredS
     window.endOffset = Math.max(window.endOffset, end);
   };
   for (const batch of new StateBatches(stateBatches, startOffset).toArray()) {
-    const { firstOffset, lastOffset, deliveryState, deliveryCount } = batch;
+    const { firstOffset, lastOffset, deliveryState, deliveryCount, retryAtMs } = batch;
     addGap(firstOffset);
     window.endOffset = lastOffset + 1;
-    for (let offset = firstOffset; deliveryCount === EARLY_COUNT && offset <= lastOffset; offset++) {
+    const isEarly = deliveryCount === EARLY_COUNT || (deliveryCount === 0 && retryAtMs >= 0);
+    for (let offset = firstOffset; isEarly && offset <= lastOffset; offset++) {
       window.early.set(offset, Infinity);
     }
     if (isFinal(deliveryState)) continue;
-    const run = newRun(firstOffset, lastOffset, deliveryCount);
+    const run = { ...newRun(firstOffset, lastOffset, deliveryCount), retryAtMs };
     const isArchiving = deliveryState === RecordState.ARCHIVING;
     window.runs.push(isArchiving ? { ...run, state: deliveryState, unit: { size: 1 } } : run);
   }
@@ -44,13 +45,18 @@ export function restoreWindow({ startOffset, stateBatches, checkpoint }: StoredS
 /**
  * Converts a range of records to its stored form. Locks are not stored, so acquired records are stored as available.
  */
-export function batchOf({ first, last, state, count, next }: Run, { early }: Window): StateBatch {
+export function batchOf({ first, last, state, count, next, retryAtMs }: Run, { early }: Window): StateBatch {
   const isLocked = next === NO_CHANGE && state === RecordState.ACQUIRED;
   const deliveryState = isLocked ? RecordState.AVAILABLE : next === NO_CHANGE ? state : next;
-  // A record that was delivered does not wait for its due time again, so a new leader runs an early record at once.
-  const leastCount = first !== last || !early.has(first) ? 0 : isFinal(deliveryState) ? EARLY_COUNT : 1;
-  const deliveryCount = Math.max(leastCount, isLocked ? count - 1 : count);
-  return { firstOffset: first, lastOffset: last, deliveryState, deliveryCount };
+  const isEarly = first === last && early.has(first);
+  const deliveries = isLocked ? count - 1 : count;
+  return {
+    firstOffset: first,
+    lastOffset: last,
+    deliveryState,
+    deliveryCount: isEarly && isFinal(deliveryState) ? EARLY_COUNT : deliveries,
+    retryAtMs: deliveryState !== RecordState.AVAILABLE ? -1 : isEarly && deliveries === 0 ? 0 : retryAtMs,
+  };
 }
 
 /**

@@ -20,6 +20,8 @@ export interface StateBatch {
   readonly lastOffset: number;
   readonly deliveryState: number;
   readonly deliveryCount: number;
+  /** The wall-clock time that a worker or an operator has chosen for the next delivery; -1 for none. */
+  readonly retryAtMs: number;
 }
 
 /**

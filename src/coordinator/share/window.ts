@@ -64,8 +64,8 @@ export interface Run {
    */
   isRejected: boolean;
   reason: string | null;
-  /** The pause before the next delivery, if the worker has chosen one; otherwise -1. */
-  pauseMs: number;
+  /** The wall-clock time that a worker or an operator has chosen for the next delivery; -1 for none. */
+  retryAtMs: number;
   /**
    * The `Checkpoint` (a compact form of stored state) from which this range was restored, if any. Each record in such a
    * range is either finished or delayed. The broker must read the record's due time from the log to find out which.
@@ -89,7 +89,7 @@ export function newRun(first: number, last: number, count = 0): Run {
     hasFailed: false,
     isRejected: false,
     reason: null,
-    pauseMs: -1,
+    retryAtMs: -1,
     checkpoint: null,
   };
 }
@@ -234,6 +234,6 @@ function continues(one: Run, next: Run): boolean {
   return one.last + 1 === next.first && one.unit === next.unit && one.unit !== null &&
     one.state === next.state &&
     one.count === next.count && one.member === next.member && one.dueMs === next.dueMs &&
-    one.reason === next.reason &&
+    one.reason === next.reason && one.retryAtMs === next.retryAtMs &&
     one.next === NO_CHANGE && next.next === NO_CHANGE && one.state !== RecordState.ARCHIVING;
 }

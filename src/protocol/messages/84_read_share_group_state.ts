@@ -58,6 +58,8 @@ export const readShareGroupStateResponse = message("ReadShareGroupStateResponse"
           lastOffset: int64("0+"),
           deliveryState: int8("0+"),
           deliveryCount: int16("0+"),
+          /** Sluice extension: when a worker or an operator wants the next delivery, in Unix milliseconds; or -1. */
+          retryAtMs: int64("0+", { default: -1, tag: OWN_TAGS }),
         }),
         /** Sluice extension: if set, state batches list only unfinished records (coordinator/share/types.ts). */
         checkpoint: struct("0+", {

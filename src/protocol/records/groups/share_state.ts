@@ -43,6 +43,8 @@ export const shareSnapshotValue = message("ShareSnapshotValue", {
       lastOffset: int64("0+"),
       deliveryState: int8("0+"),
       deliveryCount: int16("0+"),
+      /** Sluice extension: when a worker or an operator wants the next delivery, in Unix milliseconds; or -1. */
+      retryAtMs: int64("0+", { default: -1, tag: OWN_TAGS }),
     }),
     /** Sluice extension: if set, state batches list only unfinished records (coordinator/share/types.ts). */
     checkpoint: struct("0+", {
@@ -78,6 +80,8 @@ export const shareUpdateValue = message("ShareUpdateValue", {
       lastOffset: int64("0+"),
       deliveryState: int8("0+"),
       deliveryCount: int16("0+"),
+      /** Sluice extension: when a worker or an operator wants the next delivery, in Unix milliseconds; or -1. */
+      retryAtMs: int64("0+", { default: -1, tag: OWN_TAGS }),
     }),
   },
 });

@@ -225,6 +225,23 @@ for (
   });
 }
 
+Deno.test("a new leader keeps the time that a worker or an operator has chosen, and charges no delivery for it", () => {
+  const world = new World({ ...plain, backoffMs: 50, delays: true });
+  world.append([{ key: null, dueMs: -1 }, { key: null, dueMs: 1e9 }]);
+  world.fetch("a", 10, true);
+  const release = { firstOffset: 0, lastOffset: 0, acknowledgeTypes: [RELEASE], retryAfterMs: 5000 };
+  world.leader.acknowledge("a", [release], world.now);
+  world.store();
+  assert.ok(world.changeJob("runNow", 1));
+  world.nowMs += 2000;
+  world.failOver();
+  world.nowMs += 2999;
+  assert.deepEqual(world.fetch("a", 10, true), [1]);
+  assert.equal(world.leader.jobs(world.now).describe(world.records.get(1)!)!.deliveryCount, 1);
+  world.nowMs += 1;
+  assert.deepEqual(world.fetch("a", 10, true), [0]);
+});
+
 Deno.test("other keys pass any number of consecutive jobs of a slow key", () => {
   const world = new World({ ...plain, ordersKeys: true });
   world.append(Array.from({ length: 100_000 }, (_, at) => ({ key: at < 99_999 ? 1 : 2, dueMs: -1 })));
@@ -245,7 +262,7 @@ Deno.test("stored ranges merge as single offsets would: the higher count wins, t
   for (let round = 0; round < 2000; round++) {
     const batches = Array.from({ length: prng.below(8) }, () => prng.below(30)).map((firstOffset) => ({
       ...{ firstOffset, lastOffset: firstOffset + prng.below(10) },
-      ...{ deliveryState: prng.pick([0, 2]), deliveryCount: prng.below(2) },
+      ...{ deliveryState: prng.pick([0, 2]), deliveryCount: prng.below(2), retryAtMs: -1 },
     }));
     const startOffset = prng.below(10);
     const merged = new StateBatches(batches, startOffset).toArray();

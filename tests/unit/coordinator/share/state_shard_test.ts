@@ -35,7 +35,13 @@ const accept = (offset: number): StateOperation => ({
     deliveryCompleteCount: 1,
     checkpoint: null,
   },
-  stateBatches: [{ firstOffset: offset, lastOffset: offset, deliveryState: 2, deliveryCount: 1 }],
+  stateBatches: [{
+    firstOffset: offset,
+    lastOffset: offset,
+    deliveryState: 2,
+    deliveryCount: 1,
+    retryAtMs: -1,
+  }],
 });
 
 Deno.test("a read waits for the writes before it, and both give up after share.coordinator.write.timeout.ms", () => {
