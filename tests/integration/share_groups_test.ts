@@ -235,7 +235,10 @@ test("the share coordinator merges writes and fences old epochs", async (client)
   await write({ startOffset: 2, deliveryCompleteCount: 4 }, [0, 5, 2, 1], [8, 9, 0, 2]);
   await write({ startOffset: 1, deliveryCompleteCount: 9 }, [4, 8, 0, 1], [9, 9, 4, 2]);
   const { startOffset, stateBatches } = await read(2);
-  assert.deepEqual([startOffset, ...stateBatches.map(Object.values)], [2, [2, 5, 2, 1], [6, 7, 0, 1], [
+  assert.deepEqual([
+    startOffset,
+    ...stateBatches.map(({ retryAtMs: _, ...ofKafka }) => Object.values(ofKafka)),
+  ], [2, [2, 5, 2, 1], [6, 7, 0, 1], [
     8,
     8,
     0,
