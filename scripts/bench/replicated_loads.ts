@@ -80,7 +80,7 @@ export const replicatedLoads: readonly ReplicatedLoad[] = [
 /** Runs `task` with a new topic that has a replica on each node. */
 export function withLoadTopic<T>(
   { processes }: Nodes,
-  { partitions }: ReplicatedLoad,
+  { partitions }: Pick<ReplicatedLoad, "partitions">,
   task: (topic: Topic) => Promise<T>,
 ): Promise<T> {
   const bootstrap = processes.map(({ port }) => `127.0.0.1:${port}`).join(",");
