@@ -78,6 +78,7 @@ async function printOutput(output: Row, context: CliContext): Promise<void> {
     (row: Row) => cellOf(row[name]),
   ]);
   await printResult(context, rows, Object.fromEntries(columns));
+  for (const warning of output["warnings"] as string[] ?? []) await sayLine(context, `warning: ${warning}`);
   if (output["hasMore"] === true) {
     await sayLine(context, `only the first ${rows.length} are shown; raise --limit for more`);
   }

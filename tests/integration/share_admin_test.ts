@@ -169,6 +169,8 @@ test("jobs are listed with their states, and one that does not run can be cancel
   assert.deepEqual(await member.take(), ["2-2#2", "4-4#1"]);
   await member.close([[0, 0, ACCEPT], [2, 2, ACCEPT], [4, 4, ACCEPT]]);
   assert.deepEqual([await states(), (await progressOf(client, queue))[1]], ["3 dead broken", 0]);
+  await runCommand(["topic", "alter", queue.topic, "-p", "2", "-b", bootstrapOf(shared.address)]);
+  assert.match((await run(`jobs ${queue.groupId}`)).stderr, /warning: no worker has seen .*-1 yet/);
 });
 
 test("the doctor names dead-letter topics that cannot be written", async (client) => {

@@ -27,6 +27,7 @@ import {
   struct,
   withDefault,
 } from "../schema.ts";
+import { partitionsOf } from "../topics/partitions.ts";
 import { letterRanges, letterTopicOf, readLetters, redriveGroupOf } from "./letters.ts";
 
 const STATES = [...JOB_STATES, "dead"] as const;
@@ -56,6 +57,8 @@ interface Wanted {
   readonly group: string;
   readonly states: readonly Job["state"][];
   readonly limit: number;
+  /** Collects what the list lacks. */
+  readonly warnings: string[];
 }
 
 export const listJobs = operation({
@@ -79,17 +82,19 @@ export const listJobs = operation({
       description: "Those that were delivered come first, then dead letters, then the others.",
     }),
     hasMore: boolean({ description: "Whether the limit has cut the list." }),
+    warnings: list(string(), { description: "The places whose jobs cannot be listed yet, with the reason." }),
   }),
   waitsFor: "coordinator",
   async run(cluster, { group, state, limit }, caller) {
     const places = await placesOf(cluster, group);
     for (const { topic } of places) caller.demand(TopicRight.READ, topic);
     const jobs: Job[] = [];
+    const warnings = await unseenPartitions(cluster, places);
     for (
       const part of [["running", "retrying", "failed"], ["dead"], ["ready", "delayed", "blocked"]] as const
     ) {
       const states = part.filter((one) => !state?.length || state.includes(one));
-      const wanted = () => ({ group, states, limit: limit + 1 - jobs.length });
+      const wanted = () => ({ group, states, limit: limit + 1 - jobs.length, warnings });
       if (states[0] === "dead") {
         for (const one of await deadJobs(cluster, wanted(), caller)) jobs.push(one);
       } else if (states.length > 0) {
@@ -98,7 +103,7 @@ export const listJobs = operation({
         }
       }
     }
-    return { jobs: jobs.slice(0, limit), hasMore: jobs.length > limit };
+    return { jobs: jobs.slice(0, limit), hasMore: jobs.length > limit, warnings };
   },
 });
 
@@ -169,10 +174,22 @@ async function placesOf(cluster: Cluster, group: string): Promise<TopicPartition
   );
 }
 
+/** Names the partitions of the group's topics for which the group has no state. */
+async function unseenPartitions(cluster: Cluster, places: readonly TopicPartition[]): Promise<string[]> {
+  const seen = new Set(places.map(keyOf));
+  const topics = await Promise.all(
+    [...new Set(places.map(({ topic }) => topic))].map((topic) => partitionsOf(cluster, topic)),
+  );
+  const unseen = topics.flat().map(keyOf).filter((name) => !seen.has(name));
+  return unseen.length === 0
+    ? []
+    : [`no worker has seen ${unseen.join(", ")} yet, so the jobs there are not listed`];
+}
+
 async function openJobs(
   cluster: Cluster,
   where: TopicPartition,
-  { group, states, limit }: Wanted,
+  { group, states, limit, warnings }: Wanted,
 ): Promise<Job[]> {
   const jobs: Job[] = [];
   for (let offset = 0; offset >= 0 && jobs.length < limit;) {
@@ -193,6 +210,11 @@ async function openJobs(
       });
     }
     offset = response.nextOffset;
+    if (response.hiddenOffsets > 0) {
+      warnings.push(
+        `the last ${response.hiddenOffsets} offsets of ${keyOf(where)} wait for an open transaction`,
+      );
+    }
   }
   return jobs;
 }

@@ -24,6 +24,7 @@ interface Wanted {
 interface JobList extends RequestError {
   readonly jobs: (JobFacts & { readonly offset: number; readonly key: Uint8Array | null })[];
   readonly nextOffset: number;
+  readonly hiddenOffsets?: number;
 }
 
 export function* listJobs(
@@ -36,7 +37,10 @@ export function* listJobs(
   const until = (nextOffset: number) => ({ ...NO_ERROR, jobs, nextOffset });
   for (let reads = 0; reads < MAX_READS; reads++) {
     offset = share.stateToFetch?.jobs(share.now()).nextOffset(offset, { wasDelivered }) ?? offset;
-    if (offset >= share.readableEnd) return share.error ?? until(-1);
+    if (offset >= share.readableEnd) {
+      const hiddenOffsets = wasDelivered ? 0 : share.partition.highWatermark - share.readableEnd;
+      return share.error ?? { ...until(-1), hiddenOffsets };
+    }
     const batches = yield* readAt(share, offset);
     if ("errorCode" in batches) return batches;
     for (const batch of batches) {

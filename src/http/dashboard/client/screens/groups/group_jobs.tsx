@@ -74,7 +74,7 @@ export function GroupJobs({ groupId }: { groupId: string }) {
   );
   return (
     <Panel title={answer?.hasMore ? `First ${answer.jobs.length} jobs` : "Jobs"} aside={choice} flush>
-      {problem !== null && <Note>{problem}</Note>}
+      {(problem === null ? answer?.warnings : [problem])?.map((text) => <Note key={text}>{text}</Note>)}
       {answer?.jobs.length === 0 && <Empty title="No unfinished jobs" />}
       {answer !== null && answer.jobs.length > 0 && (
         <ColumnTable
