@@ -8,7 +8,7 @@ import type { Method, Route } from "./route.ts";
 
 const planParameters = {
   plan: optional(boolean({
-    description: "Change nothing, and respond with status 200 and the plan: the schema `Plan`.",
+    description: "Change nothing, and respond with status 200 and the plan.",
   })),
   ifPlan: optional(string({
     description: "The id of a plan. If the plan is now another, nothing changes, and the status is 409.",

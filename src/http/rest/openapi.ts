@@ -1,5 +1,6 @@
 /** The OpenAPI 3.1 document of the REST interface, generated from its routes. */
 
+import { shownPlanSchema } from "../../admin/change_schema.ts";
 import { type ProblemStatus, statusTitles } from "../../admin/problem.ts";
 import { PROBLEM_TYPE } from "../problem_response.ts";
 import { problemSchema } from "../../admin/problem_schema.ts";
@@ -117,6 +118,14 @@ function responsesOf(route: Route, hasBody: boolean): Tree {
   const responses: Tree = { [success.status]: { description: success.description, ...content } };
   for (const [status, description] of Object.entries(success.also ?? {})) {
     responses[status] = { description, ...content };
+  }
+  if (route.hasPlan) {
+    const usual = responses[200] as { readonly description: string } | undefined;
+    const plan = shownPlanSchema.json;
+    responses[200] = {
+      description: `${usual?.description ?? ""} With \`plan=true\`, the plan.`.trimStart(),
+      content: { "application/json": { schema: usual ? { anyOf: [success.schema!.json, plan] } : plan } },
+    };
   }
   const all = new Set([...everywhere, ...problems, ...(hasBody ? withBody : [])]);
   for (const status of [...all].sort((a, b) => a - b)) {
