@@ -1,7 +1,6 @@
 /** What people install from the tarball runs by itself, in an empty folder, on every runtime. */
 
 import assert from "node:assert/strict";
-import { dirname } from "node:path";
 import npm from "../../../package.json" with { type: "json" };
 import { root } from "../../../scripts/checks/check.ts";
 import { bunPath, denoPath } from "../../../scripts/runtimes.ts";
@@ -140,13 +139,15 @@ for (
     const place = emptyPlace();
     Deno.writeTextFileSync(`${place.cwd}/package.json`, '{ "private": true }');
     await run([...add, await packedFile()], place);
-    const env = { PATH: `${dirname(bunPath())}:${place.env["PATH"]}` };
+    // The command that Bun links needs a `bun` on the PATH, and npm's file has another name.
+    Deno.mkdirSync(`${place.cwd}/bun/bin`, { recursive: true });
+    Deno.symlinkSync(bunPath(), `${place.cwd}/bun/bin/bun`);
     Deno.writeTextFileSync(
       `${place.cwd}/app.ts`,
       'import { stream } from "sluice/stream"; stream("in").to("out");',
     );
     const line = `echo '{ "value": { "tea": 1 } }' | node_modules/.bin/sluice stream test app.ts`;
-    const { topic, value } = JSON.parse(await run(["sh", "-c", line], { ...place, env }));
+    const { topic, value } = JSON.parse(await run(["sh", "-c", line], place));
     assert.deepEqual([topic, JSON.parse(value)], ["out", { tea: 1 }]);
   });
 }
