@@ -181,8 +181,8 @@ function told(value: unknown, key: string): unknown {
   }
   if (typeof value === "object" && value !== null) {
     const isUnset = (name: string, one: unknown) =>
-      name === "strays"
-        ? (one as unknown[]).length === 0
+      name === "strays" || name === "build"
+        ? (one as unknown[] | string).length === 0
         : "missingTo" in value && REPAIR_DEFAULTS[name] === one;
     const kept = Object.entries(value).filter(([name, one]) => !untold.test(name) && !isUnset(name, one))
       .map(([name, one]) => [name, told(one, name)] as const)
