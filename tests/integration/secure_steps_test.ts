@@ -64,7 +64,7 @@ class Nodes {
     this.#configs.set(id, known);
     for (const [name, value] of configs) {
       const here = value.replaceAll(/0\.0\.0\.0|node-1(?=:)/g, "127.0.0.1")
-        .replaceAll(":9092", `:${this.#ports[id - 1]}`).replaceAll(":9093", `:${this.#ports[id + 2]}`)
+        .replaceAll(":9092", `:${this.#ports[id - 1]}`).replaceAll(":9192", `:${this.#ports[id + 2]}`)
         .replaceAll("/etc/sluice/node-1.pem", this.identityOf(id)).replaceAll("/etc/sluice", this.directory);
       known.set(name, here);
     }
