@@ -35,10 +35,11 @@ export function commandHelp(name: string, command: Command, { width, style }: Pa
     ...docs.arguments.map(argumentUsage),
     ...docs.sections.flatMap(({ options }) => options.filter((one) => one.isRequired)).map(optionUsage),
     ...(docs.sections.length > 0 ? ["[OPTION]..."] : []),
-  ].join(" ");
+  ].map((plain) => ({ plain, styled: plain }));
+  const indent = " ".repeat("Usage: ".length);
   const examples = command.examples.map(([line, effect]) => `  ${style.dim(`# ${effect}`)}\n  ${line}`);
   const parts = [
-    `${style.bold("Usage:")} ${usage}`,
+    `${style.bold("Usage:")} ${wrapped(usage, width - indent.length).map(lineOf).join(`\n${indent}`)}`,
     linesOf(plainText(command.description), width).join("\n"),
     ...docs.sections.map(({ title, options }, index) => {
       const shown = index === docs.sections.length - 1 ? [...options, helpOption] : options;
