@@ -48,7 +48,7 @@ const shareJobsResponse = message("ShareJobsResponse", {
     /** Where the list continues; -1 at its end. */
     nextOffset: int64("0+", { default: -1 }),
     /** At the end of the list: the number of later offsets, which an open transaction hides from the group. */
-    hiddenOffsets: int64("0+"),
+    hiddenOffsets: int64("0+", { default: 0 }),
   },
 });
 
