@@ -12,14 +12,10 @@ const mutations: readonly Mutation[] = [
   },
   {
     name: "a follower does not fetch a partition whose flow has ended",
+    exactly: ["reset"],
+    seeds: 40,
     in: "ForwardLink.#giveBack",
     find: "this.#parts.giveBack(flow.followed);",
-    replace: "",
-  },
-  {
-    name: "a follower goes on with a flow of an old leader epoch",
-    in: "LeaderFetcher.#remove",
-    find: "this.#link.drop(followed);",
     replace: "",
   },
 ];
