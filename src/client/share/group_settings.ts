@@ -6,12 +6,12 @@
 import { DeadLetterConfig } from "../../core/dead_letters.ts";
 import { Retries } from "../../platform/time/retries.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import { apiVersions } from "../../protocol/messages/18_api_versions.ts";
 import { describeConfigs as describeConfigsApi } from "../../protocol/messages/32_describe_configs.ts";
 import { shareGroupDescribe } from "../../protocol/messages/77_share_group_describe.ts";
 import { alterConfigs, type ConfigChange, describeConfigs, ResourceType } from "../admin/configs.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError, isConnectionError, mustSucceed } from "../errors.ts";
+import { featureLevel } from "../features.ts";
 import type { CoordinatorClient } from "../group/coordinator_client.ts";
 import { ensureLetterTopic, letterTopicName } from "./letter_topic.ts";
 
@@ -99,7 +99,7 @@ export class GroupSettings {
     const cluster = this.#cluster;
     const isChosen = this.has(DeadLetterConfig.topic);
     if (!isNew) return isChosen ? {} : `group "${this.#groupId}" has no ${DeadLetterConfig.topic}`;
-    if (!this.#configs.has(DeadLetterConfig.topic) || await this.#shareVersion() < 2) {
+    if (!this.#configs.has(DeadLetterConfig.topic) || await featureLevel(cluster, "share.version") < 2) {
       return "dead letters need the feature share.version 2";
     }
     const name = await letterTopicName(cluster, this.#groupId);
@@ -124,14 +124,6 @@ export class GroupSettings {
     // A group of another kind has the same error code, but must not be configured.
     const { errorCode, errorMessage } = groups[0]!;
     return errorCode === ErrorCode.GROUP_ID_NOT_FOUND && !/not a share group/i.test(errorMessage ?? "");
-  }
-
-  async #shareVersion(): Promise<number> {
-    const { finalizedFeatures } = await this.#cluster.sendToAny(apiVersions, {
-      clientSoftwareName: "sluice",
-      clientSoftwareVersion: this.#cluster.options.softwareVersion,
-    });
-    return finalizedFeatures?.find(({ name }) => name === "share.version")?.maxVersionLevel ?? 0;
   }
 
   async #set(wanted: Readonly<Record<string, string>>): Promise<void> {

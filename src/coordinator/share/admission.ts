@@ -123,8 +123,8 @@ export class Admission {
     this.#unitSize = unitSize;
   }
 
-  /** Reads the limits again, and returns the room. Other fetches may have used it since the last call. */
-  check(): number {
+  /** Reads the limits again. Other fetches may have used the room since the last call. */
+  check(): void {
     const usage = hasWaiting(this.#settings) ? usageOf(this.#window) : undefined;
     const room = roomOf(this.#window, this.#settings, usage);
     this.hasRoom &&= room > 0;
@@ -132,7 +132,6 @@ export class Admission {
     this.#left = usage === undefined
       ? MAX_ADMITTED
       : Math.min(Math.max(room, MIN_ADMITTED), MAX_TRACKED - usage.records - this.#window.keys.rangeCount);
-    return room;
   }
 
   /** Makes the unread records of a batch ready, delayed or blocked. Those beyond a limit stay unread. */
