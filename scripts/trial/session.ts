@@ -1,7 +1,7 @@
 /** The processes and files of a trial. It uses nothing but Deno, so that it runs on a bare machine of any system. */
 
 import { dirname, join } from "node:path";
-import type { Ready } from "../../src/cli/shared/node/ready.ts";
+import type { Ready } from "../../src/node/ready.ts";
 
 /** How long one command or the start of a broker may take, in milliseconds. */
 const LIMIT_MS = 90_000;

@@ -9,7 +9,7 @@ import type { Process } from "../../platform/process.ts";
 import { runBroker } from "../shared/node/run.ts";
 import { loadFlags } from "../shared/node/settings.ts";
 import { type CliContext, ExitCode } from "../context.ts";
-import { KeptProcess } from "../shared/node/kept_process.ts";
+import { KeptProcess } from "../../node/cores/kept_process.ts";
 import { linesOf } from "../../platform/lines.ts";
 import { type DemoNodeSettings, SETTINGS_VARIABLE } from "./node_settings.ts";
 import { checkIsSample } from "./sample_program.ts";

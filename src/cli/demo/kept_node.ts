@@ -6,7 +6,7 @@ import type { Platform } from "../../platform/platform.ts";
 import type { ChildProcess, Process } from "../../platform/process.ts";
 import { Supervisor, withOutput } from "../../platform/supervisor.ts";
 import { within } from "../../platform/time/within.ts";
-import { readyIn } from "../shared/node/ready.ts";
+import { readyIn } from "../../node/ready.ts";
 import type { KeeperWord } from "./demo_node.ts";
 import { type PlannedNode, SETTINGS_VARIABLE } from "./node_settings.ts";
 

@@ -3,7 +3,7 @@
 import { UsageError } from "../../../core/errors.ts";
 import { planVerification, verifyDirectory, type VerifyPlan } from "../../../log/inspect/verify_directory.ts";
 import { type Disk, DiskError } from "../../../platform/disk.ts";
-import { coresIn, memberDirectory } from "../../shared/node/cores/member_data.ts";
+import { coresIn, memberDirectory } from "../../../node/cores/member_data.ts";
 import { type CliContext, say } from "../../context.ts";
 import type { VerifyCommandOptions } from "./command.ts";
 import { reportOn } from "./findings.ts";

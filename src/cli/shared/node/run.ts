@@ -11,10 +11,10 @@ import { withLocalRoutes } from "../../../platform/network/local_routes.ts";
 import { LogOutput } from "../../../platform/log_output.ts";
 import type { Program } from "../../../stream/deploy/programs.ts";
 import { type CliContext, ExitCode } from "../../context.ts";
-import { needsSeveral } from "./cores/core_count.ts";
-import { KeptBroker } from "./cores/kept_broker.ts";
-import { directoriesOf } from "./cores/member_data.ts";
-import { withSettings } from "./cores/member_settings.ts";
+import { needsSeveral } from "../../../node/cores/core_count.ts";
+import { KeptBroker } from "../../../node/cores/kept_broker.ts";
+import { directoriesOf } from "../../../node/cores/member_data.ts";
+import { withSettings } from "../../../node/cores/member_settings.ts";
 
 /** The dependencies of a node, apart from its config. */
 export interface Run {
@@ -85,7 +85,7 @@ export async function runBroker(
         const { config: fresh } = await load(context);
         return fresh.get("ephemeral") ? withDataIn(directories.join(), fresh) : fresh;
       };
-      await (await import("./cores/serve_all.ts")).serveAll(config, { ...run, load: loadAgain }, context);
+      await (await import("./serve_all.ts")).serveAll(config, { ...run, load: loadAgain }, context);
     } else await (await import("./serve.ts")).serveNode(config, run, context);
     return ExitCode.DONE;
   } finally {

@@ -5,9 +5,9 @@ import { Node, type NodeOptions } from "../../../node/node.ts";
 import { NetworkError } from "../../../platform/network/network.ts";
 import { type CliContext, ExitCode, print } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
-import { routesTo } from "./cores/routes.ts";
+import { routesTo } from "../../../node/cores/routes.ts";
 import { releaseCodeWhileIdle } from "./idle_memory.ts";
-import { readyLine } from "./ready.ts";
+import { readyLine } from "../../../node/ready.ts";
 import type { Run } from "./run.ts";
 
 /** How long the startup may continue after a stop signal, in milliseconds. */
@@ -63,9 +63,9 @@ export async function serveNode(config: BrokerConfig, run: Run, context: CliCont
     )
     : null;
   const ends: Promise<string | void>[] = [run.stopped, failed.promise];
-  const leave = async () => await (await import("./cores/leave.ts")).leaveForGood(node, run, context);
+  const leave = async () => await (await import("./leave.ts")).leaveForGood(node, run, context);
   if (kept !== null) ends.push(kept.leaving.then(leave));
-  if (kept?.isWanted === true) void (await import("./cores/leave.ts")).stayAfterAll(node, run, context);
+  if (kept?.isWanted === true) void (await import("./leave.ts")).stayAfterAll(node, run, context);
   try {
     const signal = await Promise.race(ends) ?? undefined;
     logger.info("stopping", { signal });

@@ -8,7 +8,7 @@ import { type WatchLimits, watchThisProcess } from "../../../platform/adapters/p
 import type { LocalRoute } from "../../../platform/network/local_routes.ts";
 import type { Process } from "../../../platform/process.ts";
 import { type ProgramWord, WORD_MARK } from "../../../stream/deploy/keeper.ts";
-import { KeptProcess } from "../node/kept_process.ts";
+import { KeptProcess } from "../../../node/cores/kept_process.ts";
 
 /**
  * The limits and routes that a broker passes to a program.

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { brokerCommand } from "../../../../src/cli/broker/command.ts";
 import type { BrokerOptions } from "../../../../src/cli/shared/node/flags.ts";
-import { readyLine } from "../../../../src/cli/shared/node/ready.ts";
+import { readyLine } from "../../../../src/node/ready.ts";
 import { loadSettings } from "../../../../src/cli/shared/node/settings.ts";
 import { parseOptions } from "../../../../src/cli/parse.ts";
 import { FakeProcess, platformWith } from "../fake_process.ts";

@@ -5,18 +5,17 @@
  * its cluster. Clients discover them through Metadata requests.
  */
 
-import type { BrokerConfig } from "../../../../config/broker_config.ts";
-import { messageOf } from "../../../../core/errors.ts";
-import { uuidFromRandom } from "../../../../core/bytes/uuid.ts";
-import { configuredListeners, endpointOf } from "../../../../node/listeners/listeners.ts";
-import { interBrokerListener } from "../../../../node/login/peer_login.ts";
-import { isSameAddress } from "../../../../platform/network/address.ts";
-import type { LocalRoute } from "../../../../platform/network/local_routes.ts";
-import type { Address } from "../../../../platform/network/network.ts";
-import type { CliContext } from "../../../context.ts";
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import { messageOf } from "../../core/errors.ts";
+import type { Logger } from "../../core/logger.ts";
+import { uuidFromRandom } from "../../core/bytes/uuid.ts";
+import { configuredListeners, endpointOf } from "../listeners/listeners.ts";
+import { interBrokerListener } from "../login/peer_login.ts";
+import { isSameAddress } from "../../platform/network/address.ts";
+import type { LocalRoute } from "../../platform/network/local_routes.ts";
+import type { Address } from "../../platform/network/network.ts";
 import type { Ready } from "../ready.ts";
-import type { Run } from "../run.ts";
-import { wantedCores } from "./core_count.ts";
+import { type Host, wantedCores } from "./core_count.ts";
 import { Member, shownAddresses } from "./member.ts";
 import { otherCores, removeData } from "./member_data.ts";
 import { firstSettings, httpWish, listenerSettings, otherSettings, withSettings } from "./member_settings.ts";
@@ -24,7 +23,10 @@ import { Ports } from "./ports.ts";
 import { routesTo } from "./routes.ts";
 
 /** The dependencies for running several brokers. */
-export interface MachineRun extends Run {
+export interface MachineRun {
+  readonly logger: Logger;
+  /** Whether the first broker has a cluster file to apply (`--apply`). */
+  readonly hasClusterFile: boolean;
   /** Reloads the configuration. Throws `UsageError` for invalid values. */
   load(): Promise<BrokerConfig>;
 }
@@ -32,7 +34,7 @@ export interface MachineRun extends Run {
 export class Machine {
   #config: BrokerConfig;
   readonly #run: MachineRun;
-  readonly #context: CliContext;
+  readonly #host: Host;
   readonly #ports: Ports;
   readonly #key: string;
   readonly #members = new Map<number, Member>();
@@ -48,12 +50,12 @@ export class Machine {
   #isRestarting = false;
   #isStopping = false;
 
-  constructor(config: BrokerConfig, run: MachineRun, context: CliContext) {
+  constructor(config: BrokerConfig, run: MachineRun, host: Host) {
     this.#config = config;
     this.#run = run;
-    this.#context = context;
-    this.#ports = new Ports(context.platform.network);
-    this.#key = uuidFromRandom((length) => context.platform.random.bytes(length));
+    this.#host = host;
+    this.#ports = new Ports(host.platform.network);
+    this.#key = uuidFromRandom((length) => host.platform.random.bytes(length));
     this.#reservePorts();
   }
 
@@ -68,7 +70,7 @@ export class Machine {
     const first = this.#add(1);
     await first.start();
     await this.#grow();
-    if (this.#run.clusterFile !== undefined) await first.apply();
+    if (this.#run.hasClusterFile) await first.apply();
     this.#isStarted = true;
   }
 
@@ -90,8 +92,8 @@ export class Machine {
    * and the first broker may start it before the other brokers are running.
    */
   #planRoutes(): void {
-    const hostName = this.#context.process.hostName();
-    for (let core = 2; core <= wantedCores(this.#config, this.#context); core++) {
+    const hostName = this.#host.process.hostName();
+    for (let core = 2; core <= wantedCores(this.#config, this.#host); core++) {
       const own = withSettings(this.#config, listenerSettings(this.#config, core, this.#ports));
       this.#route(core, routesTo(own, { ready: undefined, hostName }));
     }
@@ -103,8 +105,8 @@ export class Machine {
    */
   async #grow(): Promise<void> {
     if (this.#isStopping) return;
-    const wanted = Array.from({ length: wantedCores(this.#config, this.#context) }, (_, index) => index + 1);
-    const all = new Set([...wanted, ...otherCores(this.#config, this.#context.platform.disk)]);
+    const wanted = Array.from({ length: wantedCores(this.#config, this.#host) }, (_, index) => index + 1);
+    const all = new Set([...wanted, ...otherCores(this.#config, this.#host.platform.disk)]);
     const missing = [...all].filter((core) => !this.#members.has(core));
     await Promise.allSettled(missing.map((core) => this.#add(core).start()));
   }
@@ -114,14 +116,14 @@ export class Machine {
     const { logger } = this.#run;
     for (const [core, member] of [...this.#members].reverse()) {
       // Reads `broker.cores` again for each broker, because the config may be reloaded while a broker is leaving.
-      if (core <= wantedCores(this.#config, this.#context)) continue;
+      if (core <= wantedCores(this.#config, this.#host)) continue;
       await member.leave();
       if (!this.#members.delete(core)) continue;
       this.#facts.delete(core);
       this.#routes.delete(core);
       this.#introduce();
       try {
-        const kept = await removeData(this.#config, core, this.#context.platform.disk);
+        const kept = await removeData(this.#config, core, this.#host.platform.disk);
         logger.info("a broker has left the cluster permanently", { core });
         for (const path of kept) {
           logger.warn(
@@ -188,7 +190,7 @@ export class Machine {
   }
 
   #add(core: number): Member {
-    const { process, platform } = this.#context;
+    const { process, platform } = this.#host;
     const { logger } = this.#run;
     const hostName = process.hostName();
     /** The config with which this broker's process was last started. */
@@ -199,7 +201,7 @@ export class Machine {
       logger,
       key: this.#key,
       closeTimeoutMs: this.#config.get("log.close.timeout.ms"),
-      isWanted: () => core <= wantedCores(this.#config, this.#context),
+      isWanted: () => core <= wantedCores(this.#config, this.#host),
       plan: () => {
         const settings = core === 1
           ? firstSettings(this.#config, this.#ports)
@@ -255,6 +257,6 @@ export class Machine {
   #firstAddress(): Address {
     const name = interBrokerListener(this.#config);
     const listener = configuredListeners(this.#config, "broker").find((one) => one.name === name)!;
-    return endpointOf(listener, this.#facts.get(1)!.listeners[name]!, this.#context.process.hostName());
+    return endpointOf(listener, this.#facts.get(1)!.listeners[name]!, this.#host.process.hostName());
   }
 }

@@ -3,13 +3,9 @@
  * routes to connect to each other directly.
  */
 
-import type { BrokerConfig } from "../../../../config/broker_config.ts";
-import {
-  configuredListeners,
-  controllerAddresses,
-  endpointOf,
-} from "../../../../node/listeners/listeners.ts";
-import { type LocalRoute, localRoute } from "../../../../platform/network/local_routes.ts";
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import { configuredListeners, controllerAddresses, endpointOf } from "../listeners/listeners.ts";
+import { type LocalRoute, localRoute } from "../../platform/network/local_routes.ts";
 import type { Ready } from "../ready.ts";
 
 /**

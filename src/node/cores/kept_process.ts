@@ -5,7 +5,7 @@
  * - takes no configs from the parent's environment variables.
  */
 
-import type { Process, Signal } from "../../../platform/process.ts";
+import type { Process, Signal } from "../../platform/process.ts";
 
 export class KeptProcess {
   /** The wrapped `Process` that the child's code uses. Its only signal is the request to stop. */

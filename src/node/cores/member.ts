@@ -1,22 +1,29 @@
 /** Represents, in the parent process, one of the broker processes that run on this machine. */
 
-import { encodeUtf8 } from "../../../../core/bytes/bytes.ts";
-import { messageOf } from "../../../../core/errors.ts";
-import type { Logger } from "../../../../core/logger.ts";
-import { formatAddress } from "../../../../platform/network/address.ts";
-import type { Platform } from "../../../../platform/platform.ts";
-import type { ChildProcess, Process } from "../../../../platform/process.ts";
-import {
-  type ChildEnd,
-  type SupervisedChild,
-  Supervisor,
-  withOutput,
-} from "../../../../platform/supervisor.ts";
-import { ExitCode } from "../../../context.ts";
-import { CommandError } from "../../../exit.ts";
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { messageOf } from "../../core/errors.ts";
+import type { Logger } from "../../core/logger.ts";
+import { formatAddress } from "../../platform/network/address.ts";
+import type { Platform } from "../../platform/platform.ts";
+import type { ChildProcess, Process } from "../../platform/process.ts";
+import { type ChildEnd, type SupervisedChild, Supervisor, withOutput } from "../../platform/supervisor.ts";
 import { type Ready, readyIn } from "../ready.ts";
 import { APPLIED, type KeeperWord, LEFT } from "./kept_broker.ts";
 import { MEMBER_VARIABLE, type MemberPlace } from "./member_settings.ts";
+
+/** The exit code of a broker with invalid configs. It also stands for a broker that was not started for that reason. */
+const INVALID_CONFIGS = 2;
+
+/** A broker of the machine did not start, or could not apply the cluster file. */
+export class MemberError extends Error {
+  override readonly name = "MemberError";
+  readonly exitCode: number;
+
+  constructor(message: string, exitCode = 1) {
+    super(message);
+    this.exitCode = exitCode;
+  }
+}
 
 /** The back-off before a broker that has exited is restarted. */
 const BACKOFF = { firstMs: 100, maxMs: 30_000 };
@@ -118,7 +125,7 @@ export class Member {
     this.say("apply");
     const failure = await this.#applied.promise;
     this.#applied = null;
-    if (failure !== null) throw new CommandError(failure);
+    if (failure !== null) throw new MemberError(failure);
   }
 
   /** Sends a message to the broker's process, if it is running. */
@@ -176,12 +183,12 @@ export class Member {
   #onEnded({ code: exitCode, error, pauseMs }: ChildEnd): "later" | "never" {
     const { core } = this;
     const { logger } = this.#parts;
-    const code = exitCode ?? ExitCode.WRONG_USAGE;
+    const code = exitCode ?? INVALID_CONFIGS;
     if (exitCode === null) {
       logger.error("a broker cannot start with its current configs", { core, reason: messageOf(error) });
     }
     if (!this.#hasServed) {
-      this.#next.reject(new CommandError(`broker ${core} of this machine did not start`, code));
+      this.#next.reject(new MemberError(`broker ${core} of this machine did not start`, code));
       if (core === 1) return "never";
     }
     if (this.#hasLeft) {

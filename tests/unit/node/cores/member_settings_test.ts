@@ -1,14 +1,10 @@
 /** What the brokers of a machine have in common, and what each has for itself. */
 
 import assert from "node:assert/strict";
-import {
-  firstSettings,
-  otherSettings,
-  withSettings,
-} from "../../../../../src/cli/shared/node/cores/member_settings.ts";
-import { Ports } from "../../../../../src/cli/shared/node/cores/ports.ts";
-import { BrokerConfig } from "../../../../../src/config/broker_config.ts";
-import { MemoryNetwork } from "../../../../../src/platform/network/memory_network.ts";
+import { firstSettings, otherSettings, withSettings } from "../../../../src/node/cores/member_settings.ts";
+import { Ports } from "../../../../src/node/cores/ports.ts";
+import { BrokerConfig } from "../../../../src/config/broker_config.ts";
+import { MemoryNetwork } from "../../../../src/platform/network/memory_network.ts";
 
 type Settings = Parameters<typeof BrokerConfig.of>[0];
 

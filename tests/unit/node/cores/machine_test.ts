@@ -1,17 +1,17 @@
 /** The brokers of a machine while their number changes, with processes that only say what brokers say. */
 
 import assert from "node:assert/strict";
-import { Machine, type MachineRun } from "../../../../../src/cli/shared/node/cores/machine.ts";
-import { MEMBER_VARIABLE } from "../../../../../src/cli/shared/node/cores/member_settings.ts";
-import { BrokerConfig } from "../../../../../src/config/broker_config.ts";
-import { silentLogger } from "../../../../../src/core/logger.ts";
-import { denoPlatform } from "../../../../../src/platform/adapters/deno/deno.ts";
-import { DiskError } from "../../../../../src/platform/disk.ts";
-import { MemoryNetwork } from "../../../../../src/platform/network/memory_network.ts";
-import type { ChildProcess } from "../../../../../src/platform/process.ts";
-import { temporaryDirectory } from "../../../../harness/broker.ts";
-import { becomes } from "../../../../harness/eventually.ts";
-import { FakeProcess } from "../../fake_process.ts";
+import { Machine } from "../../../../src/node/cores/machine.ts";
+import { MEMBER_VARIABLE } from "../../../../src/node/cores/member_settings.ts";
+import { BrokerConfig } from "../../../../src/config/broker_config.ts";
+import { silentLogger } from "../../../../src/core/logger.ts";
+import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
+import { DiskError } from "../../../../src/platform/disk.ts";
+import { MemoryNetwork } from "../../../../src/platform/network/memory_network.ts";
+import type { ChildProcess } from "../../../../src/platform/process.ts";
+import { temporaryDirectory } from "../../../harness/broker.ts";
+import { becomes } from "../../../harness/eventually.ts";
+import { FakeProcess } from "../../cli/fake_process.ts";
 
 class FakeBroker implements ChildProcess {
   readonly pid = 1;
@@ -69,9 +69,9 @@ function machineOf(wish: { cores: number }, logger = silentLogger) {
       return started.at(-1)!;
     },
   });
-  const run = { logger, load: () => Promise.resolve(config()) } as unknown as MachineRun;
+  const run = { logger, load: () => Promise.resolve(config()), hasClusterFile: false };
   const platform = { ...denoPlatform(), network: new MemoryNetwork() };
-  const machine = new Machine(config(), run, { process, platform, command: "sluice broker" });
+  const machine = new Machine(config(), run, { process, platform });
   const last = (core: number) => started.findLast((one) => one.core === core)!;
   return { machine, last, disk: platform.disk };
 }

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { leaveForGood, stayAfterAll } from "../../../../../src/cli/shared/node/cores/leave.ts";
-import type { Run } from "../../../../../src/cli/shared/node/run.ts";
-import { silentLogger } from "../../../../../src/core/logger.ts";
-import { denoPlatform } from "../../../../../src/platform/adapters/deno/deno.ts";
-import { incrementalAlterConfigs } from "../../../../../src/protocol/messages/44_incremental_alter_configs.ts";
-import { temporaryDirectory } from "../../../../harness/broker.ts";
-import { FakeCluster } from "../../../client/fake_cluster.ts";
-import { FakeProcess } from "../../fake_process.ts";
+import { leaveForGood, stayAfterAll } from "../../../../src/cli/shared/node/leave.ts";
+import type { Run } from "../../../../src/cli/shared/node/run.ts";
+import { silentLogger } from "../../../../src/core/logger.ts";
+import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
+import { incrementalAlterConfigs } from "../../../../src/protocol/messages/44_incremental_alter_configs.ts";
+import { temporaryDirectory } from "../../../harness/broker.ts";
+import { FakeCluster } from "../../client/fake_cluster.ts";
+import { FakeProcess } from "../fake_process.ts";
 
 Deno.test("a broker that had begun to leave, and is to stay after all, gets new replicas again", async () => {
   const fake = new FakeCluster();

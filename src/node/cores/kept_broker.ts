@@ -1,14 +1,14 @@
 /** A broker's side of the link to its parent process, which supervises all brokers of this machine. */
 
-import type { BrokerConfig } from "../../../../config/broker_config.ts";
-import { messageOf } from "../../../../core/errors.ts";
-import { encodeUtf8 } from "../../../../core/bytes/utf8.ts";
-import type { Neighbours } from "../../../../node/http/neighbours.ts";
-import type { LocalRoute } from "../../../../platform/network/local_routes.ts";
-import type { Address } from "../../../../platform/network/network.ts";
-import type { Process } from "../../../../platform/process.ts";
-import { KeptProcess } from "../kept_process.ts";
-import { linesOf } from "../../../../platform/lines.ts";
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import { messageOf } from "../../core/errors.ts";
+import { encodeUtf8 } from "../../core/bytes/utf8.ts";
+import type { Neighbours } from "../http/neighbours.ts";
+import type { LocalRoute } from "../../platform/network/local_routes.ts";
+import type { Address } from "../../platform/network/network.ts";
+import type { Process } from "../../platform/process.ts";
+import { KeptProcess } from "./kept_process.ts";
+import { linesOf } from "../../platform/lines.ts";
 import { MEMBER_VARIABLE, type MemberPlace, withSettings } from "./member_settings.ts";
 
 /** The messages that the parent process sends to a broker's standard input, one JSON line each. */

@@ -1,8 +1,8 @@
 /** What SIGHUP means to the brokers of a machine. */
 
 import assert from "node:assert/strict";
-import { hasLostTerminal } from "../../../../../src/cli/shared/node/cores/serve_all.ts";
-import { FakeProcess } from "../../fake_process.ts";
+import { hasLostTerminal } from "../../../../src/cli/shared/node/serve_all.ts";
+import { FakeProcess } from "../fake_process.ts";
 
 Deno.test("SIGHUP ends brokers whose terminal was closed, and restarts all others", () => {
   const isEnd = (options: Partial<ConstructorParameters<typeof FakeProcess>[0]>) =>

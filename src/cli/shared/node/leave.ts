@@ -3,14 +3,14 @@
  * other brokers.
  */
 
-import { cancelDrain } from "../../../../admin/cluster/drain.ts";
-import { messageOf } from "../../../../core/errors.ts";
-import type { Node } from "../../../../node/node.ts";
-import { takeOut } from "../../moves/drain.ts";
-import { type CliContext, ExitCode, print } from "../../../context.ts";
-import type { Run } from "../run.ts";
-import { LEFT } from "./kept_broker.ts";
-import { logsIn } from "./member_data.ts";
+import { cancelDrain } from "../../../admin/cluster/drain.ts";
+import { messageOf } from "../../../core/errors.ts";
+import type { Node } from "../../../node/node.ts";
+import { takeOut } from "../moves/drain.ts";
+import { type CliContext, ExitCode, print } from "../../context.ts";
+import type { Run } from "./run.ts";
+import { LEFT } from "../../../node/cores/kept_broker.ts";
+import { logsIn } from "../../../node/cores/member_data.ts";
 
 /**
  * The name of a marker file in a broker's first data directory. The file means that the broker has begun to leave the

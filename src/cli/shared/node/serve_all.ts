@@ -3,17 +3,24 @@
  * one signal stops them all.
  */
 
-import type { BrokerConfig } from "../../../../config/broker_config.ts";
-import type { Process } from "../../../../platform/process.ts";
-import { type CliContext, print } from "../../../context.ts";
-import { releaseCodeWhileIdle } from "../idle_memory.ts";
-import { readyLine } from "../ready.ts";
-import { Machine, type MachineRun } from "./machine.ts";
+import type { BrokerConfig } from "../../../config/broker_config.ts";
+import type { Process } from "../../../platform/process.ts";
+import { type CliContext, print } from "../../context.ts";
+import { CommandError } from "../../exit.ts";
+import { releaseCodeWhileIdle } from "./idle_memory.ts";
+import { readyLine } from "../../../node/ready.ts";
+import { Machine, type MachineRun } from "../../../node/cores/machine.ts";
+import { MemberError } from "../../../node/cores/member.ts";
+import type { Run } from "./run.ts";
 
 /** Starts all brokers, reports when they are ready, and stops them on a signal. */
-export async function serveAll(config: BrokerConfig, run: MachineRun, context: CliContext): Promise<void> {
+export async function serveAll(
+  config: BrokerConfig,
+  run: Run & Pick<MachineRun, "load">,
+  context: CliContext,
+): Promise<void> {
   const { process, platform } = context;
-  const machine = new Machine(config, run, context);
+  const machine = new Machine(config, { ...run, hasClusterFile: run.clusterFile !== undefined }, context);
   run.lastSteps.push(() => machine.kill());
   const endRelease = releaseCodeWhileIdle(process, platform);
   const releaseSignal = process.onSignal("SIGHUP", () => {
@@ -30,6 +37,9 @@ export async function serveAll(config: BrokerConfig, run: MachineRun, context: C
       void machine.shrink();
     }
     run.logger.info("stopping all brokers of this machine", { signal: await run.stopped });
+  } catch (error) {
+    if (!(error instanceof MemberError)) throw error;
+    throw new CommandError(error.message, error.exitCode);
   } finally {
     releaseSignal();
     endRelease();

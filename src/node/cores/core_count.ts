@@ -1,14 +1,21 @@
 /** Determines how many brokers to run on this machine, from the config `broker.cores`. */
 
-import type { BrokerConfig } from "../../../../config/broker_config.ts";
-import { UsageError } from "../../../../core/errors.ts";
-import type { CliContext } from "../../../context.ts";
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import { UsageError } from "../../core/errors.ts";
+import type { Platform } from "../../platform/platform.ts";
+import type { Process } from "../../platform/process.ts";
 import { directoriesOf, otherCores } from "./member_data.ts";
+
+/** The process that was started for a machine, and its platform. */
+export interface Host {
+  readonly process: Process;
+  readonly platform: Platform;
+}
 
 /**
  * Returns how many brokers to run on this machine according to `broker.cores`. The value "all" means one per processor.
  */
-export function wantedCores(config: BrokerConfig, { process }: Pick<CliContext, "process">): number {
+export function wantedCores(config: BrokerConfig, { process }: Pick<Host, "process">): number {
   const count = config.get("broker.cores");
   return count === "all" ? process.processors() : Number(count);
 }
@@ -20,20 +27,20 @@ export function wantedCores(config: BrokerConfig, { process }: Pick<CliContext, 
  *
  * Throws {@link UsageError} in the second case if `broker.cores` is not set.
  */
-export function needsSeveral(config: BrokerConfig, context: CliContext): boolean {
+export function needsSeveral(config: BrokerConfig, host: Host): boolean {
   if (!config.get("process.roles").includes("broker")) {
     // On a controller-only node, the flag --cores is an error. The config `broker.cores` is just ignored, because the
     // node may share its config file with brokers.
     if (config.statics.get("broker.cores")?.origin !== "flag") return false;
     throw new UsageError("--cores requires a node with the broker role");
   }
-  if (config.get("remote.storage.read.only") && wantedCores(config, context) > 1) {
+  if (config.get("remote.storage.read.only") && wantedCores(config, host) > 1) {
     throw new UsageError(
       `broker.cores=${config.get("broker.cores")} is not supported with remote.storage.read.only=true; ` +
         "pass --cores 1, and start one read-only node per core",
     );
   }
-  const others = otherCores(config, context.platform.disk);
+  const others = otherCores(config, host.platform.disk);
   if (others.length > 0 && !config.statics.has("broker.cores")) {
     const count = others.length + 1;
     throw new UsageError(
@@ -42,5 +49,5 @@ export function needsSeveral(config: BrokerConfig, context: CliContext): boolean
         "first broker",
     );
   }
-  return others.length > 0 || wantedCores(config, context) > 1;
+  return others.length > 0 || wantedCores(config, host) > 1;
 }

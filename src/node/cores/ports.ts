@@ -4,8 +4,8 @@
  * restart.
  */
 
-import { UsageError } from "../../../../core/errors.ts";
-import { type Address, type Network, NetworkError } from "../../../../platform/network/network.ts";
+import { UsageError } from "../../core/errors.ts";
+import { type Address, type Network, NetworkError } from "../../platform/network/network.ts";
 
 /** The name and configured address of a listener. With port 0, the system chooses the port. */
 export interface PortWish {
