@@ -1,7 +1,7 @@
 /** Work on schemas and records that passes a limit fails alone, whoever asked for it. */
 
 import assert from "node:assert/strict";
-import { costlyRecords } from "../../scripts/bench/schema_offenders.ts";
+import { costlyRecords } from "../../scripts/bench/limits/schema_offenders.ts";
 import { toBase64 } from "../../src/core/bytes/base64.ts";
 import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";

@@ -10,9 +10,9 @@
 import { connect } from "../../../src/package/client/client.ts";
 import { freePort, untilListening } from "../../testing/free_ports.ts";
 import { startBroker } from "../../testing/start_broker.ts";
-import { numberOption, option } from "../options.ts";
+import { numberOption, option } from "../shared/options.ts";
 import { cpuSeconds, runClient } from "../peers/process.ts";
-import { median, spread } from "../statistics.ts";
+import { median, spread } from "../shared/statistics.ts";
 
 const ROUNDS = numberOption("rounds", 3);
 const CLIENTS = ["sluice/client", "@platformatic/kafka", "@confluentinc/kafka-javascript", "kafkajs"];

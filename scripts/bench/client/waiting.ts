@@ -10,9 +10,9 @@ import { BatchBuilder } from "../../../src/records/batch_builder.ts";
 import { produceTo } from "../../../tests/harness/requests.ts";
 import { WireClient } from "../../../tests/harness/wire.ts";
 import { startBroker } from "../../testing/start_broker.ts";
-import { numberOption } from "../options.ts";
+import { numberOption } from "../shared/options.ts";
 import { cpuSeconds, peakBytes, residentBytes } from "../peers/process.ts";
-import { spread } from "../statistics.ts";
+import { spread } from "../shared/statistics.ts";
 
 const RECORDS = numberOption("records", 10_000_000);
 const PER_BATCH = 5_000;

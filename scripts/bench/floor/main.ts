@@ -8,13 +8,13 @@
 
 import { bunPath } from "../../runtimes.ts";
 import { freePort, untilListening } from "../../testing/free_ports.ts";
-import { produceFrame, run } from "../load.ts";
-import { numberOption } from "../options.ts";
+import { produceFrame, run } from "../shared/load.ts";
+import { numberOption } from "../shared/options.ts";
 import { endWithUs } from "../peers/peer.ts";
 import { cpuSeconds, sleep } from "../peers/process.ts";
 import { sluicePeer } from "../peers/sluice_peer.ts";
-import { startNodes, withLoadTopic } from "../replicated_loads.ts";
-import { median, spread } from "../statistics.ts";
+import { startNodes, withLoadTopic } from "../shared/replicated_loads.ts";
+import { median, spread } from "../shared/statistics.ts";
 
 /** The records of 1 KB in a batch, the batches in flight, and the batches of one measurement. */
 const LOADS = [[1, 1, 5_000], [16, 1, 3_000], [16, 5, 5_000]] as const;

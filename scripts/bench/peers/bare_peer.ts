@@ -3,7 +3,7 @@
 import { freePort, untilListening } from "../../testing/free_ports.ts";
 import { type Peer, spawnPeer } from "./peer.ts";
 
-const script = new URL("../bare_server.ts", import.meta.url).pathname;
+const script = new URL("./bare_server.ts", import.meta.url).pathname;
 
 /** The bare server, which Deno runs. */
 export const barePeer: Peer = {

@@ -23,7 +23,7 @@ import { tansuPeer } from "./tansu_peer.ts";
 import { runSweep } from "./sweep.ts";
 import { type Bench, ONE_BROKER, TENTH, type Workload } from "./workload.ts";
 import { allWorkloads, HEADLINE, SWEEP } from "./workloads/all.ts";
-import { option } from "../options.ts";
+import { option } from "../shared/options.ts";
 
 const flag = (name: string): boolean => Deno.args.includes(`--${name}`);
 

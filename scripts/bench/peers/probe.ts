@@ -5,7 +5,7 @@ import { codecOf, isFlexible } from "../../../src/protocol/codec.ts";
 import { produce } from "../../../src/protocol/messages/00_produce.ts";
 import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
 import type { Api, Decoded, Message } from "../../../src/protocol/schema.ts";
-import { produceFrame, requestFrame } from "../load.ts";
+import { produceFrame, requestFrame } from "../shared/load.ts";
 import { sleep } from "./process.ts";
 
 /** The version of Metadata and Produce in which topics still have names. */

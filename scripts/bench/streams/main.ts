@@ -17,10 +17,10 @@ import { clientOf } from "../../../tests/harness/client.ts";
 import { root } from "../../checks/check.ts";
 import { kafkaJars, run } from "../../golden/java.ts";
 import { startBroker } from "../../testing/start_broker.ts";
-import { numberOption, option } from "../options.ts";
+import { numberOption, option } from "../shared/options.ts";
 import { spawnPeer } from "../peers/peer.ts";
 import { cpuSeconds, peakBytes } from "../peers/process.ts";
-import { spread } from "../statistics.ts";
+import { spread } from "../shared/statistics.ts";
 import { type Workload, workloads } from "./workloads.ts";
 
 const PARTITIONS = 2;

@@ -7,7 +7,7 @@ import type { ChildProcess } from "../../../src/platform/process.ts";
 import { Fence } from "../../../src/registry/fence/fence.ts";
 import { FencedSchema } from "../../../src/registry/fence/fenced_schema.ts";
 import { outcomesOf } from "../../../src/registry/fence/record_jobs.ts";
-import { costlyRecords } from "../../../scripts/bench/schema_offenders.ts";
+import { costlyRecords } from "../../../scripts/bench/limits/schema_offenders.ts";
 import { fenceInProcess } from "./fence_in_process.ts";
 
 const platform = await currentPlatform();

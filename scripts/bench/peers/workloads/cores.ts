@@ -1,7 +1,7 @@
 /** A broker for each core beside a single one: the same ready-made requests, to a partition for each core. */
 
 import type { Admin } from "kafkajs";
-import { produceFrame, run } from "../../load.ts";
+import { produceFrame, run } from "../../shared/load.ts";
 import type { Figures } from "../figures.ts";
 import { cpuSeconds, withChildren } from "../process.ts";
 import { withTopic } from "../topics.ts";

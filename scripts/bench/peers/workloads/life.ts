@@ -1,6 +1,6 @@
 /** What a broker's life costs: starting, doing nothing, coming back after a crash. */
 
-import { produceFrame, run } from "../../load.ts";
+import { produceFrame, run } from "../../shared/load.ts";
 import type { Figures } from "../figures.ts";
 import type { Peer } from "../peer.ts";
 import { untilProduced } from "../probe.ts";

@@ -1,6 +1,6 @@
 /** Many of something: producers, groups, connections. */
 
-import { fetchFrame, type Load, produceFrame, requestFrame, run } from "../../load.ts";
+import { fetchFrame, type Load, produceFrame, requestFrame, run } from "../../shared/load.ts";
 import { metadata } from "../../../../src/protocol/messages/03_metadata.ts";
 import { barePeer } from "../bare_peer.ts";
 import { manyGroups, manyProducers, producerPerformance } from "../clients.ts";

@@ -5,7 +5,7 @@ import { createTopics } from "../../../../src/protocol/messages/19_create_topics
 import { metadata } from "../../../../src/protocol/messages/03_metadata.ts";
 import { produce } from "../../../../src/protocol/messages/00_produce.ts";
 import { BatchBuilder } from "../../../../src/records/batch_builder.ts";
-import { requestFrame } from "../../load.ts";
+import { requestFrame } from "../../shared/load.ts";
 import type { FigureName, Figures } from "../figures.ts";
 import { freePort } from "../../../testing/free_ports.ts";
 import type { Peer, PeerProcess } from "../peer.ts";
