@@ -117,7 +117,7 @@ export class Member {
   }
 
   /**
-   * Asks the broker to apply the cluster file. The request is repeated if the broker restarts. Throws `CommandError` if
+   * Asks the broker to apply the cluster file. The request is repeated if the broker restarts. Throws `MemberError` if
    * applying fails.
    */
   async apply(): Promise<void> {
