@@ -1,4 +1,4 @@
-/** What files import: the layer table, no cycle, no file outside the known layers, no handler in another one. */
+/** What files import: the layer table, no cycle, only small circles of types, and the rules for handlers. */
 
 import { dirname, join } from "node:path";
 import ts from "typescript";
@@ -71,6 +71,9 @@ export function importProblem({ from, to }: Import): string | null {
   if (!inSrc(from)) return null;
   if (!inSrc(to)) return `src imports ${to}, which does not ship`;
   if (isHandler(from) && isHandler(to)) return `a handler imports another one (${to})`;
+  if (to === "src/broker/context.ts" && !/^src\/broker\/(handlers\/|broker\.ts)/.test(from)) {
+    return "only handlers get the whole BrokerContext; declare the parts that this file uses";
+  }
   const command = commandOf(to);
   if (command !== null && command !== commandOf(from) && /^src\/cli\/\w+\//.test(from)) {
     return `imports from the folder of the command "${command}" (${to}); shared code belongs in src/cli/shared`;
@@ -113,6 +116,31 @@ export function findCycle(imports: readonly Import[]): string[] | null {
   return null;
 }
 
+/** The most files that may depend on each other through types. None of them can be read without the others. */
+const MAX_CIRCLE = 10;
+
+/** The groups of files in which each file imports every other one, directly or not (Tarjan's algorithm). */
+export function circlesOf(imports: readonly Import[]): string[][] {
+  const next = Map.groupBy(imports, ({ from }) => from);
+  const circles: string[][] = [];
+  const open: string[] = [];
+  const done = new Set<string>();
+  /** Returns the lowest position in `open` that the file reaches. */
+  const visit = (file: string): number => {
+    if (done.has(file)) return Infinity;
+    if (open.includes(file)) return open.indexOf(file);
+    const at = open.push(file) - 1;
+    const lowest = Math.min(at, ...(next.get(file) ?? []).map(({ to }) => visit(to)));
+    if (lowest < at) return lowest;
+    const circle = open.splice(at);
+    for (const one of circle) done.add(one);
+    if (circle.length > 1) circles.push(circle.sort());
+    return Infinity;
+  };
+  for (const file of next.keys()) visit(file);
+  return circles;
+}
+
 function run(): Outcome {
   const problems: Problem[] = [];
   const imports: Import[] = [];
@@ -126,6 +154,14 @@ function run(): Outcome {
   }
   const cycle = findCycle(imports);
   if (cycle !== null) problems.push({ message: `files import each other: ${cycle.join(" -> ")}` });
+  for (const circle of circlesOf(imports.filter(({ from }) => inSrc(from)))) {
+    if (circle.length <= MAX_CIRCLE) continue;
+    problems.push({
+      message:
+        `${circle.length} files import each other's types, and ${MAX_CIRCLE} may; let one declare the ` +
+        `few members that it uses: ${circle.join(", ")}`,
+    });
+  }
   return { problems };
 }
 

@@ -9,7 +9,8 @@ import type { Platform } from "../platform/platform.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import { createTopics, type CreateTopicsRequest } from "../protocol/messages/19_create_topics.ts";
 import type { Decoded } from "../protocol/schema.ts";
-import type { BrokerContext } from "./context.ts";
+import type { ControllerChannel } from "./controller_link/controller_channel.ts";
+import type { Logger } from "../core/logger.ts";
 import type { MetadataCache } from "./metadata/metadata_cache.ts";
 import { within } from "../platform/time/within.ts";
 
@@ -67,10 +68,12 @@ const ANSWER_TIMEOUT_MS = 500;
  */
 const DELETION_REMEMBERED_MS = 5_000;
 
-interface AutoTopicsParts
-  extends
-    Pick<BrokerContext, "config" | "channel" | "metadata" | "logger">,
-    Pick<Platform, "timers" | "clock"> {}
+interface AutoTopicsParts extends Pick<Platform, "timers" | "clock"> {
+  readonly config: BrokerConfig;
+  readonly channel: ControllerChannel;
+  readonly metadata: MetadataCache;
+  readonly logger: Logger;
+}
 
 export class AutoTopics {
   readonly #parts: AutoTopicsParts;

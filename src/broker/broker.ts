@@ -27,6 +27,8 @@ import { ControllerChannel } from "./controller_link/controller_channel.ts";
 import { DiskGuard } from "./disks/disk_guard.ts";
 import { FetchSessions } from "./fetch/session.ts";
 import { GroupCoordinator } from "./groups/group_coordinator.ts";
+import { produceHandler } from "./handlers/00_produce.ts";
+import { listOffsetsHandler } from "./handlers/02_list_offsets.ts";
 import { addPartitionsOfBroker } from "./handlers/24_add_partitions_to_txn.ts";
 import { writeTxnMarkers } from "./handlers/27_write_txn_markers.ts";
 import type { ClientLogin } from "../security/sasl/client_login.ts";
@@ -337,7 +339,10 @@ export class Broker {
       advertised: options.advertised,
       checkConfigs: options.checkConfigs ?? (() => Promise.resolve(null)),
     };
-    const shares: Shares = new Shares(context, sharePeers);
+    const shares: Shares = new Shares(context, sharePeers, {
+      produce: () => produceHandler(context),
+      listOffsets: () => listOffsetsHandler(context),
+    });
     return context;
   }
 

@@ -4,21 +4,29 @@ import type { NodeId } from "../core/ids.ts";
 import type { BrokerImage } from "../metadata/image.ts";
 import type { Address } from "../platform/network/network.ts";
 import type { RequestContext } from "../server/handlers.ts";
-import type { BrokerContext } from "./context.ts";
+import type { BrokerConfig } from "../config/broker_config.ts";
+import type { MetadataCache } from "./metadata/metadata_cache.ts";
+
+export interface AddressParts {
+  readonly nodeId: NodeId;
+  readonly config: BrokerConfig;
+  readonly metadata: MetadataCache;
+  readonly advertised: ReadonlyMap<string, Address>;
+}
 
 /**
  * The address at which other brokers reach a broker: its listener `inter.broker.listener.name`, or by default its first
  * listener.
  */
 export function peerAddress(
-  { metadata, config }: Pick<BrokerContext, "metadata" | "config">,
+  { metadata, config }: Pick<AddressParts, "metadata" | "config">,
   id: NodeId,
 ): Address | null {
   return metadata.endpoint(id, (config.get("inter.broker.listener.name") ?? "").toUpperCase());
 }
 
 /** The address at which a client reaches a broker. It depends on the listener of the client's connection. */
-export function brokerAddress(broker: BrokerContext, id: NodeId, context: RequestContext): Address {
+export function brokerAddress(broker: AddressParts, id: NodeId, context: RequestContext): Address {
   const { listener, local } = context.connection;
   if (id === broker.nodeId) return broker.advertised.get(listener) ?? local;
   const known = broker.metadata.image.brokers.get(id);
@@ -36,7 +44,7 @@ export function brokerAddress(broker: BrokerContext, id: NodeId, context: Reques
  * The client may be unable to resolve this machine's host name. So for such a broker, the client gets the same host
  * that it already uses for its current connection.
  */
-function isBeside(broker: BrokerContext, other: BrokerImage, listener: string): boolean {
+function isBeside(broker: AddressParts, other: BrokerImage, listener: string): boolean {
   if (broker.config.get("broker.cores") === "1" || broker.advertised.has(listener)) return false;
   const own = broker.metadata.image.brokers.get(broker.nodeId);
   const hostOf = (one: BrokerImage) => one.endpoints.find(({ name }) => name === listener)?.host;

@@ -1,4 +1,7 @@
-/** The parts of a broker that its handlers work with. */
+/**
+ * All parts of a broker, for its handlers. Every other file declares the few parts that it uses, so that it can be read
+ * and tested without the rest.
+ */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
 import type { Logger } from "../core/logger.ts";

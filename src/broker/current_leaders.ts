@@ -6,8 +6,7 @@
 import type { NodeId, Uuid } from "../core/ids.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import type { RequestContext } from "../server/handlers.ts";
-import type { BrokerContext } from "./context.ts";
-import { brokerAddress } from "./broker_address.ts";
+import { type AddressParts, brokerAddress } from "./broker_address.ts";
 
 /** A leader and its epoch. */
 export interface CurrentLeader {
@@ -25,12 +24,12 @@ interface NodeEndpoint {
 
 /** Collects the current partition leaders that one response reports to the client (KIP-951). */
 export class CurrentLeaders {
-  readonly #broker: BrokerContext;
+  readonly #broker: AddressParts;
   readonly #context: RequestContext;
   /** The ids of the leaders named in this response. Created lazily, because most responses name no leader. */
   #told: Set<NodeId> | null = null;
 
-  constructor(broker: BrokerContext, context: RequestContext) {
+  constructor(broker: AddressParts, context: RequestContext) {
     this.#broker = broker;
     this.#context = context;
   }

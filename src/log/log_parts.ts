@@ -8,7 +8,7 @@ import type { LeaderEpochCache } from "./files/leader_epoch_cache.ts";
 import type { LogConfig } from "./log_config.ts";
 import type { LogFlusher } from "./log_flusher.ts";
 import type { LogSegments } from "./segments/log_segments.ts";
-import type { LogState } from "./log_state.ts";
+import type { LogOffsets, LogState } from "./log_state.ts";
 import type { ProducerState } from "./producers/producer_state.ts";
 import type { LogTail } from "./read/tail_cache.ts";
 
@@ -25,14 +25,6 @@ export interface LogParts {
   readonly tail: LogTail;
   readonly state: LogState;
   readonly inventory: Inventory;
-}
-
-/** The offsets with which a log starts when it is opened. {@link LogState} explains each offset. */
-export interface LogOffsets {
-  readonly logStartOffset: number;
-  readonly logEndOffset: number;
-  readonly highWatermark: number;
-  readonly firstDirtyOffset: number;
 }
 
 /** The state of a log that was found on the disk. */

@@ -1,7 +1,14 @@
 /** The offsets of a log: start, end, high watermark, last stable offset and first dirty offset. */
 
-import type { LogOffsets } from "./log_parts.ts";
 import type { ProducerState } from "./producers/producer_state.ts";
+
+/** The offsets with which a log starts when it is opened. {@link LogState} explains each offset. */
+export interface LogOffsets {
+  readonly logStartOffset: number;
+  readonly logEndOffset: number;
+  readonly highWatermark: number;
+  readonly firstDirtyOffset: number;
+}
 
 export class LogState {
   /** The first offset that can be read. */

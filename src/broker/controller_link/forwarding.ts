@@ -14,7 +14,13 @@ import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
 import { NODE } from "../../security/principal.ts";
 import { describeClient } from "../../server/access/forwarded_client.ts";
 import type { RequestContext } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import type { Access } from "../../server/access/access.ts";
+import type { ControllerChannel } from "./controller_channel.ts";
+
+interface ForwardingParts {
+  readonly access: Access;
+  readonly channel: ControllerChannel;
+}
 
 /**
  * How long a request waits for an active controller. The wait is longer than an election takes. It is still short
@@ -32,7 +38,7 @@ export interface Forwarded<A extends Api> {
  * Forwards a request to the active controller and resolves with the response. Rejects with `NetworkError` on timeout.
  */
 export function forwardToController<A extends Api>(
-  { channel, access }: BrokerContext,
+  { channel, access }: ForwardingParts,
   api: A,
   { request, context }: Forwarded<A>,
 ): Promise<Decoded<A["response"]>> {

@@ -5,7 +5,7 @@
  */
 
 import { messageOf, UsageError } from "../../core/errors.ts";
-import type { Uuid } from "../../core/ids.ts";
+import type { NodeId, Uuid } from "../../core/ids.ts";
 import { MetadataVersion } from "../../metadata/features.ts";
 import { type EndpointImage, type MetadataImage, metadataVersionOf } from "../../metadata/image.ts";
 import { isRemoved } from "../../metadata/removed_nodes.ts";
@@ -13,15 +13,17 @@ import type { Platform } from "../../platform/platform.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { brokerRegistration } from "../../protocol/messages/62_broker_registration.ts";
 import { brokerHeartbeat, type BrokerHeartbeatRequest } from "../../protocol/messages/63_broker_heartbeat.ts";
-import type { BrokerContext } from "../context.ts";
+import type { ControllerChannel } from "./controller_channel.ts";
+import type { MetadataCache } from "../metadata/metadata_cache.ts";
+import type { Logger } from "../../core/logger.ts";
 import { type Registrant, registrationRequest } from "./registration.ts";
 
 /** The registration data and the services that a {@link BrokerLifecycle} needs. */
-export interface LifecycleOptions
-  extends
-    Registrant,
-    Pick<BrokerContext, "nodeId" | "channel" | "metadata" | "logger">,
-    Pick<Platform, "clock" | "timers"> {
+export interface LifecycleOptions extends Registrant, Pick<Platform, "clock" | "timers"> {
+  readonly nodeId: NodeId;
+  readonly channel: ControllerChannel;
+  readonly metadata: MetadataCache;
+  readonly logger: Logger;
   readonly clusterId: string;
   readonly logDirs: readonly Uuid[];
   /**

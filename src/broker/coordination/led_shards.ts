@@ -10,8 +10,11 @@ import { javaHash } from "../../core/bytes/java_hash.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import type { BrokerContext } from "../context.ts";
-import type { TopicToCreate } from "../auto_topics.ts";
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import type { Logger } from "../../core/logger.ts";
+import type { MetadataCache } from "../metadata/metadata_cache.ts";
+import type { ReplicaManager } from "../replica/replica_manager.ts";
+import type { AutoTopics, TopicToCreate } from "../auto_topics.ts";
 import type { Partition } from "../replica/partition.ts";
 
 /**
@@ -24,10 +27,13 @@ export function partitionForName(name: string, partitionCount: number): number {
 }
 
 /** The services that every coordinator of a broker uses. */
-export interface CoordinatorParts
-  extends
-    Pick<BrokerContext, "config" | "logger" | "metadata" | "replicas" | "autoTopics">,
-    Pick<Platform, "clock" | "timers"> {}
+export interface CoordinatorParts extends Pick<Platform, "clock" | "timers"> {
+  readonly config: BrokerConfig;
+  readonly logger: Logger;
+  readonly metadata: MetadataCache;
+  readonly replicas: ReplicaManager;
+  readonly autoTopics: AutoTopics;
+}
 
 export interface LedShardsParts<Runner>
   extends Pick<CoordinatorParts, "metadata" | "replicas" | "autoTopics"> {

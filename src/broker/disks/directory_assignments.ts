@@ -14,10 +14,13 @@ import type { MetadataImage, TopicImage } from "../../metadata/image.ts";
 import type { Timers } from "../../platform/platform.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { assignReplicasToDirs } from "../../protocol/messages/73_assign_replicas_to_dirs.ts";
-import type { BrokerContext } from "../context.ts";
+import type { ControllerChannel } from "../controller_link/controller_channel.ts";
+import type { Logger } from "../../core/logger.ts";
 import type { Partition } from "../replica/partition.ts";
 
-export interface DirectoryAssignmentsParts extends Pick<BrokerContext, "channel" | "logger"> {
+export interface DirectoryAssignmentsParts {
+  readonly channel: ControllerChannel;
+  readonly logger: Logger;
   readonly broker: () => { readonly id: number; readonly epoch: number };
   readonly timers: Timers;
   readonly image: () => MetadataImage;

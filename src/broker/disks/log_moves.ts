@@ -10,10 +10,16 @@ import type { PartitionLog } from "../../log/partition_log.ts";
 import type { Clock } from "../../platform/platform.ts";
 import { DiskError } from "../../platform/disk.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import type { BrokerContext } from "../context.ts";
+import type { Logger } from "../../core/logger.ts";
+import type { ReplicaManager } from "../replica/replica_manager.ts";
+import type { DiskGuard } from "./disk_guard.ts";
 import { isCordoned } from "../replica/log_configs.ts";
 
-export interface LogMovesParts extends Pick<BrokerContext, "config" | "logger" | "replicas" | "diskGuard"> {
+export interface LogMovesParts {
+  readonly config: BrokerConfig;
+  readonly logger: Logger;
+  readonly replicas: ReplicaManager;
+  readonly diskGuard: DiskGuard;
   readonly clock: Clock;
   readonly logs: LogManager;
 }

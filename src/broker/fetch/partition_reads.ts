@@ -11,10 +11,15 @@ import {
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { batches } from "../../records/batch.ts";
 import { NO_NODE } from "../../core/ids.ts";
-import type { BrokerContext } from "../context.ts";
+import type { ReplicaManager } from "../replica/replica_manager.ts";
 import type { FetchedPartition } from "./session.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { FetchReader } from "./readers.ts";
+
+export interface ReadParts {
+  readonly replicas: ReplicaManager;
+  readonly isInTouch: () => boolean;
+}
 
 type Reader = Pick<
   FetchReader,
@@ -71,7 +76,7 @@ export interface PartitionRead {
 
 /** Reads one partition for a Fetch. Returns a promise if the records must first be loaded from a file. */
 export function readPartition(
-  broker: BrokerContext,
+  broker: ReadParts,
   wanted: FetchedPartition,
   options: PartitionReadOptions,
 ): PartitionRead | Promise<PartitionRead> {
@@ -166,7 +171,7 @@ function readStored(
  * code.
  */
 function servingReplica(
-  { replicas }: BrokerContext,
+  { replicas }: ReadParts,
   { topicId, topic, index }: FetchedPartition,
   { byTopicId, reader, replica }: PartitionReadOptions,
 ): Partition | number {

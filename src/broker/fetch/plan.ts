@@ -5,15 +5,27 @@
 
 import type { FetchRequest } from "../../protocol/messages/01_fetch.ts";
 import type { RequestContext } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import type { Platform } from "../../platform/platform.ts";
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import type { Access } from "../../server/access/access.ts";
+import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import { isFollower } from "./readers.ts";
 import {
   type FetchedPartition,
   type FetchSession,
+  type FetchSessions,
   FINAL_EPOCH,
   INITIAL_EPOCH,
   sessionKey,
 } from "./session.ts";
+
+interface PlanParts {
+  readonly platform: Platform;
+  readonly config: BrokerConfig;
+  readonly access: Access;
+  readonly metadata: MetadataCache;
+  readonly fetchSessions: FetchSessions;
+}
 
 /** The partitions to read, and the session that they belong to. */
 export interface FetchPlan {
@@ -29,7 +41,7 @@ const FIRST_TOPIC_ID_VERSION = 13;
 
 /** Returns the fetch plan for a request, or an error code that makes the client start a new fetch session. */
 export function planFetch(
-  broker: BrokerContext,
+  broker: PlanParts,
   request: FetchRequest,
   context: RequestContext,
 ): FetchPlan | number {
@@ -52,7 +64,7 @@ export function planFetch(
 }
 
 function beginSession(
-  { platform, config, fetchSessions }: BrokerContext,
+  { platform, config, fetchSessions }: PlanParts,
   request: FetchRequest,
   { apiVersion, connection }: RequestContext,
 ): FetchSession | null {
@@ -67,7 +79,7 @@ function beginSession(
 
 /** The partitions to check for a request: all that have changed since the last response. */
 function whatChanged(
-  { access, config }: BrokerContext,
+  { access, config }: PlanParts,
   session: FetchSession,
   { request, context }: { readonly request: FetchRequest; readonly context: RequestContext },
 ): readonly FetchedPartition[] {
@@ -100,7 +112,7 @@ function name(session: FetchSession, one: FetchedPartition): void {
 }
 
 function requestedPartitions(
-  broker: BrokerContext,
+  broker: PlanParts,
   request: FetchRequest,
   byTopicId: boolean,
 ): FetchedPartition[] {
@@ -127,7 +139,7 @@ function requestedPartitions(
   return found;
 }
 
-function updateSession(broker: BrokerContext, session: FetchSession, request: FetchRequest): void {
+function updateSession(broker: PlanParts, session: FetchSession, request: FetchRequest): void {
   const byTopicId = session.usesTopicIds;
   for (const one of requestedPartitions(broker, request, byTopicId)) name(session, one);
   for (const topic of request.forgottenTopicsData) {

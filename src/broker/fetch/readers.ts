@@ -7,11 +7,23 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { FetchRequest } from "../../protocol/messages/01_fetch.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
 import type { RequestContext } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import type { Access } from "../../server/access/access.ts";
+import type { ClientQuotas } from "../../server/limits/client_quotas.ts";
+import type { MetadataCache } from "../metadata/metadata_cache.ts";
+import type { ReplicaManager } from "../replica/replica_manager.ts";
 import type { Partition } from "../replica/partition.ts";
 import { isFarFrom, preferredReadReplica, readsNearby } from "./read_replicas.ts";
 import type { FetchedPartition } from "./session.ts";
 import type { FetchPlace } from "./watch.ts";
+
+export interface ReaderParts {
+  readonly config: BrokerConfig;
+  readonly access: Access;
+  readonly quotas: ClientQuotas;
+  readonly metadata: MetadataCache;
+  readonly replicas: ReplicaManager;
+}
 
 /**
  * The value of the isolation level `read_committed`, which hides the records at and after the last stable offset
@@ -87,7 +99,7 @@ export interface FetchReader {
   onGiven(partition: Partition, bytes: number): void;
 }
 
-export function readerOf(broker: BrokerContext, request: FetchRequest, context: RequestContext): FetchReader {
+export function readerOf(broker: ReaderParts, request: FetchRequest, context: RequestContext): FetchReader {
   return isFollower(request)
     ? new FollowerReader(broker, request, context)
     : new ConsumerReader(broker, request, context);
@@ -107,12 +119,12 @@ class ConsumerReader implements FetchReader {
   readonly wantsHighWatermark = false;
   readonly mayReadFollowers: boolean;
   readonly readCommitted: boolean;
-  readonly #broker: BrokerContext;
+  readonly #broker: ReaderParts;
   readonly #context: RequestContext;
   /** The consumer's rack, or "" if it is unknown. */
   readonly #rackId: string;
 
-  constructor(broker: BrokerContext, request: FetchRequest, context: RequestContext) {
+  constructor(broker: ReaderParts, request: FetchRequest, context: RequestContext) {
     this.#broker = broker;
     this.#context = context;
     this.#rackId = request.rackId;
@@ -187,13 +199,13 @@ class FollowerReader implements FetchReader {
   readonly readCommitted: boolean;
   readonly maxBytes = Infinity;
   readonly copiedBytes = Infinity;
-  readonly #broker: BrokerContext;
+  readonly #broker: ReaderParts;
   readonly #context: RequestContext;
   readonly #id: NodeId;
   /** The broker epoch of the follower; -1 if it is unknown (KIP-903). */
   readonly #brokerEpoch: number;
 
-  constructor(broker: BrokerContext, request: FetchRequest, context: RequestContext) {
+  constructor(broker: ReaderParts, request: FetchRequest, context: RequestContext) {
     const { replicaId, replicaState, isolationLevel } = request;
     this.#broker = broker;
     this.#context = context;

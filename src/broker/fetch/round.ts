@@ -7,12 +7,16 @@ import { type Steps, waitFor } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { FetchRequest } from "../../protocol/messages/01_fetch.ts";
 import type { RequestContext } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import type { Platform } from "../../platform/platform.ts";
 import type { FetchPlan } from "./plan.ts";
 import type { FetchedPartition } from "./session.ts";
 import type { Partition } from "../replica/partition.ts";
-import { type PartitionRead, readPartition, refusedRead } from "./partition_reads.ts";
-import { COPIED_BYTES, type FetchReader, readerOf } from "./readers.ts";
+import { type PartitionRead, readPartition, type ReadParts, refusedRead } from "./partition_reads.ts";
+import { COPIED_BYTES, type FetchReader, readerOf, type ReaderParts } from "./readers.ts";
+
+interface RoundParts extends ReadParts, ReaderParts {
+  readonly platform: Platform;
+}
 
 /**
  * A request with more partitions than this counts as large, because reading them may take a millisecond. After a large
@@ -34,7 +38,7 @@ export interface Fetch {
 
 /** Builds the {@link Fetch} for a request: its reader and its effective byte limits. */
 export function fetchOf(
-  broker: BrokerContext,
+  broker: RoundParts,
   request: FetchRequest,
   context: RequestContext,
   plan: FetchPlan,
@@ -67,7 +71,7 @@ export interface Round {
  * returns a generator that the caller must run.
  */
 export function readRound(
-  broker: BrokerContext,
+  broker: RoundParts,
   fetch: Fetch,
   what: { readonly partitions: readonly FetchedPartition[]; readonly isFirst: boolean },
 ): Round | Steps<Round> {
@@ -85,7 +89,7 @@ function* addLoaded(round: RoundBuilder, read: Promise<PartitionRead>): Steps<Ro
 }
 
 function* readAll(
-  broker: BrokerContext,
+  broker: RoundParts,
   round: RoundBuilder,
   what: { readonly partitions: readonly FetchedPartition[]; readonly isFirst: boolean },
 ): Steps<Round> {
@@ -104,7 +108,7 @@ function* readAll(
 /**
  * Whether more records have become readable since the round began. This can happen because reading a file takes time.
  */
-export function hasMovedOn(broker: BrokerContext, { plan, reader }: Fetch, round: Round): boolean {
+export function hasMovedOn(broker: RoundParts, { plan, reader }: Fetch, round: Round): boolean {
   const links = plan.session?.links;
   if (links?.isFollower === true) {
     return links.toRead().some((wanted) => hasMore(findPartition(broker, plan, wanted), wanted));
@@ -143,7 +147,7 @@ export function hasNews(wanted: FetchedPartition, read: PartitionRead): boolean 
 
 /** The local replica of the partition, leader or follower. */
 function findPartition(
-  { replicas }: BrokerContext,
+  { replicas }: RoundParts,
   { byTopicId }: FetchPlan,
   { topic, topicId, index }: FetchedPartition,
 ): Partition | undefined {
@@ -163,7 +167,7 @@ class RoundBuilder implements Round {
    * response.
    */
   #exhausted = 0;
-  readonly #broker: BrokerContext;
+  readonly #broker: RoundParts;
   readonly #fetch: Fetch;
   readonly #isFirst: boolean;
   readonly #limitBytes: number;
@@ -175,7 +179,7 @@ class RoundBuilder implements Round {
   #leftCopiedBytes: number;
 
   constructor(
-    broker: BrokerContext,
+    broker: RoundParts,
     fetch: Fetch,
     what: { readonly partitions: readonly FetchedPartition[]; readonly isFirst: boolean },
   ) {

@@ -8,8 +8,7 @@ import { DecodeError } from "../../core/errors.ts";
 import { consumerRecordTypes } from "../../coordinator/group/consumer/records/record_types.ts";
 import { shareRecordTypes } from "../../coordinator/group/share/records.ts";
 import { NO_BYTES } from "../../coordinator/group/classic/classic_group.ts";
-import type { KeptRecord } from "../../coordinator/group/kept_groups.ts";
-import type { GroupRecord } from "../../coordinator/group/types.ts";
+import type { GroupRecord, KeptRecord } from "../../coordinator/group/types.ts";
 import { codecOf } from "../../protocol/codec.ts";
 import {
   groupMetadataKey,

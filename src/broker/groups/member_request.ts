@@ -7,9 +7,15 @@ import type { GroupResponse } from "../../coordinator/group/types.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { GroupRight } from "../../security/acl/rights.ts";
 import type { RequestContext } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import type { Access } from "../../server/access/access.ts";
+import type { GroupCoordinator } from "./group_coordinator.ts";
 import type { ShardRequest } from "./group_runner.ts";
 import { groupRequestContext } from "./request_context.ts";
+
+interface MemberRequestParts {
+  readonly access: Access;
+  readonly groups: GroupCoordinator;
+}
 
 type MemberApi = "joinGroup" | "syncGroup" | "heartbeat" | "leaveGroup";
 type WithoutContext<Request> = Request extends unknown ? Omit<Request, "context"> : never;
@@ -19,7 +25,7 @@ type WithoutContext<Request> = Request extends unknown ? Omit<Request, "context"
  * builds the error response.
  */
 export function askForMember<T extends GroupResponse>(
-  broker: BrokerContext,
+  broker: MemberRequestParts,
   asked: WithoutContext<Extract<ShardRequest, { readonly type: MemberApi }>>,
   context: RequestContext,
   refuse: (errorCode: number) => T,

@@ -7,7 +7,13 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { OffsetCommitResponse } from "../../protocol/messages/08_offset_commit.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
 import type { RequestContext } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import type { Access } from "../../server/access/access.ts";
+import type { MetadataCache } from "../metadata/metadata_cache.ts";
+
+interface RequestedTopicsParts {
+  readonly access: Access;
+  readonly metadata: MetadataCache;
+}
 
 /** The fields of a topic entry that OffsetCommit and TxnOffsetCommit requests have in common. */
 interface RequestedTopic {
@@ -23,7 +29,7 @@ type AnsweredTopic = OffsetCommitResponse["topics"][number];
  * rest).
  */
 export function splitTopics<Topic extends RequestedTopic>(
-  broker: BrokerContext,
+  broker: RequestedTopicsParts,
   request: { readonly topics: readonly Topic[] },
   { context, byTopicId }: { readonly context: RequestContext; readonly byTopicId: boolean },
 ): { known: Topic[]; refused: AnsweredTopic[] } {

@@ -6,8 +6,14 @@
 import { mapSteps, type Steps, waitFor } from "../../core/work/steps.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
 import type { RequestContext } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import type { Access } from "../../server/access/access.ts";
+import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import { type Matcher, matcherOf } from "../patterns.ts";
+
+interface PatternParts {
+  readonly access: Access;
+  readonly metadata: MetadataCache;
+}
 
 export interface InvalidPattern {
   readonly pattern: string;
@@ -19,7 +25,7 @@ export interface InvalidPattern {
  * invalid pattern instead.
  */
 export function* matchTopics(
-  broker: BrokerContext,
+  broker: PatternParts,
   patterns: readonly string[],
   context: RequestContext,
 ): Steps<ReadonlyMap<string, readonly string[]> | InvalidPattern> {

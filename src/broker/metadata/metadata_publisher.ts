@@ -8,11 +8,23 @@ import type { MetadataChange } from "../../metadata/change.ts";
 import { compareImages } from "../../metadata/replay/compare_images.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import { replicaPlaces } from "../../metadata/machines.ts";
-import type { BrokerContext } from "../context.ts";
+import type { NodeId } from "../../core/ids.ts";
+import type { Platform } from "../../platform/platform.ts";
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import type { MetadataCache } from "./metadata_cache.ts";
+import type { ReplicaManager } from "../replica/replica_manager.ts";
 import { applyBrokerConfigs } from "../handlers/32_describe_configs.ts";
 
+interface PublisherContext {
+  readonly nodeId: NodeId;
+  readonly platform: Platform;
+  readonly config: BrokerConfig;
+  readonly metadata: MetadataCache;
+  readonly replicas: ReplicaManager;
+}
+
 export interface PublisherOptions {
-  readonly context: Pick<BrokerContext, "nodeId" | "platform" | "config" | "metadata" | "replicas">;
+  readonly context: PublisherContext;
   /** The epoch that the controller gave this broker; -1 before it is registered. */
   readonly epoch: () => number;
   /** Called when an image has been applied and may be published. */

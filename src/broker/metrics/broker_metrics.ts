@@ -6,7 +6,15 @@
 import { lagAt } from "../../core/lag.ts";
 import type { GroupSummary } from "../../coordinator/group/group_shard.ts";
 import type { ProducerEntry } from "../../log/producers/producer_entry.ts";
-import type { BrokerContext } from "../context.ts";
+import type { NodeId } from "../../core/ids.ts";
+import type { Platform } from "../../platform/platform.ts";
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import type { ClientQuotas } from "../../server/limits/client_quotas.ts";
+import type { ReplicaManager } from "../replica/replica_manager.ts";
+import type { DiskGuard } from "../disks/disk_guard.ts";
+import type { GroupCoordinator } from "../groups/group_coordinator.ts";
+import type { Shares } from "../shares/shares.ts";
+import type { TransactionCoordinator } from "../transactions/transaction_coordinator.ts";
 import type { Partition } from "../replica/partition.ts";
 import { reportedMissing } from "../repair/damaged_replicas.ts";
 import { EndOffsetHistory } from "./end_offset_history.ts";
@@ -15,6 +23,22 @@ import { timestampBefore } from "./record_age.ts";
 import type { DiskSample, GroupPartitionSample, PartitionSample } from "../../metrics/samples.ts";
 import type { PartitionTotals } from "../../metrics/partition_totals.ts";
 import type { BrokerCounters } from "../../metrics/traffic.ts";
+import type { FetchSessions } from "../fetch/session.ts";
+import type { MetadataCache } from "../metadata/metadata_cache.ts";
+
+export interface MeasuredParts {
+  readonly nodeId: NodeId;
+  readonly platform: Platform;
+  readonly config: BrokerConfig;
+  readonly quotas: ClientQuotas;
+  readonly replicas: ReplicaManager;
+  readonly diskGuard: DiskGuard;
+  readonly metadata: MetadataCache;
+  readonly fetchSessions: FetchSessions;
+  readonly groups: GroupCoordinator;
+  readonly shares: Shares;
+  readonly transactions: TransactionCoordinator;
+}
 
 /** The lag of a group is computed for this many partitions at a time. Other requests run in between. */
 const PARTITIONS_AT_ONCE = 32;
@@ -31,12 +55,12 @@ export interface RemoteEnd {
 }
 
 export class BrokerMetrics {
-  readonly broker: BrokerContext;
+  readonly broker: MeasuredParts;
   readonly #history: EndOffsetHistory;
   /** Finds the offsets of a partition whose leader is another broker. */
   remoteEnd: (topic: string, partition: number) => RemoteEnd | undefined = () => undefined;
 
-  constructor(broker: BrokerContext) {
+  constructor(broker: MeasuredParts) {
     this.broker = broker;
     this.#history = new EndOffsetHistory(broker.platform.clock.wallMs());
   }

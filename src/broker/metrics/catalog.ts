@@ -3,14 +3,13 @@
 import { isOpen } from "../../coordinator/transaction/transitions.ts";
 import { counter, gauge, type Metrics } from "../../metrics/catalog.ts";
 import type { PartitionTotals } from "../../metrics/partition_totals.ts";
-import type { BrokerContext } from "../context.ts";
-import type { BrokerMetrics } from "./broker_metrics.ts";
+import type { BrokerMetrics, MeasuredParts } from "./broker_metrics.ts";
 import { shareMetrics } from "./share_catalog.ts";
 
 /** The input from which the broker-wide metrics are computed. */
 export interface BrokerView {
   /** Null on a node that is only a controller, which reports zeros. */
-  readonly broker: BrokerContext | null;
+  readonly broker: MeasuredParts | null;
   readonly metrics: BrokerMetrics | null;
   /** The totals over all partitions of the broker. */
   readonly totals: PartitionTotals;
@@ -177,7 +176,7 @@ export function viewOf(metrics: BrokerMetrics | null, totals: PartitionTotals): 
   return { broker, metrics, totals, transactions: countTransactions(broker) };
 }
 
-function groupsByState({ groups }: BrokerContext): ReadonlyMap<string, number> {
+function groupsByState({ groups }: MeasuredParts): ReadonlyMap<string, number> {
   const byState = new Map<string, number>();
   for (const { shard } of groups.shards) {
     for (const [state, of] of shard.countByState()) byState.set(state, (byState.get(state) ?? 0) + of);
@@ -189,7 +188,7 @@ function groupsByState({ groups }: BrokerContext): ReadonlyMap<string, number> {
  * Counts the transactions that a broker coordinates. There may be very many, so all transaction metrics share this
  * single pass.
  */
-function countTransactions(broker: BrokerContext | null) {
+function countTransactions(broker: MeasuredParts | null) {
   const nowMs = broker?.platform.clock.wallMs() ?? 0;
   const byState = new Map<string, number>();
   let oldestMs = nowMs;

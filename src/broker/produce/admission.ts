@@ -11,13 +11,26 @@ import type { VerificationGuard } from "../../log/producers/producer_state.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { PROGRAMS_TOPIC } from "../../protocol/records/stream_programs.ts";
 import { BatchCursor, verifyBatch } from "../../records/batch.ts";
-import type { BrokerContext } from "../context.ts";
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import type { Access } from "../../server/access/access.ts";
+import type { ReplicaManager } from "../replica/replica_manager.ts";
+import type { DiskGuard } from "../disks/disk_guard.ts";
+import type { SchemaChecks } from "./schema_checks.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { Attempt, PartitionData } from "./produced_batches.ts";
 import { mayWritePrograms, signedBatch } from "./program_records.ts";
 import { inTopicCodec, type ReadyBatch } from "./recompression.ts";
 import { type SchemaRules, schemaRulesOf } from "./schema_rules.ts";
 import { admissionRefusal } from "../transactions/errors.ts";
+
+export interface AdmissionParts {
+  readonly config: BrokerConfig;
+  readonly access: Access;
+  readonly replicas: ReplicaManager;
+  readonly diskGuard: DiskGuard;
+  readonly schemaChecks: SchemaChecks;
+  readonly isInTouch: () => boolean;
+}
 
 export const ACKS_ALL = -1;
 /** The first version in which zstd may be used (KIP-110). */
@@ -27,7 +40,7 @@ const FROM_PRODUCER = { fromProducer: true };
 
 /** A batch that is about to be appended to a partition that this broker leads. */
 export interface Offer {
-  readonly broker: BrokerContext;
+  readonly broker: AdmissionParts;
   readonly attempt: Attempt;
   readonly partition: Partition;
   /** The partition's entry in the Produce request, which contains the batch. */

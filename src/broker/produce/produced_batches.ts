@@ -2,17 +2,31 @@
 
 import { type Steps, waitFor } from "../../core/work/steps.ts";
 import type { AppendRefused, AppendResult } from "../../log/append/append_result.ts";
+import type { VerificationGuard } from "../../log/producers/producer_state.ts";
 import { within } from "../../platform/time/within.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { ProduceRequest, ProduceResponse } from "../../protocol/messages/00_produce.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import { appendErrorCode } from "./append_errors.ts";
-import type { BrokerContext } from "../context.ts";
+import type { Platform } from "../../platform/platform.ts";
 import type { LongBatches } from "./long_batches.ts";
 import type { Partition } from "../replica/partition.ts";
-import { ACKS_ALL, type Offer, prepare, type Prepared, type Verdict } from "./admission.ts";
-import type { Admissions } from "../transactions/produce_gate.ts";
+import {
+  ACKS_ALL,
+  type AdmissionParts,
+  type Offer,
+  prepare,
+  type Prepared,
+  type Verdict,
+} from "./admission.ts";
+
+/** For each partition of a Produce request: the verification guard for its append, or an error code. */
+export type Admissions = ReadonlyMap<PartitionData, VerificationGuard | number>;
+
+interface AppendParts extends AdmissionParts {
+  readonly platform: Platform;
+}
 
 export type PartitionData = ProduceRequest["topicData"][number]["partitionData"][number];
 type PartitionResponse = ProduceResponse["responses"][number]["partitionResponses"][number];
@@ -40,7 +54,7 @@ const NO_RECORDS = new Uint8Array(0);
  * other requests are served. `topic` is undefined when the request has an unknown topic id.
  */
 export function appendBatch(
-  broker: BrokerContext,
+  broker: AppendParts,
   topic: string | undefined,
   data: PartitionData,
   attempt: Attempt,
@@ -52,7 +66,7 @@ export function appendBatch(
 }
 
 function* appendPrepared(
-  broker: BrokerContext,
+  broker: AppendParts,
   topic: string | undefined,
   data: PartitionData,
   { attempt, preparing }: { readonly attempt: Attempt; readonly preparing: Promise<Prepared> },
@@ -65,7 +79,7 @@ function* appendPrepared(
   return answer;
 }
 
-function countRefusal({ replicas }: BrokerContext, name: string | undefined, index: number): void {
+function countRefusal({ replicas }: AppendParts, name: string | undefined, index: number): void {
   const partition = name === undefined ? undefined : replicas.find(name, index);
   replicas.counters.onRefusedAppend(partition?.traffic);
 }
@@ -75,7 +89,7 @@ function countRefusal({ replicas }: BrokerContext, name: string | undefined, ind
  * prepared asynchronously.
  */
 function tryAppend(
-  broker: BrokerContext,
+  broker: AppendParts,
   name: string | undefined,
   data: PartitionData,
   { attempt, prepared }: { readonly attempt: Attempt; readonly prepared?: Prepared },
@@ -139,7 +153,7 @@ function refusalOfLog({ broker, partition, data }: Offer, refused: AppendRefused
  * flush to disk.
  */
 function awaitAcks(
-  broker: BrokerContext,
+  broker: AppendParts,
   partition: Partition,
   { answer, endOffset }: { answer: PartitionResult; endOffset: number },
   { request, waits }: Attempt,

@@ -11,7 +11,13 @@ import type { FetchRequest, FetchResponse } from "../../protocol/messages/01_fet
 import { NO_RECORDS } from "../../log/read/log_read.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
 import type { RequestContext } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import type { Access } from "../../server/access/access.ts";
+import type { ReplicaManager } from "../replica/replica_manager.ts";
+
+interface RepairReadParts {
+  readonly access: Access;
+  readonly replicas: ReplicaManager;
+}
 
 /** The maximum size of a response. The first batch may exceed it. */
 export const REPAIR_BYTES = 2 * 1024 * 1024;
@@ -20,7 +26,7 @@ export const REPAIR_BYTES = 2 * 1024 * 1024;
  * Serves a repair fetch; only the first partition of the request is read. An error response tells the sender to retry.
  */
 export async function answerRepair(
-  { access, replicas }: BrokerContext,
+  { access, replicas }: RepairReadParts,
   request: FetchRequest,
   context: RequestContext,
 ): Promise<FetchResponse> {

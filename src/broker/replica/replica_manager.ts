@@ -24,7 +24,8 @@ import {
 import { directoryOf, isDirectoryOnline } from "../../metadata/directories.ts";
 import { DiskError } from "../../platform/disk.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import type { BrokerContext } from "../context.ts";
+import type { Logger } from "../../core/logger.ts";
+import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import { logConfigOf } from "./log_configs.ts";
 import { BrokerCounters } from "../../metrics/traffic.ts";
 import { Partition } from "./partition.ts";
@@ -33,10 +34,11 @@ import { type Admission, admissionOf } from "../produce/admission.ts";
 import { type ReplicationQuotas, throttledSides } from "../replication/replication_quota.ts";
 import type { Platform, Timer } from "../../platform/platform.ts";
 
-export interface ReplicaManagerParts
-  extends
-    Pick<BrokerContext, "nodeId" | "config" | "logger" | "metadata">,
-    Pick<Platform, "clock" | "timers"> {
+export interface ReplicaManagerParts extends Pick<Platform, "clock" | "timers"> {
+  readonly nodeId: NodeId;
+  readonly config: BrokerConfig;
+  readonly logger: Logger;
+  readonly metadata: MetadataCache;
   readonly logs: LogManager;
   /** Returns whether the disk that holds the given log directory has failed. */
   readonly hasFailed: (directory: Uuid) => boolean;

@@ -16,13 +16,15 @@ import type { Platform, Timer } from "../../platform/platform.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { alterPartition } from "../../protocol/messages/56_alter_partition.ts";
 import type { Decoded } from "../../protocol/schema.ts";
-import type { BrokerContext } from "../context.ts";
+import type { ControllerChannel } from "../controller_link/controller_channel.ts";
+import type { Logger } from "../../core/logger.ts";
 import type { BrokerCounters } from "../../metrics/traffic.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { IsrProposal } from "../replica/partition_context.ts";
 
-export interface IsrManagerParts
-  extends Pick<BrokerContext, "channel" | "logger">, Pick<Platform, "clock" | "timers"> {
+export interface IsrManagerParts extends Pick<Platform, "clock" | "timers"> {
+  readonly channel: ControllerChannel;
+  readonly logger: Logger;
   readonly broker: () => { readonly id: number; readonly epoch: number };
   readonly partitions: () => Iterable<Partition>;
   readonly counters: BrokerCounters;

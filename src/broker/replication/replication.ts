@@ -8,7 +8,10 @@ import type { NodeId } from "../../core/ids.ts";
 import type { Network } from "../../platform/network/network.ts";
 import type { Platform } from "../../platform/platform.ts";
 import type { ClientLogin } from "../../security/sasl/client_login.ts";
-import type { BrokerContext } from "../context.ts";
+import type { Logger } from "../../core/logger.ts";
+import type { MetadataCache } from "../metadata/metadata_cache.ts";
+import type { ControllerChannel } from "../controller_link/controller_channel.ts";
+import type { ReplicaManager } from "../replica/replica_manager.ts";
 import type { Partition } from "../replica/partition.ts";
 import { peerAddress } from "../broker_address.ts";
 import { IsrManager } from "./isr_manager.ts";
@@ -16,10 +19,12 @@ import { type FetcherSettings, LeaderFetcher } from "./leader_fetcher.ts";
 import { ReplicaFetchers } from "./replica_fetchers.ts";
 
 /** The services that replication uses. */
-export interface ReplicationParts
-  extends
-    Pick<BrokerContext, "config" | "logger" | "metadata" | "channel" | "replicas">,
-    Pick<Platform, "clock" | "timers"> {
+export interface ReplicationParts extends Pick<Platform, "clock" | "timers"> {
+  readonly config: BrokerConfig;
+  readonly logger: Logger;
+  readonly metadata: MetadataCache;
+  readonly channel: ControllerChannel;
+  readonly replicas: ReplicaManager;
   /** This broker, with the epoch of its registration; -1 before it registers. */
   readonly self: () => { readonly id: NodeId; readonly epoch: number };
   readonly network: Network;

@@ -16,14 +16,25 @@ import { runSteps, type Work } from "../../core/work/runner.ts";
 import { outcomeOf, type Steps } from "../../core/work/steps.ts";
 import type { GivenUp } from "../../coordinator/share/share_partition.ts";
 import { configResourceKey, ConfigResourceType, type TopicImage } from "../../metadata/image.ts";
-import type { Timer } from "../../platform/platform.ts";
+import type { Platform, Timer } from "../../platform/platform.ts";
 import { backoffMs } from "../../platform/time/backoff.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { payloadOf } from "../../records/payload.ts";
 import { compressionOf, recordsOf } from "../../records/record.ts";
-import type { BrokerContext } from "../context.ts";
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import type { MetadataCache } from "../metadata/metadata_cache.ts";
+import type { AutoTopics } from "../auto_topics.ts";
+import type { Shares } from "./shares.ts";
 import type { LedShare } from "./led_share.ts";
 import { type Letter, letterOf, type Original, packed, packedBatch } from "./letters.ts";
+
+export interface DeadLetterParts {
+  readonly platform: Platform;
+  readonly config: BrokerConfig;
+  readonly metadata: MetadataCache;
+  readonly autoTopics: AutoTopics;
+  readonly shares: Shares;
+}
 
 /**
  * The maximum number of attempts to write a dead letter. If all attempts fail, the record is archived without a dead
@@ -55,7 +66,7 @@ class LetterError extends Error {
 }
 
 export class DeadLetterWriter {
-  readonly #broker: BrokerContext;
+  readonly #broker: DeadLetterParts;
   readonly #share: LedShare;
   readonly #work: Work;
   /** The records whose whole letter was too large, by offset. Their next attempt comes with `#retry`. */
@@ -63,7 +74,7 @@ export class DeadLetterWriter {
   #retry: Timer | null = null;
   #isRunning = false;
 
-  constructor(broker: BrokerContext, share: LedShare) {
+  constructor(broker: DeadLetterParts, share: LedShare) {
     this.#work = { loop: broker.platform, what: "dead letters" };
     this.#broker = broker;
     this.#share = share;

@@ -13,10 +13,17 @@ import type { RequestError } from "../../protocol/refusals.ts";
 import type { Api, Decoded, Encodable, Message } from "../../protocol/schema.ts";
 import { NODE } from "../../security/principal.ts";
 import type { ConnectionInfo, Handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
-import { produceHandler } from "../handlers/00_produce.ts";
-import { listOffsetsHandler } from "../handlers/02_list_offsets.ts";
+import type { NodeId } from "../../core/ids.ts";
+import type { Platform } from "../../platform/platform.ts";
 import type { Peers } from "../peers.ts";
+
+interface LeaderCallsParts {
+  readonly nodeId: NodeId;
+  readonly platform: Platform;
+}
+
+/** The handlers of this broker, for the partitions that it leads itself. */
+export type LocalHandlers = Readonly<Record<"produce" | "listOffsets", () => Handler>>;
 
 /** In a ListOffsets request, this timestamp asks for the latest offset. */
 export const LATEST = -1;
@@ -37,17 +44,19 @@ const SELF: ConnectionInfo = {
 };
 
 export class LeaderCalls {
-  readonly #broker: BrokerContext;
+  readonly #broker: LeaderCallsParts;
   readonly #peers: Peers;
+  readonly #local: LocalHandlers;
 
-  constructor(broker: BrokerContext, peers: Peers) {
+  constructor(broker: LeaderCallsParts, peers: Peers, local: LocalHandlers) {
     this.#broker = broker;
     this.#peers = peers;
+    this.#local = local;
   }
 
   /** The first offset at or after a timestamp; -1 when there is none. */
   async offsetAt(topic: TopicImage, index: number, timestamp: number): Promise<number | RequestError> {
-    const response = await this.#send({ topic, index }, { api: listOffsets, local: listOffsetsHandler }, {
+    const response = await this.#send({ topic, index }, { api: listOffsets, local: "listOffsets" }, {
       replicaId: -1,
       isolationLevel: 0,
       timeoutMs: TIMEOUT_MS,
@@ -60,7 +69,7 @@ export class LeaderCalls {
 
   /** Appends a batch, and waits until it is replicated. */
   async append(topic: TopicImage, index: number, records: Uint8Array): Promise<RequestError> {
-    const response = await this.#send({ topic, index }, { api: produce, local: produceHandler }, {
+    const response = await this.#send({ topic, index }, { api: produce, local: "produce" }, {
       transactionalId: null,
       acks: -1,
       timeoutMs: TIMEOUT_MS,
@@ -71,7 +80,7 @@ export class LeaderCalls {
 
   async #send<A extends Api>(
     { topic, index }: { readonly topic: TopicImage; readonly index: number },
-    { api, local }: { readonly api: A; readonly local: (broker: BrokerContext) => Handler },
+    { api, local }: { readonly api: A; readonly local: keyof LocalHandlers },
     request: Encodable<A["request"]>,
   ): Promise<Decoded<A["response"]> | RequestError> {
     const { nodeId, platform } = this.#broker;
@@ -88,7 +97,10 @@ export class LeaderCalls {
     const apiVersion = api.request.versions.max;
     const receivedMs = platform.clock.monotonicMs();
     const context = { apiVersion, correlationId: 0, clientId: null, connection: SELF, receivedMs };
-    const work = local(this.#broker).handle(decoded<A["request"]>(api.request, apiVersion, request), context);
+    const work = this.#local[local]().handle(
+      decoded<A["request"]>(api.request, apiVersion, request),
+      context,
+    );
     const response = await runSteps(outcomeOf(work), { loop: platform, what: api.name });
     return decoded<A["response"]>(api.response, apiVersion, response);
   }

@@ -14,14 +14,19 @@ import { sum } from "../../core/collections/lists.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import type { RequestError } from "../../protocol/refusals.ts";
-import type { BrokerContext } from "../context.ts";
+import type { Logger } from "../../core/logger.ts";
 import type { FetchWaiter } from "../fetch/watch.ts";
 import type { Partition } from "../replica/partition.ts";
-import { DeadLetterWriter } from "./dead_letters.ts";
+import { type DeadLetterParts, DeadLetterWriter } from "./dead_letters.ts";
 import { EARLIEST, LATEST } from "./leader_calls.ts";
 import type { ShareConfig } from "./share_config.ts";
-import { ShareReader } from "./share_reads.ts";
+import { ShareReader, type ShareReaderParts } from "./share_reads.ts";
 import { isUnavailable } from "./state_client.ts";
+
+/** The parts of the broker that a share partition uses. */
+export interface ShareServices extends DeadLetterParts, ShareReaderParts {
+  readonly logger: Logger;
+}
 
 /** A fetch that waits for records. */
 export interface ShareWaiter {
@@ -30,7 +35,7 @@ export interface ShareWaiter {
 }
 
 export interface LedShareParts {
-  readonly broker: BrokerContext;
+  readonly broker: ShareServices;
   readonly groupId: string;
   readonly partition: Partition;
   readonly config: () => ShareConfig;

@@ -8,9 +8,8 @@ import { configResourceKey, ConfigResourceType, type MetadataImage } from "../..
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { RequestError } from "../../protocol/refusals.ts";
 import type { ConnectionInfo } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
 import type { Partition } from "../replica/partition.ts";
-import { LedShare } from "./led_share.ts";
+import { LedShare, type ShareServices } from "./led_share.ts";
 import { type ShareConfig, shareConfigOf, shareVersion } from "./share_config.ts";
 
 /** A request opens a share session by sending this session epoch. It closes the session by sending `CLOSE_EPOCH`. */
@@ -51,11 +50,11 @@ class SessionGroup {
   readonly shares = new Map<Partition, LedShare>();
   /** The number of running requests that use a share partition without a session. */
   visits = 0;
-  readonly #broker: BrokerContext;
+  readonly #broker: ShareServices;
   readonly #onChange: () => void;
   #cached: { readonly image: MetadataImage; readonly config: ShareConfig } | null = null;
 
-  constructor(broker: BrokerContext, groupId: string, onChange: () => void) {
+  constructor(broker: ShareServices, groupId: string, onChange: () => void) {
     this.#broker = broker;
     this.groupId = groupId;
     this.#onChange = onChange;
@@ -94,10 +93,10 @@ class SessionGroup {
 
 export class ShareSessions {
   readonly groups = new Map<string, SessionGroup>();
-  readonly #broker: BrokerContext;
+  readonly #broker: ShareServices;
   #size = 0;
 
-  constructor(broker: BrokerContext) {
+  constructor(broker: ShareServices) {
     this.#broker = broker;
   }
 

@@ -9,12 +9,19 @@ import { sum } from "../../core/collections/lists.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import type { Steps } from "../../core/work/steps.ts";
 import type { AcquiredRange, Acquisition, Demand } from "../../coordinator/share/acquisition.ts";
-import type { Timer } from "../../platform/platform.ts";
+import type { Platform, Timer } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { RequestError } from "../../protocol/refusals.ts";
-import type { BrokerContext } from "../context.ts";
+import type { ReplicaManager } from "../replica/replica_manager.ts";
+import type { Shares } from "./shares.ts";
 import { type LedShare, NO_ERROR, type ShareWaiter } from "./led_share.ts";
 import type { ShareBatch } from "./share_batch.ts";
+
+interface ShareFetchParts {
+  readonly platform: Platform;
+  readonly replicas: ReplicaManager;
+  readonly shares: Shares;
+}
 
 export interface FetchLimits extends Demand {
   readonly minBytes: number;
@@ -62,7 +69,7 @@ export class ShareFetch implements ShareWaiter {
    * limit of record locks.
    */
   readonly result: Promise<ReadonlyMap<LedShare, Fetched>>;
-  readonly #broker: BrokerContext;
+  readonly #broker: ShareFetchParts;
   readonly #shares: readonly LedShare[];
   readonly #limits: FetchLimits;
   readonly #outcome = Promise.withResolvers<ReadonlyMap<LedShare, Fetched>>();
@@ -75,7 +82,7 @@ export class ShareFetch implements ShareWaiter {
   #isOverdue: boolean;
   #isDone = false;
 
-  constructor(broker: BrokerContext, shares: readonly LedShare[], limits: FetchLimits) {
+  constructor(broker: ShareFetchParts, shares: readonly LedShare[], limits: FetchLimits) {
     this.#broker = broker;
     this.#shares = shares;
     this.#limits = limits;

@@ -4,10 +4,14 @@ import type { Long } from "../../core/bytes/long.ts";
 import { outcomeOf, type Steps } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { batches } from "../../records/batch.ts";
-import type { BrokerContext } from "../context.ts";
-import { type PartitionReadOptions, readPartition } from "../fetch/partition_reads.ts";
+import type { Platform } from "../../platform/platform.ts";
+import { type PartitionReadOptions, readPartition, type ReadParts } from "../fetch/partition_reads.ts";
 import type { Partition } from "../replica/partition.ts";
 import { ShareBatch } from "./share_batch.ts";
+
+export interface ShareReaderParts extends ReadParts {
+  readonly platform: Platform;
+}
 
 export interface ShareRead {
   readonly errorCode: number;
@@ -30,11 +34,11 @@ interface ReadLimits {
 const REMOTE = { attempts: 100, waitMs: 100 };
 
 export class ShareReader {
-  readonly #broker: BrokerContext;
+  readonly #broker: ShareReaderParts;
   readonly #partition: Partition;
   readonly #readsCommitted: () => boolean;
 
-  constructor(broker: BrokerContext, partition: Partition, readsCommitted: () => boolean) {
+  constructor(broker: ShareReaderParts, partition: Partition, readsCommitted: () => boolean) {
     this.#broker = broker;
     this.#partition = partition;
     this.#readsCommitted = readsCommitted;

@@ -12,10 +12,19 @@ import type { ShareAcknowledgeRequest } from "../../protocol/messages/79_share_a
 import type { RequestError } from "../../protocol/refusals.ts";
 import { GroupRight, type Right, TopicRight } from "../../security/acl/rights.ts";
 import type { RequestContext } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import type { Access } from "../../server/access/access.ts";
+import type { ReplicaManager } from "../replica/replica_manager.ts";
+import type { Shares } from "./shares.ts";
+import type { AddressParts } from "../broker_address.ts";
 import { CurrentLeaders } from "../current_leaders.ts";
 import { NO_ERROR } from "./led_share.ts";
 import { partitionKey, type ShareSession } from "./sessions.ts";
+
+interface ShareRequestParts extends AddressParts {
+  readonly access: Access;
+  readonly replicas: ReplicaManager;
+  readonly shares: Shares;
+}
 
 const MAX_MEMBER_ID_LENGTH = 36;
 /**
@@ -33,7 +42,7 @@ export function failure(errorCode: number, errorMessage: string | null = null): 
  * request, or null.
  */
 export function checkMember(
-  { shares, access }: BrokerContext,
+  { shares, access }: ShareRequestParts,
   { groupId, memberId }: Pick<ShareAcknowledgeRequest, "groupId" | "memberId">,
   context: RequestContext,
 ): RequestError | null {
@@ -53,7 +62,7 @@ export const UNKNOWN_PARTITION: RequestError = failure(
  * Checks whether the client may change the offsets of a share group. Returns the error for the whole request, or null.
  */
 export function checkOffsetsChange(
-  { shares, access }: BrokerContext,
+  { shares, access }: ShareRequestParts,
   { groupId, right }: { readonly groupId: string; readonly right: Right },
   context: RequestContext,
 ): RequestError | null {
@@ -64,7 +73,7 @@ export function checkOffsetsChange(
 
 /** Looks up a topic for a request that changes offsets. Returns the topic or an error. */
 export function topicToChange(
-  { access, metadata }: BrokerContext,
+  { access, metadata }: ShareRequestParts,
   name: string,
   context: RequestContext,
 ): TopicImage | RequestError {
@@ -79,7 +88,7 @@ export interface Place {
 
 /** Returns NONE if the partition exists and the client may read it, otherwise the error code. */
 export function checkPlace(
-  { metadata, access }: BrokerContext,
+  { metadata, access }: ShareRequestParts,
   { topicId, index }: Place,
   context: RequestContext,
 ): number {
@@ -106,7 +115,7 @@ export interface AcknowledgeResult extends Place {
  * result lists only the partitions with an error.
  */
 export async function acknowledge(
-  broker: BrokerContext,
+  broker: ShareRequestParts,
   { topics, isRenewAck }: Pick<ShareAcknowledgeRequest, "topics" | "isRenewAck">,
   { session, context }: InSession,
 ): Promise<AcknowledgeResult[]> {
@@ -134,7 +143,7 @@ export async function acknowledge(
     : results.filter(({ error }) => error !== NO_ERROR);
 }
 
-function count({ shares: { counters } }: BrokerContext, batches: readonly AcknowledgementBatch[]): void {
+function count({ shares: { counters } }: ShareRequestParts, batches: readonly AcknowledgementBatch[]): void {
   for (const batch of batches) {
     for (const { first, last, type } of rangesOf(batch, 0)) counters.acknowledged[type]! += last - first + 1;
   }
@@ -145,7 +154,7 @@ function count({ shares: { counters } }: BrokerContext, batches: readonly Acknow
  * names that leader.
  */
 export function sessionResponse<Result extends Place & RequestError>(
-  broker: BrokerContext,
+  broker: ShareRequestParts,
   results: readonly Result[],
   { session, context }: InSession,
 ) {

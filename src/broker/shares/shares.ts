@@ -9,14 +9,21 @@ import type { StateResponse } from "../../coordinator/share/state_requests.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { Repeats } from "../../server/repeats.ts";
-import type { BrokerContext } from "../context.ts";
+import type { NodeId } from "../../core/ids.ts";
+import type { GroupCoordinator } from "../groups/group_coordinator.ts";
+import type { ShareServices } from "./led_share.ts";
 import type { Peers } from "../peers.ts";
-import { LeaderCalls } from "./leader_calls.ts";
+import { LeaderCalls, type LocalHandlers } from "./leader_calls.ts";
 import { OpenBatches } from "./open_batches.ts";
 import { ShareSessions } from "./sessions.ts";
 import { shareVersion } from "./share_config.ts";
 import { StateClient } from "./state_client.ts";
 import { StateCoordinator } from "./state_coordinator.ts";
+
+interface SharesParts extends ShareServices {
+  readonly nodeId: NodeId;
+  readonly groups: GroupCoordinator;
+}
 
 /**
  * The counters for all share partitions of a broker. `deadLetterFailures` counts failed attempts. The other fields
@@ -42,14 +49,18 @@ export class Shares {
   readonly states: StateClient;
   readonly leaders: LeaderCalls;
   readonly sessions: ShareSessions;
-  readonly #broker: BrokerContext;
+  readonly #broker: SharesParts;
   readonly #warnings = new Repeats();
 
   /**
    * `peers` has separate connections for requests about share state and for requests that carry records. On a shared
    * connection, a Produce that waits for replication would block the state requests.
    */
-  constructor(broker: BrokerContext, peers: { readonly states: Peers; readonly records: Peers }) {
+  constructor(
+    broker: SharesParts,
+    peers: { readonly states: Peers; readonly records: Peers },
+    local: LocalHandlers,
+  ) {
     const { config, logger, metadata, replicas, autoTopics, platform: { clock, timers } } = broker;
     this.#broker = broker;
     this.coordinator = new StateCoordinator({
@@ -62,7 +73,7 @@ export class Shares {
       timers,
     });
     this.states = new StateClient(broker, this.coordinator, peers.states);
-    this.leaders = new LeaderCalls(broker, peers.records);
+    this.leaders = new LeaderCalls(broker, peers.records, local);
     this.sessions = new ShareSessions(broker);
   }
 

@@ -21,9 +21,18 @@ import { readShareGroupState } from "../../protocol/messages/84_read_share_group
 import { writeShareGroupState } from "../../protocol/messages/85_write_share_group_state.ts";
 import { deleteShareGroupState } from "../../protocol/messages/86_delete_share_group_state.ts";
 import { readShareGroupStateSummary } from "../../protocol/messages/87_read_share_group_state_summary.ts";
-import type { BrokerContext } from "../context.ts";
+import type { Platform } from "../../platform/platform.ts";
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import type { Peers } from "../peers.ts";
 import type { StateCoordinator } from "./state_coordinator.ts";
+
+interface StateClientParts {
+  readonly nodeId: NodeId;
+  readonly platform: Platform;
+  readonly config: BrokerConfig;
+  readonly metadata: MetadataCache;
+}
 
 /** The API of each operation. */
 export const stateApis = {
@@ -56,14 +65,14 @@ interface Call {
 }
 
 export class StateClient {
-  readonly #broker: BrokerContext;
+  readonly #broker: StateClientParts;
   readonly #local: StateCoordinator;
   readonly #peers: Peers;
   /** The calls to send at the end of this event loop iteration, grouped by broker, API and group. */
   readonly #outgoing = new Map<string, Call[]>();
   #isClosed = false;
 
-  constructor(broker: BrokerContext, local: StateCoordinator, peers: Peers) {
+  constructor(broker: StateClientParts, local: StateCoordinator, peers: Peers) {
     this.#broker = broker;
     this.#local = local;
     this.#peers = peers;

@@ -8,7 +8,13 @@ import type {
   AddPartitionsToTxnRequest,
   AddPartitionsToTxnResponse,
 } from "../../protocol/messages/24_add_partitions_to_txn.ts";
-import type { BrokerContext } from "../context.ts";
+import type { MetadataCache } from "../metadata/metadata_cache.ts";
+import type { TransactionCoordinator } from "./transaction_coordinator.ts";
+
+interface AddPartitionsParts {
+  readonly metadata: MetadataCache;
+  readonly transactions: TransactionCoordinator;
+}
 
 type Transaction = NonNullable<AddPartitionsToTxnRequest["transactions"]>[number];
 type Result = NonNullable<AddPartitionsToTxnResponse["resultsByTransaction"]>[number];
@@ -21,7 +27,7 @@ type ErrorOf = (topic: string, partition: number) => number;
  * `transaction.version`. All partitions are added, or none.
  */
 export async function addPartitions(
-  broker: BrokerContext,
+  broker: AddPartitionsParts,
   transaction: Transaction,
   transactionVersion: number,
 ): Promise<Result> {

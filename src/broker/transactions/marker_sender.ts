@@ -16,10 +16,14 @@ import {
   type WriteTxnMarkersRequest,
   type WriteTxnMarkersResponse,
 } from "../../protocol/messages/27_write_txn_markers.ts";
-import type { BrokerContext } from "../context.ts";
+import type { MetadataCache } from "../metadata/metadata_cache.ts";
+import type { Logger } from "../../core/logger.ts";
 import type { Peers } from "../peers.ts";
 
-export interface MarkerSenderParts extends Pick<BrokerContext, "nodeId" | "metadata" | "logger"> {
+export interface MarkerSenderParts {
+  readonly nodeId: NodeId;
+  readonly metadata: MetadataCache;
+  readonly logger: Logger;
   readonly peers: Peers;
   readonly timers: Timers;
   /** Writes markers to partitions that this broker leads. */

@@ -15,14 +15,22 @@ import type { ProduceRequest } from "../../protocol/messages/00_produce.ts";
 import type { VerificationGuard } from "../../log/producers/producer_state.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
 import type { RequestContext } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import type { Access } from "../../server/access/access.ts";
+import type { MetadataCache } from "../metadata/metadata_cache.ts";
+import type { Admissions } from "../produce/produced_batches.ts";
+import type { ReplicaManager } from "../replica/replica_manager.ts";
+import type { TransactionCoordinator } from "./transaction_coordinator.ts";
 import { admission } from "./admission.ts";
+
+interface GateParts {
+  readonly access: Access;
+  readonly metadata: MetadataCache;
+  readonly replicas: ReplicaManager;
+  readonly transactions: TransactionCoordinator;
+}
 
 type TopicData = ProduceRequest["topicData"][number];
 type PartitionData = TopicData["partitionData"][number];
-
-/** For each partition of a Produce request: the verification guard for its append, or an error code. */
-export type Admissions = ReadonlyMap<PartitionData, VerificationGuard | number>;
 
 /** The first Produce version that identifies topics by id (KIP-516). */
 const FIRST_TOPIC_ID_VERSION = 13;
@@ -49,7 +57,7 @@ interface Question {
  */
 export function topicNameIn(
   { name, topicId }: TopicData,
-  { metadata }: BrokerContext,
+  { metadata }: GateParts,
   { apiVersion }: RequestContext,
 ): string | undefined {
   return apiVersion >= FIRST_TOPIC_ID_VERSION ? metadata.topicById(topicId)?.name : name;
@@ -63,7 +71,7 @@ export function topicNameIn(
  * broker could become the leader in between and append unverified records.
  */
 export function* admitTransaction(
-  broker: BrokerContext,
+  broker: GateParts,
   request: ProduceRequest,
   context: RequestContext,
 ): Steps<Admissions> {
@@ -90,7 +98,7 @@ export function* admitTransaction(
  * each partition that this broker does not lead, stores an error code in `admissions` instead.
  */
 function questionsOf(
-  broker: BrokerContext,
+  broker: GateParts,
   { topicData }: ProduceRequest,
   { context, admissions }: {
     readonly context: RequestContext;

@@ -17,7 +17,8 @@ import {
   type AddPartitionsToTxnRequest,
   type AddPartitionsToTxnResponse,
 } from "../../protocol/messages/24_add_partitions_to_txn.ts";
-import type { BrokerContext } from "../context.ts";
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import type { Logger } from "../../core/logger.ts";
 import type { Peers } from "../peers.ts";
 
 /** A request to verify that a transaction may write to one partition. */
@@ -31,8 +32,10 @@ export interface Question {
   readonly adds: boolean;
 }
 
-export interface VerifierParts
-  extends Pick<BrokerContext, "nodeId" | "config" | "logger">, Pick<Platform, "clock" | "timers"> {
+export interface VerifierParts extends Pick<Platform, "clock" | "timers"> {
+  readonly nodeId: NodeId;
+  readonly config: BrokerConfig;
+  readonly logger: Logger;
   readonly peers: Peers;
   /** The broker that coordinates a transactional id; null when there is none now. */
   readonly leaderFor: (transactionalId: string) => NodeId | null;

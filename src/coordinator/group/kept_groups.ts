@@ -7,26 +7,17 @@
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { Moment } from "../shard.ts";
 import type { Commit, Group } from "./group.ts";
-import type { GroupShardState } from "./shard_state.ts";
-
-/** A `__consumer_offsets` record of an unsupported streams group; a null value is a tombstone. */
-export interface KeptRecord {
-  readonly type: "kept";
-  readonly key: { readonly groupId: string };
-  /** The member that the record belongs to; null for a record of the group itself. */
-  readonly memberId: string | null;
-  /** The whole key as it is in the log. */
-  readonly keyBytes: Uint8Array;
-  /**
-   * Null for a tombstone. Any other record has a placeholder here: its real value stays in the log and is not kept in
-   * memory.
-   */
-  readonly value: Uint8Array | null;
-}
+import type { KeptRecord } from "./types.ts";
 
 /** Kafka's default session timeout for members of streams groups. It starts when the coordinator loads the group. */
 const SESSION_TIMEOUT_MS = 45_000;
+
+interface ShardTimes {
+  readonly now: Moment;
+  readonly loadedAtMs: number;
+}
 
 export class KeptGroup implements Group {
   readonly groupId: string;
@@ -37,9 +28,9 @@ export class KeptGroup implements Group {
   readonly members = { size: 0 };
   /** The group's records, keyed by their key bytes as a string. */
   readonly records = new Map<string, KeptRecord>();
-  readonly #shard: GroupShardState;
+  readonly #shard: ShardTimes;
 
-  constructor(shard: GroupShardState, { key }: KeptRecord) {
+  constructor(shard: ShardTimes, { key }: KeptRecord) {
     this.#shard = shard;
     this.groupId = key.groupId;
   }
@@ -91,16 +82,4 @@ export class KeptGroup implements Group {
   tombstones(): KeptRecord[] {
     return Array.from(this.records.values(), (record) => ({ ...record, value: null }));
   }
-}
-
-/** Applies a loaded or newly committed record of a streams group. */
-export function applyKept(shard: GroupShardState, record: KeptRecord): void {
-  const { groupId } = record.key;
-  let group = shard.groupOf(groupId, "streams");
-  if (group === undefined) {
-    if (record.value === null) return;
-    shard.putGroup(group = new KeptGroup(shard, record));
-  }
-  group.apply(record);
-  if (group.records.size === 0) shard.groups.delete(groupId);
 }

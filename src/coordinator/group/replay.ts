@@ -8,13 +8,13 @@ import { ConsumerGroup } from "./consumer/consumer_group.ts";
 import type { ConsumerGroupRecord } from "./consumer/records/record_types.ts";
 import { applyToGroup } from "./consumer/records/records.ts";
 import { watchMember } from "./consumer/removal.ts";
-import { applyKept, KeptGroup } from "./kept_groups.ts";
+import { KeptGroup } from "./kept_groups.ts";
 import { prepareRebalance } from "./classic/rebalance.ts";
 import { watchShareMember } from "./share/heartbeat.ts";
 import { isShareRecord, type ShareGroupRecord } from "./share/records.ts";
 import { ShareGroup } from "./share/share_group.ts";
 import type { GroupShardState } from "./shard_state.ts";
-import type { GroupRecord } from "./types.ts";
+import type { GroupRecord, KeptRecord } from "./types.ts";
 
 /**
  * Applies a committed record to the in-memory state. `producerId` is -1 outside transactions.
@@ -163,4 +163,16 @@ function groupOf(groupId: string, value: GroupMetadataValue): ClassicGroup {
   if (value.leader === null || group.members.has(value.leader)) group.leaderId = value.leader;
   group.updateSubscribedTopics();
   return group;
+}
+
+/** Applies a loaded or newly committed record of a streams group. */
+function applyKept(shard: GroupShardState, record: KeptRecord): void {
+  const { groupId } = record.key;
+  let group = shard.groupOf(groupId, "streams");
+  if (group === undefined) {
+    if (record.value === null) return;
+    shard.putGroup(group = new KeptGroup(shard, record));
+  }
+  group.apply(record);
+  if (group.records.size === 0) shard.groups.delete(groupId);
 }

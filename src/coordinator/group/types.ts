@@ -3,6 +3,7 @@
  * and values of `__consumer_offsets` before encoding.
  */
 
+import type { Uuid } from "../../core/ids.ts";
 import type {
   Moment,
   ShardAppend,
@@ -19,9 +20,7 @@ import type {
   ConsumerGroupHeartbeatResponse,
 } from "../../protocol/messages/68_consumer_group_heartbeat.ts";
 import type { ConsumerGroupDescribeResponse } from "../../protocol/messages/69_consumer_group_describe.ts";
-import type { ConsumerGroupState } from "./consumer/consumer_group.ts";
 import type { ConsumerGroupRecord } from "./consumer/records/record_types.ts";
-import type { KeptRecord } from "./kept_groups.ts";
 import type { ShareGroupRecord } from "./share/records.ts";
 import type { ShareRequest, ShareResponse } from "./share/types.ts";
 import type { DeleteGroupsResponse } from "../../protocol/messages/42_delete_groups.ts";
@@ -226,6 +225,21 @@ export type GroupRecord =
   | ShareGroupRecord
   | KeptRecord;
 
+/** A `__consumer_offsets` record of an unsupported streams group; a null value is a tombstone. */
+export interface KeptRecord {
+  readonly type: "kept";
+  readonly key: { readonly groupId: string };
+  /** The member that the record belongs to; null for a record of the group itself. */
+  readonly memberId: string | null;
+  /** The whole key as it is in the log. */
+  readonly keyBytes: Uint8Array;
+  /**
+   * Null for a tombstone. Any other record has a placeholder here: its real value stays in the log and is not kept in
+   * memory.
+   */
+  readonly value: Uint8Array | null;
+}
+
 export type Append = ShardAppend<GroupRecord>;
 
 /** A change of a group's state, for logs and metrics. */
@@ -258,3 +272,9 @@ export type ClassicGroupState =
   | "CompletingRebalance"
   | "Stable"
   | "Dead";
+
+/** The states of a consumer group. The names are the ones that ListGroups and ConsumerGroupDescribe show. */
+export type ConsumerGroupState = "Empty" | "Assigning" | "Reconciling" | "Stable";
+
+/** Partitions by the id of their topic. */
+export type Assignment = ReadonlyMap<Uuid, readonly number[]>;

@@ -5,10 +5,10 @@
 
 import type { DiskFile } from "../../platform/disk.ts";
 import { BATCH_HEADER_BYTES, BatchView, checkFrame, headerBytes } from "../../records/batch.ts";
+import type { SegmentList } from "../segments/log_segments.ts";
 import { FileRecords } from "./file_records.ts";
 import { NO_RECORDS, type ReadOptions, type ReadRecords } from "./log_read.ts";
 import type { OffsetIndex } from "../segments/offset_index.ts";
-import type { PartitionLog } from "../partition_log.ts";
 
 export interface CachedReadOptions extends ReadOptions {
   readonly offset: number;
@@ -75,7 +75,7 @@ const scratch = new Uint8Array(BATCH_HEADER_BYTES);
  * - Empty batches must be skipped.
  */
 export function readCached(
-  log: PartitionLog,
+  log: { readonly segments: SegmentList; readonly truncations: number },
   options: CachedReadOptions,
 ): ReadRecords | null {
   const { segments, truncations } = log;

@@ -6,12 +6,18 @@
 import type { Long } from "../../core/bytes/long.ts";
 import { type Steps, waitFor } from "../../core/work/steps.ts";
 import { NO_TIMESTAMP } from "../../records/batch.ts";
-import type { PartitionLog } from "../partition_log.ts";
+import type { LogConfig } from "../log_config.ts";
 import { scanBatches } from "../recovery/segment_scan.ts";
+import type { SegmentList } from "./log_segments.ts";
 import type { Segment } from "./segment.ts";
 
+interface IndexedLog {
+  readonly segments: SegmentList;
+  readonly config: LogConfig;
+}
+
 /** Returns a file position before which all records of `segment` are older than `timestampMs`. Throws DiskError. */
-export function* positionBefore(log: PartitionLog, segment: Segment, timestampMs: Long): Steps<number> {
+export function* positionBefore(log: IndexedLog, segment: Segment, timestampMs: Long): Steps<number> {
   const { offsets, times } = yield* waitFor(
     log.segments.ensureIndexes(segment, log.config.indexIntervalBytes),
   );
@@ -27,7 +33,7 @@ export function* positionBefore(log: PartitionLog, segment: Segment, timestampMs
 }
 
 /** Corrects the largest timestamp of a segment if its time index has it wrong. Throws DiskError. */
-export function* checkLargestTimestamp(log: PartitionLog, segment: Segment): Steps<void> {
+export function* checkLargestTimestamp(log: IndexedLog, segment: Segment): Steps<void> {
   const { segments, config: { indexIntervalBytes } } = log;
   const { offsets } = yield* waitFor(segments.ensureIndexes(segment, indexIntervalBytes));
   const { maxTimestamp: timestamp, maxTimestampOffset: offset } = segment;

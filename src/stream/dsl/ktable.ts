@@ -24,10 +24,10 @@ import { classes } from "./classes.ts";
 import { joinByForeignKey } from "./joins/foreign_key_join.ts";
 import type { GroupedTable } from "./groups/grouped_table.ts";
 import type { GroupOptions, KStream } from "./kstream.ts";
+import { storeFor } from "./operator_store.ts";
 import { checked, HISTORY_OPTIONS, SERDE_OPTIONS, STORE_OPTIONS } from "./options.ts";
 import { type AnyOptions, chosenSerdes, parts, type StoreOptions, type TableParts } from "./parts.ts";
 import { type ProcessorOptions, type ProcessorStores, storesOf, type ValueTransformer } from "./processor.ts";
-import { storeFor } from "./joins/table_of.ts";
 
 type Mapper = (value: unknown, key: unknown) => unknown;
 

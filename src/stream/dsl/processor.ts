@@ -14,8 +14,8 @@ import {
   type Parts,
   type StoreOptions,
 } from "./parts.ts";
-import { storeFor } from "./joins/table_of.ts";
 import { type Duration, msOf } from "./groups/windows.ts";
+import { storeFor } from "./operator_store.ts";
 
 export interface ProcessorRecord<K, V> {
   readonly key: K;

@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { brokerAddress } from "../../../src/broker/broker_address.ts";
-import type { BrokerContext } from "../../../src/broker/context.ts";
 import { MetadataCache } from "../../../src/broker/metadata/metadata_cache.ts";
 import { BrokerConfig } from "../../../src/config/broker_config.ts";
 import { nodeId } from "../../../src/core/ids.ts";
@@ -19,7 +18,7 @@ Deno.test("a client in memory reaches other brokers on inter.broker.listener.nam
   const other = { id: nodeId(2), endpoints } as unknown as BrokerImage;
   metadata.publish({ ...metadata.image, brokers: new Map([[other.id, other]]) });
   const config = BrokerConfig.of({ "inter.broker.listener.name": "brokers" });
-  const broker = { nodeId: nodeId(1), metadata, config, advertised: new Map() } as unknown as BrokerContext;
+  const broker = { nodeId: nodeId(1), metadata, config, advertised: new Map() };
   const connection = { listener: "MEMORY", local: { host: "memory", port: 0 } };
   const { host } = brokerAddress(broker, other.id, { connection } as unknown as RequestContext);
   assert.equal(host, "private");

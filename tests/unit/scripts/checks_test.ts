@@ -7,7 +7,7 @@ import { configUseProblems } from "../../../scripts/checks/config_use.ts";
 import { unusedExports } from "../../../scripts/checks/exports.ts";
 import { isFloating, isMisplaced } from "../../../scripts/checks/floating_promises.ts";
 import { layerOf, layers } from "../../../scripts/checks/layer_table.ts";
-import { findCycle, importProblem, importsOf } from "../../../scripts/checks/layers.ts";
+import { circlesOf, findCycle, importProblem, importsOf } from "../../../scripts/checks/layers.ts";
 import { additionsIn, laterMember, laterSyntax } from "../../../scripts/checks/oldest_runtime.ts";
 import { walk } from "../../../scripts/checks/program.ts";
 import { boolean } from "../../../src/config/definition.ts";
@@ -182,6 +182,19 @@ Deno.test("files that import each other are found, unless only types are meant",
   const chain = [imported("a", "b"), imported("b", "c"), imported("c", "a")];
   assert.deepEqual(findCycle(chain), ["a", "b", "c", "a"]);
   assert.equal(findCycle([...chain.slice(0, 2), { ...imported("c", "a"), typeOnly: true }]), null);
+});
+
+Deno.test("circles of files are found whole, with imports of types", () => {
+  const imports = ["ab", "bc", "ca", "cd", "de", "ed", "bf", "fa", "eg", "hd"]
+    .map(([from, to]) => ({ ...imported(from!, to!), typeOnly: true }));
+  assert.deepEqual(circlesOf(imports), [["d", "e"], ["a", "b", "c", "f"]]);
+});
+
+Deno.test("only handlers and the broker itself import the broker's context", () => {
+  const problem = (from: string) => importProblem(imported(`src/broker/${from}`, "src/broker/context.ts"));
+  assert.match(problem("fetch/plan.ts") ?? "", /only handlers/);
+  assert.equal(problem("handlers/01_fetch.ts"), null);
+  assert.equal(problem("broker.ts"), null);
 });
 
 Deno.test("exports that nobody imports are found, by whichever kind of import", () => {

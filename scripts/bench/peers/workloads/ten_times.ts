@@ -77,7 +77,7 @@ function fillFrame(names: readonly string[], perTopic: number): Uint8Array<Array
 }
 
 /** What a node with many partitions takes for what operators do: create, ask, stop and start it, also after kill -9. */
-export function measurePartitions(
+function measurePartitions(
   peer: Peer,
   bench: Pick<Bench, "directory">,
   { topics, perTopic, onFigure }: ManyTopics,

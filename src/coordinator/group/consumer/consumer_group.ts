@@ -11,12 +11,10 @@ import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { GroupTimer, MemberProtocol } from "../classic/classic_group.ts";
 import type { Deadline } from "../deadlines.ts";
 import { type Commit, type Group, type RetentionStart, sinceCommit } from "../group.ts";
-import type { GroupRecord, OffsetFetchGroup } from "../types.ts";
+import type { Assignment, ConsumerGroupState, GroupRecord, OffsetFetchGroup } from "../types.ts";
 import { checkCommit, checkOffsetFetch } from "./commit_check.ts";
 import { groupTombstones } from "./records/tombstones.ts";
 
-/** Partitions by the id of their topic. */
-export type Assignment = ReadonlyMap<Uuid, readonly number[]>;
 /**
  * A member's partitions, by topic id. Each partition maps to the member epoch in which it was assigned. An offset
  * commit with an older epoch is rejected for that partition.
@@ -80,9 +78,6 @@ export interface MatchedPattern {
    */
   topicsVersion: number | null;
 }
-
-/** The states of a group. The names are the ones that ListGroups and ConsumerGroupDescribe show. */
-export type ConsumerGroupState = "Empty" | "Assigning" | "Reconciling" | "Stable";
 
 /** The state of a member without an assignment. */
 export const NOTHING_YET = {

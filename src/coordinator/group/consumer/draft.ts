@@ -8,10 +8,9 @@ import { isSameList } from "../../../core/collections/lists.ts";
 import { type Long, toLong } from "../../../core/bytes/long.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";
 import type { GroupShardState } from "../shard_state.ts";
-import type { GroupRecord, GroupTimes } from "../types.ts";
+import type { Assignment, GroupRecord, GroupTimes } from "../types.ts";
 import { type Assignor, assignors } from "./assignment/assignors.ts";
 import {
-  type Assignment,
   type ConsumerGroup,
   type ConsumerMember,
   type MatchedPattern,

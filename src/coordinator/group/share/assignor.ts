@@ -9,7 +9,7 @@
 
 import type { Uuid } from "../../../core/ids.ts";
 import { addTo } from "../../../core/collections/lists.ts";
-import type { Assignment } from "../consumer/consumer_group.ts";
+import type { Assignment } from "../types.ts";
 
 export interface Subscriber {
   readonly memberId: string;

@@ -3,8 +3,7 @@
 import type { Uuid } from "../../../core/ids.ts";
 import * as messages from "../../../protocol/records/groups/share_group.ts";
 import type { Decoded } from "../../../protocol/schema.ts";
-import type { Assignment } from "../consumer/consumer_group.ts";
-import type { GroupRecord } from "../types.ts";
+import type { Assignment, GroupRecord } from "../types.ts";
 
 /** The key and value schemas of each record type. `prefix` is Kafka's type number, which is written before the key. */
 export const shareRecordTypes = {

@@ -2,12 +2,10 @@
 
 import { UsageError } from "../../../core/errors.ts";
 import type { MakeStep, TopicName } from "../../graph/node.ts";
-import { innerOf, jsonSerde, serdeAfter } from "../../serdes/serde.ts";
+import { jsonSerde, serdeAfter } from "../../serdes/serde.ts";
 import type { Joiner } from "../../steps/joins/stream_joins.ts";
 import { joiningRows } from "../../steps/joins/table_joins.ts";
 import { keeping, keepingVersions, storeView, type TableState, type TableStore } from "../../steps/tables.ts";
-import { keyValueStore } from "../../stores/key_value_store.ts";
-import { versionedStore } from "../../stores/versioned_store.ts";
 import type { GlobalKTable } from "../global_ktable.ts";
 import type { KTable } from "../ktable.ts";
 import { checked, HISTORY_OPTIONS } from "../options.ts";
@@ -20,32 +18,7 @@ import {
   type TableParts,
 } from "../parts.ts";
 import { partitionedByKey } from "../repartition.ts";
-import { type Duration, msOf } from "../groups/windows.ts";
-
-interface Stored {
-  readonly store?: string;
-  readonly history?: Duration;
-  readonly source?: TopicName;
-}
-
-/**
- * Creates the state store of an operator. The `store` option sets the store's name. The default name is derived from
- * the stream's label and the operator's `kind`.
- */
-export function storeFor(
-  made: Pick<Parts, "program" | "label" | "keySerde" | "valueSerde">,
-  kind: string,
-  { store, history, source }: Stored,
-): TableStore {
-  const options = {
-    name: made.program.nameOf(store, `${made.label}-${kind}`),
-    keySerde: innerOf(made.keySerde),
-    valueSerde: innerOf(made.valueSerde),
-  };
-  return history === undefined
-    ? keyValueStore({ ...options, ...(source === undefined ? {} : { source }) })
-    : versionedStore({ ...options, historyMs: msOf(history, "history", 1) });
-}
+import { storeFor } from "../operator_store.ts";
 
 interface KeyedAggregate {
   readonly kind: string;

@@ -1,8 +1,7 @@
 /** A coordinator that follows a tiered partition takes the offsets from the leader, and the age from the best source. */
 
 import assert from "node:assert/strict";
-import type { BrokerContext } from "../../../../src/broker/context.ts";
-import { BrokerMetrics } from "../../../../src/broker/metrics/broker_metrics.ts";
+import { BrokerMetrics, type MeasuredParts } from "../../../../src/broker/metrics/broker_metrics.ts";
 
 Deno.test("the age of a lag does not fall when the follower's segments move to remote storage", () => {
   let nowMs = 0;
@@ -19,7 +18,7 @@ Deno.test("the age of a lag does not fall when the follower's segments move to r
     platform: { clock: { wallMs: () => nowMs } },
     replicas: { find: () => follower, partitions: () => [follower] },
     groups: { shards: [{ isLoaded: true, shard: { summaries } }] },
-  } as unknown as BrokerContext);
+  } as unknown as MeasuredParts);
   const lag = () =>
     [...metrics.groups()].flatMap((one) => one?.partitions ?? []).map((one) => [one.lag, one.lagSeconds]);
   metrics.look();

@@ -1,8 +1,8 @@
 /** The assignor `simple` of share groups (KIP-932). */
 
 import assert from "node:assert/strict";
-import type { Assignment } from "../../../../src/coordinator/group/consumer/consumer_group.ts";
 import { assignShares } from "../../../../src/coordinator/group/share/assignor.ts";
+import type { Assignment } from "../../../../src/coordinator/group/types.ts";
 import type { Uuid } from "../../../../src/core/ids.ts";
 import { Prng } from "../../../../src/core/prng.ts";
 

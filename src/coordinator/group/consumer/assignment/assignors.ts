@@ -2,7 +2,7 @@
 
 import { addTo, compareTexts } from "../../../../core/collections/lists.ts";
 import type { Uuid } from "../../../../core/ids.ts";
-import type { Assignment } from "../consumer_group.ts";
+import type { Assignment } from "../../types.ts";
 import { Sharing } from "./sharing.ts";
 
 export interface Subscriber {

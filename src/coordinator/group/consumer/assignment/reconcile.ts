@@ -7,13 +7,8 @@
  */
 
 import type { Uuid } from "../../../../core/ids.ts";
-import {
-  type Assignment,
-  type ConsumerMember,
-  MemberState,
-  NO_PARTITIONS,
-  type Owned,
-} from "../consumer_group.ts";
+import type { Assignment } from "../../types.ts";
+import { type ConsumerMember, MemberState, NO_PARTITIONS, type Owned } from "../consumer_group.ts";
 
 /** Partitions grouped by topic id, in the format of a heartbeat request. */
 export type NamedPartitions = readonly { readonly topicId: Uuid; readonly partitions: readonly number[] }[];

@@ -6,8 +6,8 @@ import type {
   ConsumerGroupCurrentMemberAssignmentValue,
   ConsumerGroupMemberMetadataValue,
 } from "../../../../protocol/records/groups/consumer_group.ts";
+import type { Assignment } from "../../types.ts";
 import {
-  type Assignment,
   blankMember,
   type ConsumerGroup,
   type ConsumerMember,
