@@ -6,7 +6,7 @@ import { alterConfigs, ResourceType, topicConfigValues } from "../../src/client/
 import { encodeUtf8, textOf } from "../../src/core/bytes/bytes.ts";
 import { declared } from "../../src/stream/graph/program.ts";
 import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
-import { globalTable, stream, table } from "../../src/stream/index.ts";
+import { globalTable, type KStream, stream, table } from "../../src/stream/index.ts";
 import type { StreamOptions } from "../../src/stream/runtime/options.ts";
 import { BEGINNING_MS } from "../simulator/machine_time.ts";
 import { StreamLab } from "../simulator/streams/stream_lab.ts";
@@ -221,18 +221,56 @@ test(
   },
 );
 
+for (
+  const [way, other] of Object.entries({
+    "new keys": customersBy,
+    "a processor": () =>
+      stream<string>("b").process(({ forward }) => (record) => forward(record)) as KStream<string, string>,
+  })
+) {
+  test(
+    `a join's window closes by the topic that is read directly while its other side, with ${way}, is quiet`,
+    () =>
+      stream<string>("a").leftJoin(other(), (one, two) => `${one} ${two}`, { within: 10 }).to("out", json),
+    async ({ lab, produce, start, results }) => {
+      await produce("b", [["row", "other", OLD_MS]]);
+      await produce("a", [["k", "first", OLD_MS + 100], ["k", "second", OLD_MS + 200]]);
+      start();
+      await lab.sleep(6_000);
+      assert.deepEqual(await results(), ["first null"]);
+    },
+  );
+}
+
 test(
-  "a join's window closes by the topic that is read directly while its other side is quiet",
-  () =>
-    stream<string>("a").leftJoin(customersBy(), (one, other) => `${one} ${other}`, { within: 10 }).to(
-      "out",
-      json,
-    ),
-  async ({ lab, produce, start, results }) => {
-    await produce("b", [["row", "other", OLD_MS]]);
-    await produce("a", [["k", "first", OLD_MS + 100], ["k", "second", OLD_MS + 200]]);
+  "a join finds the count as it was at the time of each record",
+  () => stream("a").join(customersBy().groupByKey().count(), (_, count) => count).to("out"),
+  async ({ produce, start, results }) => {
+    await produce("a", rows(9, (at) => ["k", 1, OLD_MS + 2 * at + 1]));
+    await produce("b", rows(9, (at) => [`row${at}`, "k", OLD_MS + 2 * at]));
     start();
-    await lab.sleep(6_000);
-    assert.deepEqual(await results(), ["first null"]);
+    assert.deepEqual(await results(), [1, 2, 3, 4, 5, 6, 7, 8, 9]);
   },
 );
+
+test("a table that is also in a foreign-key join is looked up in the order of time", () => {
+  const versions = table<number>("b");
+  versions.join(table("mid"), String, () => 1);
+  stream("a").join(versions, (_, version) => version).to("out");
+}, async ({ lab, produce, start, results }) => {
+  await produce("a", rows(5, (at) => ["k", 1, OLD_MS + 2 * at + 1]));
+  await produce("b", rows(5, (at) => ["k", at, OLD_MS + 2 * at]));
+  start();
+  assert.deepEqual(await results(), [0, 1, 2, 3, 4]);
+  assert.deepEqual(lab.warnings, []);
+});
+
+test("a table that goes ahead because a stream looks up its foreign-key join is told", () => {
+  const [orders, versions] = [stream("a"), table<number>("b")];
+  orders.join(versions.join(table("mid"), String, () => 1), () => 1);
+  orders.join(versions, () => 1).to("out");
+}, async ({ lab, start, results }) => {
+  start();
+  await results();
+  assert.match(lab.warnings.join(), /store "b-table" depend on when the program runs/);
+});

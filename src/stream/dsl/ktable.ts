@@ -148,6 +148,7 @@ export class KTable<K, V> {
     };
     const node = made.program.add([made.node], {
       kind: "suppress",
+      delays: true,
       stores: [state.store],
       make: suppressing(state, options),
     });
@@ -305,6 +306,7 @@ export class KTable<K, V> {
       program.add([side.isLeft ? left.node : right.node], {
         kind: mayLack === "none" ? "join" : mayLack === "both" ? "outerJoin" : "leftJoin",
         stores: [...side.other.stores],
+        reads: side.other.stores,
         make: joiningTables(state, { join, mayLack }, side),
       })
     );

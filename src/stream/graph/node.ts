@@ -55,6 +55,8 @@ export interface Node {
   readonly hasTimers?: true;
   /** Set if the operator joins the records of a stream with the current rows of a table. */
   readonly looksUp?: true;
+  /** Set if the operator holds results back until their time is over, and then emits them with their old timestamps. */
+  readonly delays?: true;
   /** Set if a record may wait in the operator while the task goes on, as for an asynchronous call. */
   readonly waits?: true;
   /** Set for a source that extracts the time of a record from its content. Throws if the record is invalid. */
@@ -67,4 +69,6 @@ export interface Node {
   readonly serdes?: Serdes;
   /** The stores that the operator uses. Operators that share a store are in the same subtopology. */
   readonly stores: StoreSpec[];
+  /** Those of `stores` that belong to another table, and that the operator only reads. */
+  readonly reads?: readonly StoreSpec[];
 }

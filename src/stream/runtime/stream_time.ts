@@ -147,7 +147,7 @@ export class StreamTime {
 
   /**
    * Lets a topic that the task reads directly move its time, {@link IDLE_MS} later, while the upstream tasks are idle.
-   * Upstream tasks with windows or timers may still have older results, so these hold the time back.
+   * Upstream tasks that delay results may still have older ones, so these hold the time back.
    */
   #directLimit(running: RunningTask): number {
     const { cluster, topology } = this.#parts;
@@ -156,7 +156,8 @@ export class StreamTime {
     const atMs = cluster.options.clock.monotonicMs();
     if (direct !== null && atMs - direct.atMs < IDLE_MS) return -1;
     followed.direct = { atMs, ms: running.directMs };
-    return direct === null || [...ancestorsOf(topology, running.subtopology)].some(usesTime) ? -1 : direct.ms;
+    const upstream = [...ancestorsOf(topology, running.subtopology)].flatMap(({ nodes }) => nodes);
+    return direct === null || upstream.some(({ delays }) => delays) ? -1 : direct.ms;
   }
 
   #addLimit(running: RunningTask, limitMs: number, ends: ReadonlyMap<string, number>): void {

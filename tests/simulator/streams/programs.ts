@@ -125,6 +125,15 @@ const operators: Readonly<Record<string, Operator>> = {
   merge: of("stream", "stream stream", ([one, other]) => one.merge(other)),
   lookUp: of("stream", "stream table", ([one, rows]) => one.join(rows, mix), { groups }),
   leftLookUp: of("stream", "stream table", ([one, rows]) => one.leftJoin(rows, mix), { groups }),
+  // No other operator is between the count and the join.
+  countLookUp: of(
+    "stream",
+    "stream stream",
+    ([one, other]) => one.leftJoin(other.groupByKey().count(), mix),
+    {
+      groups,
+    },
+  ),
   globalLookUp: of("stream", "stream", ([one], salt, { global }) => one.leftJoin(global(), keyOf(salt), mix)),
   streamJoin: of("stream", "stream stream", ([one, other], salt) => one.join(other, mix, joinWindows(salt)), {
     groups,
@@ -162,6 +171,12 @@ const operators: Readonly<Record<string, Operator>> = {
       isOrderFree,
     }),
   ])),
+  // The table is also one side of a foreign-key join, whose loop must not disturb its other uses.
+  alsoJoined: of("table", "table table", ([one, other], salt) => {
+    const [left, right] = salt % 2 === 0 ? [one, other] : [other, one];
+    left.join(right, foreignKey(salt), mix);
+    return one;
+  }),
   // A group that is empty again is left out, because a passing state of the rows may or may not have created it.
   sumRows: of(
     "table",

@@ -83,7 +83,13 @@ function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<W
         return state.sendsPrevious;
       },
     };
-    return program.add([one], { kind, code: of.code, stores: [state.store], make: of.make(own) });
+    return program.add([one], {
+      kind,
+      code: of.code,
+      stores: [state.store],
+      ...windows.onClose && { delays: true },
+      make: of.make(own),
+    });
   });
   return new classes.KTable({
     ...made,

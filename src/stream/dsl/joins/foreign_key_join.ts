@@ -56,6 +56,7 @@ export function joinByForeignKey(
     program.add([program.add([], { source: asked, make: reading(askedSerdes) })], {
       kind,
       stores: [store, ...ofRight.stores],
+      reads: ofRight.stores,
       make: answeringSubscriptions(store, ofRight),
     }),
     program.add([right.node], { kind, stores: [store], make: answeringChanges(store) }),
@@ -70,6 +71,7 @@ export function joinByForeignKey(
   const node = program.add([source], {
     kind,
     stores: [...ofLeft.stores],
+    reads: ofLeft.stores,
     make: joiningAnswers(ofLeft, join, { valueSerde, subscribe }),
   });
   return tableOf(

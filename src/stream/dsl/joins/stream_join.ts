@@ -114,6 +114,7 @@ export function joinStreams(one: StreamParts, two: StreamParts, options: JoinOpt
     program.add([node], {
       kind: kind === "inner" ? "join" : `${kind}Join`,
       stores: [...stores],
+      ...kind !== "inner" && { delays: true },
       make: joiningStreams(streamJoin, side),
     })
   );

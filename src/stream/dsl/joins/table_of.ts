@@ -129,6 +129,7 @@ export function joinTable(
   const node = program.add([placed.node], {
     kind: isLeft ? "leftJoin" : "join",
     stores: [...view.stores],
+    reads: view.stores,
     ...!isGlobal && { looksUp: true },
     make: joiningRows(view, { join: how.at(-1)!, isLeft, isGlobal, keyOf }),
   });

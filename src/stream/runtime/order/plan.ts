@@ -28,6 +28,8 @@ function needsOrder({ stores, kind, hasTimers }: Node): boolean {
   return hasTimers === true || stores.some(({ isTimed }) => isTimed || kind !== "count");
 }
 
+const changedStores = ({ stores, reads = [] }: Node) => stores.filter((one) => !reads.includes(one));
+
 export class OrderPlan {
   readonly #flow: Flow;
   readonly #inputs: ReadonlyMap<string, InputPlan>;
@@ -61,10 +63,13 @@ export class OrderPlan {
   warnings(): string[] {
     const flow = this.#flow;
     const looped = [...this.#inputs].filter(([, { isInLoop }]) => isInLoop).map(([topic]) => topic);
-    const stores = looped.flatMap((topic) => flow.descendantsOf(topic)).flatMap((topic) => [
+    // While a stream waits for a loop, the topics that lead into the loop go ahead of it.
+    const ahead = looped.filter((topic) => this.of(topic).upstream.length > 0)
+      .flatMap((topic) => flow.readerOf(topic).sources).filter((topic) => this.of(topic).feedsLoop);
+    const stores = [...looped, ...ahead].flatMap((topic) => flow.descendantsOf(topic)).flatMap((topic) => [
       ...this.#lookUpsOf(topic),
-      ...flow.nodesOf(topic).filter(({ looksUp, stores }) =>
-        looksUp || stores.some(({ isTimed }) => isTimed)
+      ...flow.nodesOf(topic).filter((node) =>
+        node.looksUp || changedStores(node).some(({ isTimed }) => isTimed)
       ),
     ]).flatMap((node) => node.stores.slice(0, 1));
     return [...new Set(stores)].map(({ name }) =>
@@ -76,7 +81,7 @@ export class OrderPlan {
 
   /** The joins that look up rows which the records of `topic` change. */
   #lookUpsOf(topic: string): Node[] {
-    const stores = this.#flow.nodesOf(topic).flatMap(({ looksUp, stores }) => looksUp ? [] : stores);
+    const stores = this.#flow.nodesOf(topic).flatMap(changedStores);
     return this.#flow.readerOf(topic).nodes
       .filter((node) => node.looksUp && node.stores.some((one) => stores.includes(one)));
   }
@@ -86,7 +91,9 @@ export class OrderPlan {
     const [ancestors, descendants] = [flow.ancestorsOf(topic), flow.descendantsOf(topic)];
     const isInLoop = flow.isInLoop(topic);
     const isTable = this.#lookUpsOf(topic).length > 0;
-    const matters = isInLoop ? isTable : descendants.some((one) => flow.nodesOf(one).some(needsOrder));
+    const matters = isInLoop
+      ? isTable
+      : descendants.some((one) => flow.nodesOf(one).some(needsOrder) || this.#lookUpsOf(one).length > 0);
     const isRelated = flow.readerOf(topic).sources.some((other) =>
       other !== topic &&
       [other, ...flow.ancestorsOf(other)].some((one) => [topic, ...ancestors].includes(one))
