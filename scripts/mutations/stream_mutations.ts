@@ -76,6 +76,18 @@ const results: readonly Mutation[] = [
     replace: "false &&",
   },
   {
+    name: "programs: count in any order although a stream looks the count up",
+    in: "needsOrder",
+    find: "lookUpsOf(node, subtopology).length > 0",
+    replace: "false",
+  },
+  {
+    name: "programs: take two ways of one record in the order of their topics",
+    in: "OrderPlan.#plan",
+    find: "flow.turnOf(topic)",
+    replace: "flow.depthOf(topic)",
+  },
+  {
     name: "programs: drop a stale response that removes the result of a foreign-key join",
     in: "joiningAnswers",
     find: "(!isRemoval || row === null)",

@@ -274,3 +274,16 @@ test("a table that goes ahead because a stream looks up its foreign-key join is 
   await results();
   assert.match(lab.warnings.join(), /store "b-table" depend on when the program runs/);
 });
+
+test("a record that reaches a join by two ways has the order of its branches, and ties are told", () => {
+  const orders = stream<string>("a");
+  orders.selectKey((code) => code).leftJoin(orders.groupBy((code) => code).count(), (_, count) => count ?? 0)
+    .to("out");
+}, async ({ lab, produce, start, results }) => {
+  await produce("a", rows(3, (at) => [`o${at}`, "k", OLD_MS + at]));
+  start();
+  assert.deepEqual([await results(), lab.warnings], [[0, 1, 2], []]);
+  await produce("a", rows(2, () => ["o", "k", OLD_MS + 10]));
+  await results();
+  assert.match(lab.warnings.join(), /by two ways from the same input/);
+});

@@ -32,6 +32,7 @@ export class Flow {
   readonly #topology: Topology;
   /** All topics that tasks read. */
   readonly #topics: readonly string[];
+  #turns: readonly string[] | undefined;
 
   constructor(topology: Topology) {
     this.#topology = topology;
@@ -48,11 +49,18 @@ export class Flow {
     return nodesFrom(readersOf(this.#topology, this.readerOf(topic), topic));
   }
 
-  /** The topics that tasks read, and to which records of `topic` are written next. */
+  /** The topics that tasks read, and to which a record of `topic` is written next, in the order of these writes. */
   after(topic: string): string[] {
     const { applicationId } = this.#topology;
-    const written = this.nodesOf(topic).flatMap(({ sink }) => sink ? topicOf(applicationId, sink) : []);
-    return this.#topics.filter((one) => written.includes(one));
+    const passed = new Set<Node>();
+    const pass = (node: Node): void => {
+      if (passed.has(node)) return;
+      passed.add(node);
+      node.children.forEach(pass);
+    };
+    readersOf(this.#topology, this.readerOf(topic), topic).forEach(pass);
+    const written = [...passed].flatMap(({ sink }) => sink ? topicOf(applicationId, sink) : []);
+    return [...new Set(written)].filter((one) => this.#topics.includes(one));
   }
 
   /** The topics whose records are written to `topic` next. */
@@ -75,6 +83,17 @@ export class Flow {
     const path = [...passed, topic];
     const earlier = this.before(topic).filter((one) => !path.includes(one));
     return Math.max(0, ...earlier.map((one) => 1 + this.depthOf(one, path)));
+  }
+
+  /**
+   * The place of `topic` in the order in which a run without a broker processes the results of one record: shorter ways
+   * first, and ways of the same length in the order of their branches.
+   */
+  turnOf(topic: string): number {
+    this.#turns ??= [
+      ...reachable(this.#topics.filter((one) => this.before(one).length === 0), (one) => this.after(one)),
+    ];
+    return this.depthOf(topic) * this.#topics.length + Math.max(0, this.#turns.indexOf(topic));
   }
 
   /** Whether the tasks that write `topic` depend on the tasks that read it, as in a foreign-key join. */

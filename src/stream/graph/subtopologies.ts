@@ -99,6 +99,6 @@ export function topologyOf(program: Program, applicationId: string): Topology {
     globalTables: program.globals,
     schemas: program.schemas,
     families: [...program.families].sort(([one], [other]) => other.length - one.length),
-    keyForm: new KeyForm(),
+    keyForm: new KeyForm((text) => program.schemas.warn(text)),
   };
 }

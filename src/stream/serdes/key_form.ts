@@ -1,5 +1,6 @@
 /** Normalizes record keys that are objects, before an application writes them to its stores and repartition topics. */
 
+import { KeyNumbers } from "./key_numbers.ts";
 import { isJson, jsonOf, sortedKey, storedText } from "./values.ts";
 
 /**
@@ -28,6 +29,11 @@ export class KeyForm {
    * second order is detected, which ends the check.
    */
   #orders: Map<string, string> | null = new Map();
+  readonly numbers: KeyNumbers;
+
+  constructor(warn: (text: string) => void = () => {}) {
+    this.numbers = new KeyNumbers(warn);
+  }
 
   of(key: unknown): unknown {
     if (typeof key !== "object" || key === null) return key;

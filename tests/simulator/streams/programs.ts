@@ -27,6 +27,8 @@ interface Operator {
   readonly groups?: true;
   /** Whether one record can lead to several with different keys, which then have the same time. */
   readonly fansOut?: true;
+  /** Whether its records meet each other again, so that no two of them may have the same time. */
+  readonly forks?: true;
   /** Whether only the last rows of its inputs matter for the last rows of its result. */
   readonly isOrderFree?: true;
 }
@@ -74,7 +76,7 @@ const of = (
   declare,
   ...traits,
 });
-const [rekeys, groups, fansOut, isOrderFree] = [true, true, true, true] as const;
+const [rekeys, groups, fansOut, forks, isOrderFree] = [true, true, true, true, true] as const;
 
 const operators: Readonly<Record<string, Operator>> = {
   stream: of("stream", "", (_, salt, { stream }) => stream(topicOf({ salt }), text)),
@@ -134,6 +136,11 @@ const operators: Readonly<Record<string, Operator>> = {
       groups,
     },
   ),
+  // Each record reaches the join by two ways. The branch that is declared first has the topic that is declared last.
+  forkLookUp: of("stream", "stream", ([one], salt) => {
+    const rows = one.selectKey(keyOf(salt));
+    return one.selectKey(keyOf(salt + salt % 2)).repartition().leftJoin(rows.toTable(), mix);
+  }, { rekeys, groups, forks }),
   globalLookUp: of("stream", "stream", ([one], salt, { global }) => one.leftJoin(global(), keyOf(salt), mix)),
   streamJoin: of("stream", "stream stream", ([one, other], salt) => one.join(other, mix, joinWindows(salt)), {
     groups,
@@ -247,6 +254,7 @@ function traitsOf({ operator: name, inputs }: Tree): Traits | null {
   const isLoose = isForeign || mayRepeat || some((one) => one.isLoose || (moves && one.ties === "apart"));
   const hasMoved = moves || name === "mapValuesAsync" || some((one) => one.hasMoved);
   const hasTies = operator.fansOut === true || some((one) => one.ties !== "none");
+  if (operator.forks && hasTies) return null;
   if ((isLoose && !operator.isOrderFree) || (hasMoved && name.startsWith("refuse"))) return null;
   return {
     isRekeyed: isRekeyed && !operator.groups,

@@ -6,11 +6,12 @@
  */
 
 import { dependsOnMerge } from "../../graph/flow.ts";
-import { OVERTAKEN, TOLERANCE_MS } from "../../task/record_problems.ts";
+import { OVERTAKEN, TIED, TOLERANCE_MS } from "../../task/record_problems.ts";
 import type { Task } from "../../task/task.ts";
 import type { Input } from "../input.ts";
 import { Lane } from "./lane.ts";
 import type { OrderPlan } from "./plan.ts";
+import { Ties } from "./ties.ts";
 
 export class Merge {
   readonly lanes: readonly Lane[];
@@ -18,6 +19,7 @@ export class Merge {
   isWaiting = false;
   readonly #feeders: readonly Lane[];
   readonly #orderMatters: boolean;
+  readonly #ties = new Ties();
 
   constructor(task: Task, inputs: readonly Input[], plan: OrderPlan) {
     const { sources } = task.subtopology;
@@ -53,7 +55,8 @@ export class Merge {
     // A record that is late within its own partition comes at the same place in every run.
     const ms = lane.passedMs = Math.max(lane.passedMs, lane.timeMs);
     const isOvertaken = this.lanes.some(({ passedMs }) => passedMs > ms + TOLERANCE_MS);
-    return lane.input.problem ?? (isOvertaken ? OVERTAKEN : null);
+    const isTied = this.#ties.isAmbiguous(lane);
+    return lane.input.problem ?? (isOvertaken ? OVERTAKEN : isTied ? TIED : null);
   }
 
   #obstacleFor(lane: Lane): Lane | null {

@@ -13,6 +13,8 @@ export interface InputPlan {
    * them. Empty if the task does not wait for them.
    */
   readonly upstream: readonly (readonly string[])[];
+  /** Whether another topic of the task has records that come from the same input. */
+  readonly isRelated: boolean;
   /** Whether its records carry the order header. */
   readonly isOrdered: boolean;
   /** Whether its writers depend on the task that reads it. Its records are then processed as they come. */
@@ -23,12 +25,21 @@ export interface InputPlan {
   readonly feedsLoop: boolean;
 }
 
-/** Whether the final results of an operator depend on the order of its records. Those of a plain count do not. */
-function needsOrder({ stores, kind, hasTimers }: Node): boolean {
-  return hasTimers === true || stores.some(({ isTimed }) => isTimed || kind !== "count");
-}
-
 const changedStores = ({ stores, reads = [] }: Node) => stores.filter((one) => !reads.includes(one));
+
+/** The joins that look up the rows which `node` changes. */
+const lookUpsOf = (node: Node, { nodes }: Subtopology): Node[] =>
+  nodes.filter(({ looksUp, stores }) => looksUp && changedStores(node).some((one) => stores.includes(one)));
+
+/**
+ * Whether the final results depend on the order of an operator's records. Those of a plain count do not, unless a
+ * stream looks it up.
+ */
+function needsOrder(node: Node, subtopology: Subtopology): boolean {
+  const { stores, kind, hasTimers } = node;
+  return hasTimers === true || stores.some(({ isTimed }) => isTimed || kind !== "count") ||
+    lookUpsOf(node, subtopology).length > 0;
+}
 
 export class OrderPlan {
   readonly #flow: Flow;
@@ -81,9 +92,7 @@ export class OrderPlan {
 
   /** The joins that look up rows which the records of `topic` change. */
   #lookUpsOf(topic: string): Node[] {
-    const stores = this.#flow.nodesOf(topic).flatMap(changedStores);
-    return this.#flow.readerOf(topic).nodes
-      .filter((node) => node.looksUp && node.stores.some((one) => stores.includes(one)));
+    return this.#flow.nodesOf(topic).flatMap((node) => lookUpsOf(node, this.#flow.readerOf(topic)));
   }
 
   #plan(topic: string, isInternal: boolean): InputPlan {
@@ -93,15 +102,16 @@ export class OrderPlan {
     const isTable = this.#lookUpsOf(topic).length > 0;
     const matters = isInLoop
       ? isTable
-      : descendants.some((one) => flow.nodesOf(one).some(needsOrder) || this.#lookUpsOf(one).length > 0);
+      : descendants.some((one) => flow.nodesOf(one).some((node) => needsOrder(node, flow.readerOf(one))));
     const isRelated = flow.readerOf(topic).sources.some((other) =>
       other !== topic &&
       [other, ...flow.ancestorsOf(other)].some((one) => [topic, ...ancestors].includes(one))
     );
     const stages = [...Map.groupBy(matters ? ancestors : [], (one) => flow.depthOf(one))];
     return {
-      // A record finds a row of its own time, unless both come from the same record and the row's way is longer.
-      rank: isTable && !isRelated ? -1 : flow.depthOf(topic),
+      // A record finds a row of its own time, unless both come from the same record and the row's turn is later.
+      rank: isTable && !isRelated ? -1 : flow.turnOf(topic),
+      isRelated: isRelated && !isInLoop,
       upstream: stages.sort(([one], [other]) => one - other).map(([, topics]) => topics),
       isOrdered: isInternal && matters && !isInLoop,
       isInLoop,
@@ -112,7 +122,7 @@ export class OrderPlan {
 }
 
 /** Whether the records of one topic could overtake those of another while these wait in an asynchronous step. */
-export function mayOvertake({ nodes }: Subtopology): boolean {
-  return nodesFrom(nodes.filter(({ waits }) => waits))
-    .some((node) => needsOrder(node) || node.sink?.repartition !== undefined);
+export function mayOvertake(subtopology: Subtopology): boolean {
+  return nodesFrom(subtopology.nodes.filter(({ waits }) => waits))
+    .some((node) => needsOrder(node, subtopology) || node.sink?.repartition !== undefined);
 }

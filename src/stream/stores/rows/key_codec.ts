@@ -41,13 +41,16 @@ export function bytesOfId(id: string, more = 0): Uint8Array {
 export class KeyCodec<K> {
   readonly #serde: AnySerde;
   readonly #store: string;
+  readonly #label: string;
   readonly isText: boolean;
   readonly isJson: boolean;
   readonly #form: KeyForm;
   /** Caches the last id, because an aggregate looks up a row and then writes the same row. */
   #last: { readonly key: string; readonly id: string } | null = null;
 
-  constructor(serde: AnySerde, store: string, form: KeyForm) {
+  /** `label` names the keys in warnings. It must differ between the codecs of one store. */
+  constructor(serde: AnySerde, store: string, form: KeyForm, label = store) {
+    this.#label = label;
     this.#form = form;
     this.#serde = serde;
     this.#store = store;
@@ -57,7 +60,10 @@ export class KeyCodec<K> {
 
   idOf(key: K): string {
     if (typeof key !== "string") {
-      return idOfBytes(this.#serde.serialize(keyInForm(this.#form, this.#serde, key), this.#store));
+      const inForm = keyInForm(this.#form, this.#serde, key);
+      const bytes = this.#serde.serialize(inForm, this.#store);
+      if (this.isJson) this.#form.numbers.note(inForm, this.#label);
+      return idOfBytes(bytes);
     }
     if (this.isText) return isAscii(key) ? key : idOfBytes(encodeUtf8(key));
     if (this.#last?.key !== key) {

@@ -1,7 +1,7 @@
 /** What programs get of records with schemas, in `testStream` and `sluice stream test` as in a run. */
 
 import assert from "node:assert/strict";
-import { Decimal, schema, stream, testStream } from "../../../../src/stream/index.ts";
+import { Decimal, schema, stream, table, testStream } from "../../../../src/stream/index.ts";
 import type { SchemaChoice, SchemaText } from "../../../../src/stream/serdes/serde.ts";
 import { temporaryDirectory } from "../../../harness/broker.ts";
 import { runCommand } from "../../../harness/command.ts";
@@ -127,4 +127,22 @@ Deno.test("sluice stream test encodes and checks with the schemas of --schema, a
   assert.match(stderr, /the test has no schema for "other-value"/);
   assert.match(stderr, /line 2: the value does not match the schema of "out-value"/);
   assert.match(stderr, /line 3: the value does not match the schema for "in"/);
+});
+
+Deno.test("a join of int keys with long keys warns, and finds its rows with one reader", async () => {
+  const [ints, longs] = ["int", "long"].map((type) => avro({ name: "id", type }));
+  const joined = async (choice: SchemaChoice) => {
+    const key = schema<object>(choice);
+    const app = await testStream(
+      () => stream("a", { key }).join(table("b", { key }), () => 1).to("out", { key: "json" }),
+      { schemas: { "a-key": ints!, "b-key": longs! } },
+    );
+    for (const topic of ["b", "a", "a"]) await app.send(topic, { key: { id: 7 }, value: 1 });
+    return { count: app.read("out").length, warnings: app.warnings };
+  };
+  const { warnings } = await joined({ typed: true });
+  assert.equal(warnings.length, 1);
+  assert.match(warnings[0]!, /store "b-table.id" have the types bigint and number/);
+  assert.deepEqual(await joined({ typed: true, reader: longs! }), { count: 2, warnings: [] });
+  assert.deepEqual(await joined({}), { count: 2, warnings: [] });
 });
