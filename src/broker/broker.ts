@@ -371,6 +371,7 @@ export class Broker {
     return new Peers({
       address: (id) => peerAddress({ metadata, config }, id),
       epoch: (id) => metadata.image.brokers.get(id)?.epoch ?? -1,
+      isAlive: (id) => isAlive(metadata.image, id),
       clock: platform.clock,
       maxIdleMs: () => config.get("connections.max.idle.ms"),
       connection: {

@@ -13,6 +13,8 @@ export interface PeersParts {
   readonly address: (id: NodeId) => Address | null;
   /** Returns the epoch of a broker's registration. The epoch changes each time that broker restarts. */
   readonly epoch: (id: NodeId) => number;
+  /** Whether a broker is registered and not fenced. */
+  readonly isAlive: (id: NodeId) => boolean;
   readonly clock: Clock;
   /** Returns the time after which brokers close an idle connection (`connections.max.idle.ms`); 0 or less for never. */
   readonly maxIdleMs: () => number;
@@ -55,18 +57,18 @@ export class Peers {
   }
 
   /**
-   * Closes the connections to brokers that have restarted or changed their address. Requests on such a connection would
-   * get no response. The connection may still look open, because a machine that loses power does not close its
-   * connections.
+   * Closes the connections to brokers that were fenced, have restarted or have changed their address. Requests on
+   * such a connection would get no response. The connection may still look open, because a machine that is frozen or
+   * loses power does not close its connections.
    */
   onBrokers(ids: Iterable<NodeId>): void {
-    const { address: addressOf, epoch: epochOf } = this.#parts;
+    const { address: addressOf, epoch: epochOf, isAlive } = this.#parts;
     for (const id of ids) {
       const link = this.#links.get(id);
       const address = addressOf(id);
       if (link === undefined) continue;
       const isThere = address !== null && isSameAddress(address, link.address) && epochOf(id) === link.epoch;
-      if (!isThere) this.#drop(id, link);
+      if (!isThere || !isAlive(id)) this.#drop(id, link);
     }
   }
 

@@ -15,7 +15,7 @@ import { ManualTime } from "../../harness/log_world.ts";
 
 const features = () => ({ supported: [], finalized: new Map<string, number>(), finalizedEpoch: 0 });
 
-Deno.test("what a process was asked that is another one now fails at once, and the next question reaches that one", async () => {
+async function checkLoss(how: "restarted" | "fenced"): Promise<void> {
   const platform = denoPlatform();
   const network = new MemoryNetwork();
   const limits = {
@@ -41,10 +41,11 @@ Deno.test("what a process was asked that is another one now fails at once, and t
   });
   server.serve("BROKER", handlerTable([answer], features));
   const other = 2 as NodeId;
-  let epoch = 1;
+  let [epoch, isAlive] = [1, true];
   const peers = new Peers({
     address: () => address,
     epoch: () => epoch,
+    isAlive: () => isAlive,
     clock: platform.clock,
     maxIdleMs: () => limits.maxIdleMs,
     connection: {
@@ -58,13 +59,18 @@ Deno.test("what a process was asked that is another one now fails at once, and t
   const lost = peers.send(other, unregisterBroker, { brokerId: 1 });
   await asked.promise;
   peers.onBrokers([other]);
-  epoch = 2;
+  if (how === "restarted") epoch = 2;
+  else isAlive = false;
   peers.onBrokers([other]);
-  await assert.rejects(lost, { name: "NetworkError" });
+  await assert.rejects(lost, { name: "NetworkError", code: "closed" });
   assert.equal((await peers.send(other, unregisterBroker, { brokerId: 1 })).errorCode, ErrorCode.NONE);
   peers.close();
   await server.stop(0);
-});
+}
+
+for (const how of ["restarted", "fenced"] as const) {
+  Deno.test(`a request to a ${how} broker fails at once, and the next one reaches it`, () => checkLoss(how));
+}
 
 Deno.test("a request after an idle time succeeds, whichever side has the shorter idle timeout", async () => {
   for (const ownIdleMs of [1000, 600_000]) {
@@ -83,6 +89,7 @@ Deno.test("a request after an idle time succeeds, whichever side has the shorter
     server.serve("BROKER", handlerTable([answer], features));
     const peers = new Peers({
       ...{ address: () => address, epoch: () => 1, clock: time.clock, maxIdleMs: () => ownIdleMs },
+      isAlive: () => true,
       connection: {
         network,
         timers: time,
