@@ -74,6 +74,16 @@ cliTest("--exit ends and skips nothing where the committed offsets are gone", as
   assert.equal(await done("consume", topic, "--group", group, "--exit"), "");
 });
 
+cliTest("an offset that is out of range continues at --from", async (topic, group) => {
+  const env = { SLUICE_BOOTSTRAP: bootstrapOf(shared.address) };
+  const input = [10, 900].map((offset, partition) => JSON.stringify({ group, topic, partition, offset }));
+  for (const [from, count] of [["end", 0], ["-2", 2], ["1970-01-01T00:00:07", 4], ["800", 10]] as const) {
+    assert.equal((await runSluice(["group", "import"], { env, input: input.join("\n") })).code, 0);
+    const printed = await done("consume", topic, "--group", group, `--from=${from}`, "--exit");
+    assert.equal(rows(printed).length, count, from);
+  }
+});
+
 cliTest("consuming goes on where the group stands", async (topic, group) => {
   const first = await done("consume", topic, "--group", group, "--from", "start", "-n", "7");
   const second = await done("consume", topic, "--group", group, "--exit");

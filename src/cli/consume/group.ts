@@ -20,7 +20,7 @@ import type { ConsumeOptions } from "./command.ts";
 import { recordPrinter } from "../shared/records/format.ts";
 import { lookAgain } from "./later_topics.ts";
 import { RecordOutput, tellReset } from "./output.ts";
-import { defaultPosition, isolationOf } from "./start.ts";
+import { defaultPosition, isolationOf, resetPosition } from "./start.ts";
 
 const MAX_HEARTBEAT_INTERVAL_MS = 3_000;
 
@@ -92,6 +92,7 @@ class GroupReader {
       requiresPositions: options.exit,
       fetcher: {
         isolation: isolationOf(options),
+        resetTo: resetPosition(options, nowMs),
         mayVanish: (topic) => !options.exit && !options.topics.includes(topic),
         onReset: (place, from, to) => {
           tellReset(context, place, { from, to });
@@ -191,7 +192,7 @@ class GroupReader {
       const { startOffset, endOffset } = bounds[index]!;
       const position = this.#consumer.position(place) ?? 0;
       // The committed offset may be out of range, for example after retention. The consumer then continues at the log
-      // start offset.
+      // start offset or later, and the reset ends a partition that has nothing left.
       const isThere = position >= startOffset && position <= endOffset;
       if ((isThere ? position : startOffset) < end) this.#ends.set(keyOf(place), end);
     }

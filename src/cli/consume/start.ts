@@ -3,6 +3,7 @@
 import type { Position } from "../../client/consumer/positions.ts";
 import type { Isolation } from "../../client/offsets.ts";
 import type { Long } from "../../core/bytes/long.ts";
+import { absolutePosition } from "../shared/values/position.ts";
 import type { ConsumeOptions } from "./command.ts";
 
 /** Whether reading stops at an end offset in every partition, because of --exit or --until. */
@@ -24,6 +25,15 @@ export function endOfWaiting({ exit, until }: ConsumeOptions, nowMs: number): Lo
  */
 export function defaultPosition(options: ConsumeOptions): Position {
   return { at: hasEnds(options) || options.count !== undefined ? "start" : "end" };
+}
+
+/**
+ * Returns where a group continues when its offset is out of range: at --from, or else at the oldest record, so that
+ * nothing is skipped unasked. An offset given with --from does not count, because it may be out of range too.
+ */
+export function resetPosition({ from }: ConsumeOptions, nowMs: number): Position {
+  const position = from && absolutePosition(from, nowMs);
+  return position === undefined || position.at === "offset" ? { at: "start" } : position;
 }
 
 export function isolationOf({ committed }: ConsumeOptions): Isolation {
