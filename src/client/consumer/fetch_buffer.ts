@@ -8,9 +8,21 @@ export class FetchBuffer {
   sizeBytes = 0;
   /** The partitions that have results and are not paused. The one that has waited longest is first. */
   readonly #turns = new Set<Reading>();
+  readonly #resultMaxBytes: number;
 
+  constructor(resultMaxBytes: number) {
+    this.#resultMaxBytes = resultMaxBytes;
+  }
+
+  /**
+   * Records join those that wait before them, up to `resultMaxBytes`. A caller that pays for each result, such as with a
+   * transaction, would otherwise get one small response at a time, and never catch up.
+   */
   add(reading: Reading, result: FetchedRecords | Reset): void {
-    reading.results.pushLast(result);
+    const last = reading.results.last();
+    const isJoined = last instanceof FetchedRecords && result instanceof FetchedRecords &&
+      last.sizeBytes + result.sizeBytes <= this.#resultMaxBytes && last.extend(result);
+    if (!isJoined) reading.results.pushLast(result);
     this.#count(reading, result, 1);
     this.#turns.add(reading);
   }

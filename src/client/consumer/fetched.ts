@@ -1,4 +1,4 @@
-/** The records of one partition in a Fetch response. */
+/** The records of one partition in a Fetch response, or in several that follow each other. */
 
 import { BatchCursor, BatchView, verifyBatch } from "../../records/batch.ts";
 import { readControlKey } from "../../records/control_record.ts";
@@ -39,20 +39,26 @@ export interface FetchedOptions {
   readonly keepsAborted?: boolean;
 }
 
+/** The batches of one response. Its list of aborted transactions says nothing about the batches of another. */
+interface Section {
+  readonly batches: readonly BatchView[];
+  readonly aborted: readonly AbortedTransaction[] | null;
+}
+
 export class FetchedRecords implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
   /** The offset from which the next fetch continues. */
-  readonly nextOffset: number;
-  readonly highWatermark: number;
+  nextOffset: number;
+  highWatermark: number;
   /** The end offset of the records that this reader may see: the last stable offset for committed reads. */
-  readonly endOffset: number;
+  endOffset: number;
   #fromOffset: number;
-  readonly #batches: readonly BatchView[];
-  readonly #aborted: readonly AbortedTransaction[] | null;
+  readonly #batches: BatchView[];
+  readonly #sections: Section[];
   readonly #keepsAborted: boolean;
   #committed: ReadonlySet<BatchView> | undefined;
-  readonly #sizeBytes: number;
+  #sizeBytes: number;
 
   /** Throws {@link DecodeError} when a batch is damaged. */
   constructor({ topic, partition }: TopicPartition, options: FetchedOptions) {
@@ -61,10 +67,10 @@ export class FetchedRecords implements TopicPartition {
     this.#fromOffset = options.fromOffset;
     this.highWatermark = options.highWatermark;
     this.endOffset = options.endOffset ?? options.highWatermark;
-    this.#aborted = options.abortedTransactions;
     this.#keepsAborted = options.keepsAborted ?? false;
     this.#sizeBytes = options.records.length;
     this.#batches = wholeBatches(this, options.records);
+    this.#sections = [{ batches: this.#batches.slice(), aborted: options.abortedTransactions }];
     this.nextOffset = Math.max(this.fromOffset, this.#batches.at(-1)?.nextOffset ?? 0);
   }
 
@@ -76,6 +82,19 @@ export class FetchedRecords implements TopicPartition {
   /** Hides the records below `offset`, which the caller has already handled. */
   skipTo(offset: number): void {
     this.#fromOffset = offset;
+  }
+
+  /** Adds the records of the next response. Returns false, and adds nothing, unless they continue these records. */
+  extend(next: FetchedRecords): boolean {
+    if (next.fromOffset !== this.nextOffset || next.#batches[0]!.baseOffset < this.nextOffset) return false;
+    for (const batch of next.#batches) this.#batches.push(batch);
+    this.#sections.push(...next.#sections);
+    this.#sizeBytes += next.#sizeBytes;
+    this.#committed = undefined;
+    this.nextOffset = next.nextOffset;
+    this.highWatermark = next.highWatermark;
+    this.endOffset = next.endOffset;
+    return true;
   }
 
   get isEmpty(): boolean {
@@ -109,7 +128,7 @@ export class FetchedRecords implements TopicPartition {
 
   /** Whether the record at an offset belongs to one of the aborted transactions that the broker has named. */
   isAborted(offset: number): boolean {
-    this.#committed ??= new Set(this.#batches.filter(visibility(this.#aborted)));
+    this.#committed ??= new Set(this.#visibleBatches(false));
     return !this.#committed.has(this.#batchAt(offset));
   }
 
@@ -179,8 +198,10 @@ export class FetchedRecords implements TopicPartition {
     }
   }
 
-  #visibleBatches(): BatchView[] {
-    return this.#batches.filter(visibility(this.#keepsAborted ? null : this.#aborted));
+  #visibleBatches(keepsAborted = this.#keepsAborted): BatchView[] {
+    return this.#sections.flatMap(({ batches, aborted }) =>
+      batches.filter(visibility(keepsAborted ? null : aborted))
+    );
   }
 }
 

@@ -36,7 +36,7 @@ export class Fetcher {
   readonly #paused = new Set<string>();
   /** The brokers with a running fetch loop. */
   readonly #asking = new Set<number>();
-  readonly #buffer = new FetchBuffer();
+  readonly #buffer: FetchBuffer;
   readonly #troubles: ReadTroubles;
   readonly #news = new Gate();
   readonly #room = new Gate();
@@ -47,6 +47,7 @@ export class Fetcher {
   constructor(cluster: Cluster, options: Partial<FetcherOptions> = {}) {
     this.#cluster = cluster;
     this.#options = { ...defaultFetcherOptions, ...options };
+    this.#buffer = new FetchBuffer(this.#options.partitionMaxBytes);
     this.#troubles = new ReadTroubles(cluster.options, this.#options);
   }
 

@@ -1,6 +1,7 @@
 /** Reading partitions: offsets, several leaders, and what happens when things go wrong. */
 
 import assert from "node:assert/strict";
+import { FetchedRecords } from "../../../src/client/consumer/fetched.ts";
 import { Fetcher } from "../../../src/client/consumer/fetcher.ts";
 import type { FetcherOptions } from "../../../src/client/consumer/options.ts";
 import { type Position, startingPoints } from "../../../src/client/consumer/positions.ts";
@@ -67,6 +68,40 @@ async function withFetcher(
     fake.close();
   }
 }
+
+Deno.test("responses that wait for a slow caller come as one result, of at most a partition's limit", async () => {
+  const fake = new FakeCluster();
+  fake.createTopic("t");
+  const partition = fake.partition("t");
+  await withFetcher(fake, { partitionMaxBytes: 250 }, async (fetcher) => {
+    fetcher.add({ topic: "t", partition: 0 }, 0);
+    for (const [offset, value] of ["a", "b", "c", "d"].entries()) {
+      await until(() => fake.furthestFetch === offset, `a fetch at ${offset}`);
+      append(partition, [value]);
+    }
+    const first = (await fetcher.next())!;
+    assert.deepEqual(Array.from(first.records(), ({ offset }) => offset), [0, 1, 2]);
+    assert.deepEqual([first.nextOffset, first.endOffset], [3, 3]);
+    assert.deepEqual(await read(fetcher, 1), ["t-0@3=d"]);
+  });
+});
+
+Deno.test("each of the joined responses hides its own aborted transactions", () => {
+  const partition = { logStartOffset: 0, batches: [] as Uint8Array[] } as FakePartition;
+  const responseOf = (value: string, isAborted: boolean) => {
+    const fromOffset = endOffsetOf(partition);
+    append(partition, [value], { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+    return new FetchedRecords({ topic: "t", partition: 0 }, {
+      ...{ records: partition.batches.at(-1)!, fromOffset, highWatermark: 9 },
+      abortedTransactions: isAborted ? [{ producerId: 7, firstOffset: fromOffset }] : [],
+    });
+  };
+  // Compaction has removed the markers between the responses.
+  const [first, ...later] = [false, true, false].map((isAborted) => responseOf("v", isAborted));
+  assert(!first!.extend(later[1]!), "a gap");
+  for (const next of later) assert(first!.extend(next));
+  assert.deepEqual(Array.from(first!.records(), ({ offset }) => offset), [0, 2]);
+});
 
 Deno.test("reading begins at the offset, though the batch begins before it", async () => {
   const fake = new FakeCluster();
