@@ -12,10 +12,12 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { findCoordinator } from "../../protocol/messages/10_find_coordinator.ts";
 import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
 import { Retries } from "../../platform/time/retries.ts";
+import { within } from "../../platform/time/within.ts";
 import type { Cluster } from "../cluster.ts";
 import type { ClientConnection } from "../connection/connection.ts";
 import { Connections } from "../connection/connections.ts";
 import { BrokerError, isConnectionError, mustSucceed, UnreachableError } from "../errors.ts";
+import { STALLED_MS } from "../reminders.ts";
 
 /**
  * A client has two connections to the coordinator, called lanes. Requests on one lane are answered in order, and do not
@@ -40,6 +42,8 @@ export interface AskOptions<R> {
   /** An upper limit for the API version. By default, the highest version that both sides support is used. */
   readonly version?: number;
 }
+
+type Coordinator = Address & { readonly nodeId: number };
 
 /** The key types of FindCoordinator. */
 const KEY_TYPES = { group: 0, transaction: 1 } as const;
@@ -69,7 +73,7 @@ export class CoordinatorClient {
   readonly #connections: Connections;
   /** Counts the calls of `abandon` for each lane, so that a running request notices that it must not be retried. */
   readonly #abandoned = { membership: 0, offsets: 0 };
-  #coordinator: (Address & { readonly nodeId: number }) | null = null;
+  #coordinator: Coordinator | null = null;
   #closed = false;
 
   /**
@@ -154,21 +158,40 @@ export class CoordinatorClient {
     { lane, version, requestTimeoutMs }: AskOptions<never> & { readonly lane: Lane },
   ): Promise<Decoded<A["response"]>> {
     if (this.#closed) throw new NetworkError("closed", `${this.#kind} "${this.#key}": the client was closed`);
-    const connection = await this.#connect(lane);
-    return await connection.send(api, request, {
+    const coordinator = this.#coordinator ??= await this.#find();
+    const connection = await this.#unlessReplaced(coordinator, this.#connect(coordinator, lane));
+    const response = connection.send(api, request, {
       ...(version === undefined ? {} : { version }),
       ...(requestTimeoutMs === undefined ? {} : { timeoutMs: requestTimeoutMs }),
     });
+    return await this.#unlessReplaced(coordinator, response);
   }
 
-  async #connect(lane: Lane): Promise<ClientConnection> {
-    const coordinator = this.#coordinator ??= await this.#find();
+  /**
+   * Waits for `result`. While it is late, the coordinator is looked up again, because a frozen broker keeps its
+   * connections open. Throws {@link NetworkError} when another broker has become the coordinator.
+   */
+  async #unlessReplaced<R extends object>({ nodeId }: Coordinator, result: Promise<R>): Promise<R> {
+    while (true) {
+      const arrived = await within(this.#cluster.options.timers, STALLED_MS, result);
+      if (arrived !== null) return arrived;
+      // A failed lookup changes nothing: the request has its own timeout, and reports its own error.
+      const found = await Promise.race([result.then(() => null), this.#find().catch(() => null)]);
+      if (found === null || found.nodeId === nodeId) continue;
+      throw new NetworkError(
+        "timeout",
+        `broker ${nodeId} does not respond, and is no longer the coordinator`,
+      );
+    }
+  }
+
+  async #connect(coordinator: Coordinator, lane: Lane): Promise<ClientConnection> {
     if (!this.#isShared) return await this.#connections.to(coordinator, lane);
     if (!this.#cluster.brokers.has(coordinator.nodeId)) await this.#cluster.refresh([]);
     return await this.#cluster.connectionTo(coordinator.nodeId);
   }
 
-  async #find(): Promise<Address & { readonly nodeId: number }> {
+  async #find(): Promise<Coordinator> {
     const response = await this.#cluster.sendToAny(findCoordinator, {
       key: this.#key,
       keyType: KEY_TYPES[this.#kind],

@@ -2,6 +2,7 @@
 
 import { messageOf } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
+import { BrokerError } from "../errors.ts";
 
 export const JOIN_EPOCH = 0;
 export const LEAVE_EPOCH = -1;
@@ -39,7 +40,8 @@ export class HeartbeatPauses {
   afterFailure(logger: Logger, error: unknown): number {
     const pauseMs = FIRST_PAUSE_MS * 2 ** this.#failures++;
     if (pauseMs < MAX_RETRY_PAUSE_MS) return pauseMs;
-    logger.warn("the group coordinator does not respond", { reason: messageOf(error) });
+    const problem = error instanceof BrokerError ? "refuses the heartbeat; retrying" : "does not respond";
+    logger.warn(`the group coordinator ${problem}`, { reason: messageOf(error) });
     return MAX_RETRY_PAUSE_MS;
   }
 

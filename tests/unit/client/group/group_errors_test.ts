@@ -231,6 +231,17 @@ groupTest(
   },
 );
 
+groupTest("a commit goes to the new coordinator when the old one is frozen", async (groups, start) => {
+  groups.requestTimeoutMs = 10_000;
+  const member = start({ autoCommitIntervalMs: null, sessionTimeoutMs: 60_000 });
+  await member.has("t:0,1,2,3");
+  // The commit's time for retries is over when its request times out.
+  groups.cluster.onRequest = (_, brokerId) => brokerId === 0 ? "never answer" : undefined;
+  groups.coordinator = 1;
+  await member.consumer.commit([{ topic: "t", partition: 0, offset: 7 }]);
+  await member.hasCommitted(7);
+});
+
 groupTest("the retry of a commit does not undo a later commit", async (groups, start) => {
   const member = start({ autoCommitIntervalMs: null });
   await member.has("t:0,1,2,3");
