@@ -55,6 +55,21 @@ Deno.test("client: a member of KIP-848 that stops polling loses its partitions, 
   assert.equal(lost[0], "stalled");
 });
 
+Deno.test("client: a transaction that waits for itself, and a pause of a mistyped topic, are named", async () => {
+  await using kafka = await clientAt({ ...target(), options: { transactionTimeout: 50 } });
+  const stop = new AbortController();
+  const nested = kafka.transaction("nested", () => kafka.transaction("nested", () => {}), {
+    signal: stop.signal,
+  });
+  await until(() => kafka.warnings.some((text) => text.includes('"nested" has not returned')), "a warning");
+  stop.abort();
+  await assert.rejects(nested, { name: "AbortError" });
+  kafka.consume(["orders", /^bills/]).pause(["orders", { topic: "bills-1", partition: 0 }, "odrers"]);
+  assert.deepEqual(kafka.warnings.filter((text) => text.startsWith("pause")), [
+    'pause has no effect: the consumer does not read topic "odrers"',
+  ]);
+});
+
 Deno.test("client: a delayed record reaches a worker when it is due", async () => {
   await using kafka = await clientAt(target());
   const dueMs = Date.now() + 1_500;

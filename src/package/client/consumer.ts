@@ -153,9 +153,12 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
   }
 
   /** Returns the offsets and the group membership that `Transaction.commitOffsets` needs. */
-  progress(offsets?: readonly PartitionOffset[]): ReturnType<GroupConsumer["progress"]> {
+  async progress(offsets?: readonly PartitionOffset[]): Promise<ReturnType<GroupConsumer["progress"]>> {
     if (this.#options.autoCommit === false) {
-      return this.#member("commitOffsets", offsets).progress(offsets?.map(offsetToCommit));
+      const member = this.#member("commitOffsets", offsets);
+      const seeks = offsets === undefined ? member.awaitSeeks() : null;
+      if (seeks !== null) await seeks;
+      return member.progress(offsets?.map(offsetToCommit));
     }
     throw new UsageError(
       'commitOffsets: this consumer does not allow manual commits; pass the options "group" and ' +
@@ -269,7 +272,14 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
       if (typeof one === "string") checkValue(`${call}: the topic`, one, TEXT);
       else checkPlace(call, one!);
     }
-    for (const one of all) this.#pauses.set(one, call === "pause");
+    for (const one of all) {
+      this.#pauses.set(one, call === "pause");
+      const topic = typeof one === "object" ? one.topic : one;
+      if (topic === undefined || this.#subscription.includes(topic)) continue;
+      this.#cluster.options.logger.warn(`${call} has no effect`, {
+        reason: `the consumer does not read topic "${topic}"`,
+      });
+    }
     for (const place of this.#assigned.values()) {
       this.#reader?.[this.#pauses.has(place) ? "pause" : "resume"](place);
     }

@@ -65,6 +65,11 @@ export class Subscription {
       this.#named.some((other) => other !== topic && this.#cluster.known(other) !== undefined);
   }
 
+  /** Whether the consumer reads any partition of `topic`, now or when it exists. */
+  includes(topic: string): boolean {
+    return this.#named.includes(topic) || this.#isWhole(topic);
+  }
+
   /** Looks the topics up, and lets the brokers create missing ones. */
   async open(): Promise<void> {
     const { logger } = this.#cluster.options;

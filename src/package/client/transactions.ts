@@ -74,8 +74,17 @@ export class Transactions {
     if (this.#fenced.has(id)) throw this.#fenced.get(id);
     const producer = this.#producers.get(id) ?? await this.#init(id);
     const { transaction, end, onCommitted } = this.#begin(id, producer);
+    const timer = this.#cluster.options.timers.after(producer.timeoutMs, () => {
+      this.#cluster.options.logger.warn("a transaction outlasts its timeout", {
+        reason: `the function of "${id}" has not returned after ${producer.timeoutMs} ms; ` +
+          "further transactions with this id wait for it, also those that it calls itself",
+      });
+    });
     try {
-      const result = await orAborted(signal, async () => await run(transaction)).finally(() => end());
+      const result = await orAborted(signal, async () => await run(transaction)).finally(() => {
+        timer.cancel();
+        return end();
+      });
       for (const call of await end()) if (call.status === "rejected") throw call.reason;
       if (signal?.aborted) throw signal.reason;
       await producer.commit();
@@ -125,10 +134,11 @@ export class Transactions {
               "commitOffsets: invalid argument; pass the consumer that consume() returned",
             );
           }
-          const commit = consumer.progress(chosen);
-          commits.push(commit);
           // Each call waits for the one before, so that a retry does not undo later offsets.
-          const sent = offsetsSent.then(() => producer.sendOffsets(commit.committer, commit.offsets));
+          const sent = Promise.all([consumer.progress(chosen), offsetsSent]).then(([commit]) => {
+            commits.push(commit);
+            return producer.sendOffsets(commit.committer, commit.offsets);
+          });
           await (offsetsSent = sent);
         }),
     } as Transaction;

@@ -113,6 +113,29 @@ async function pauseAndSeek(target: Target): Promise<void> {
   assert.deepEqual(chosen.map(({ value }) => value), [5, 7, 9]);
 }
 
+async function commitAfterSeek(target: Target): Promise<void> {
+  await using kafka = await clientAt(target);
+  const topic = "lib-sought";
+  await createTopic(kafka, topic);
+  await kafka.send(topic, numbers(5).map((value) => ({ value })));
+  const commits: Record<string, (consumer: Consumer) => unknown> = {
+    commit: (consumer) => consumer.commit(),
+    transaction: (consumer) => kafka.transaction(topic, (own) => own.commitOffsets(consumer)),
+    close: () => {},
+  };
+  for (const [way, commit] of Object.entries(commits)) {
+    const group = `${topic}-${way}`;
+    const consumer = kafka.consume(topic, { group, autoCommit: way === "close" });
+    for await (const record of consumer) {
+      await consumer.commit([{ ...record, offset: 3 }]);
+      consumer.seek({ ...record, offset: "start" });
+      await commit(consumer);
+      break;
+    }
+    assert.equal((await firstRecords(kafka.consume(topic, { group }), 1))[0]!.offset, 0, way);
+  }
+}
+
 async function outOfRange(target: Target): Promise<void> {
   await using kafka = await clientAt(target);
   await createTopic(kafka, "lib-range");
@@ -145,6 +168,7 @@ export const readingCases = {
   "a topic that a consumer creates is named in a warning": missingTopic,
   "a member joins a running group with that group's assignor": runningGroups,
   "a consumer pauses, seeks, reads batches and commits chosen offsets": pauseAndSeek,
+  "a commit after a seek to the start has that offset": commitAfterSeek,
   "an offset that is out of range continues at the option from": outOfRange,
   "a static member reads the topics of a pattern": patternAndStaticMember,
 };

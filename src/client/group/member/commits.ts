@@ -22,6 +22,8 @@ interface CommitsParts {
   readonly options: GroupConsumerOptions;
   /** Whether the member has a generation, and has not been removed from the group since it got its partitions. */
   readonly isMember: () => boolean;
+  /** See `MemberReader.awaitSeeks`. */
+  readonly awaitSeeks: (timeoutMs: number) => Promise<void> | null;
 }
 
 /**
@@ -62,16 +64,28 @@ export class Commits {
     this.restart();
     if (this.#isAutomaticRunning) return this.#dueMs;
     this.#isAutomaticRunning = true;
-    this.commit().catch((error) => this.#onRefusal(error)).finally(() => this.#isAutomaticRunning = false);
+    this.#commit(undefined).catch((error) => this.#onRefusal(error)).finally(() =>
+      this.#isAutomaticRunning = false
+    );
     return this.#dueMs;
   }
 
   /** Commits all processed offsets one last time, before the member releases partitions. Never rejects. */
   async commitLast(): Promise<void> {
     if (this.#parts.options.autoCommitIntervalMs === null) return;
-    await this.commit(undefined, { timeoutMs: LAST_COMMIT_TIMEOUT_MS }).catch((error) =>
+    await this.awaitLastSeeks();
+    await this.#commit(undefined, { timeoutMs: LAST_COMMIT_TIMEOUT_MS }).catch((error) =>
       this.#onRefusal(error)
     );
+  }
+
+  /**
+   * Waits for the offsets that the last commit needs; null if they are known. Never rejects, because the other offsets
+   * can be committed.
+   */
+  awaitLastSeeks(): Promise<void> | null {
+    if (this.#parts.options.autoCommitIntervalMs === null) return null;
+    return this.#parts.awaitSeeks(LAST_COMMIT_TIMEOUT_MS)?.catch((error) => this.#onRefusal(error)) ?? null;
   }
 
   /** Resolves when the commits so far have ended. */
@@ -92,10 +106,20 @@ export class Commits {
    * Commits `chosen`, or else the processed offsets. Throws {@link BrokerError} if the coordinator rejects one of them;
    * the others may still be committed.
    */
-  commit(chosen?: readonly OffsetToCommit[], options: { readonly timeoutMs?: number } = {}): Promise<void> {
+  commit(chosen?: readonly OffsetToCommit[]): Promise<void> {
+    const { awaitSeeks, cluster } = this.#parts;
+    return this.#commit(chosen, {
+      after: () => chosen ? null : awaitSeeks(cluster.options.requestTimeoutMs),
+    });
+  }
+
+  #commit(
+    chosen: readonly OffsetToCommit[] | undefined,
+    { after, ...options }: { readonly timeoutMs?: number; readonly after?: () => Promise<void> | null } = {},
+  ): Promise<void> {
     const { membership, positions, options: { groupId } } = this.#parts;
     const { losses } = membership;
-    const done = this.#last.then(() => {
+    const done = this.#last.then(after).then(() => {
       if (membership.losses !== losses) throw notAMember(groupId);
       return this.#send(positions.commitOf(chosen), options);
     });

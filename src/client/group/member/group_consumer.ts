@@ -109,6 +109,7 @@ export class GroupConsumer implements RecordSource {
       membership: this.#membership,
       positions: this.#reader.positions,
       isMember: () => this.#isMember,
+      awaitSeeks: (timeoutMs) => this.#reader.awaitSeeks(timeoutMs),
     });
     this.#lastIdleMs = this.#nowMs();
   }
@@ -196,6 +197,11 @@ export class GroupConsumer implements RecordSource {
     this.#reader.seek(place, to);
   }
 
+  /** Call this before {@link progress}. See `MemberReader.awaitSeeks`. */
+  awaitSeeks(): Promise<void> | null {
+    return this.#reader.awaitSeeks(this.#cluster.options.requestTimeoutMs);
+  }
+
   /** Commits the processed offsets, or those given. Throws {@link BrokerError} when the coordinator refuses. */
   commit(offsets?: readonly OffsetToCommit[]): Promise<void> {
     return this.#commits.commit(offsets);
@@ -241,6 +247,9 @@ export class GroupConsumer implements RecordSource {
 
   async #close(): Promise<void> {
     this.#closed = true;
+    // Only the reader can look up the offsets of seeks, which the last commit needs.
+    const seeks = this.#commits.awaitLastSeeks();
+    if (seeks !== null) await seeks;
     this.#reader.close();
     // Cancels a running JoinGroup, because it may be waiting for other members.
     if (this.#joining !== null) this.#membership.stopJoining();

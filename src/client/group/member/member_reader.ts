@@ -48,6 +48,8 @@ export class MemberReader {
   #firstCounts: ReadonlyMap<string, number> | null = null;
   /** How far the member had got in partitions that it lost before it could commit, and the topic's id then. */
   readonly #lost = new Map<string, Progress & { readonly topicId: string | undefined }>();
+  /** The partitions that the caller has moved to a position, until its offset is known. */
+  readonly #sought = new Set<Progress>();
   #given: FetchedRecords | null = null;
   #failure: Error | null = null;
   #isClosed = false;
@@ -61,6 +63,7 @@ export class MemberReader {
       onNews,
       onLocated: (place, offset) => {
         this.positions.seek(place, offset);
+        this.#sought.delete(this.positions.of(place)!);
         this.#located.open();
       },
       onReset: (place, from, to) => {
@@ -103,7 +106,25 @@ export class MemberReader {
     this.#fetcher.resume(place);
   }
 
-  seek(place: TopicPartition, to: number | Position, leaderEpoch = -1): void {
+  seek(place: TopicPartition, to: number | Position): void {
+    this.#moveTo(place, to);
+    this.#sought[typeof to === "number" ? "delete" : "add"](this.positions.of(place)!);
+  }
+
+  /**
+   * Waits until the offsets of all seeks are known, so that a commit has them. Returns null if they are known already.
+   * Rejects with {@link BrokerError} after `timeoutMs`.
+   */
+  awaitSeeks(timeoutMs: number): Promise<void> | null {
+    if (this.#sought.size === 0) return null;
+    return this.#awaitPositions([...this.#sought], timeoutMs).then((late) => {
+      if (late === undefined) return;
+      const action = `cannot find the offset of the seek in ${keyOf(late)}`;
+      throw new BrokerError(action, ErrorCode.LEADER_NOT_AVAILABLE);
+    });
+  }
+
+  #moveTo(place: TopicPartition, to: number | Position, leaderEpoch = -1): void {
     this.#forgetGiven(place);
     this.positions.seek(place, typeof to === "number" ? to : UNKNOWN_OFFSET, leaderEpoch);
     this.#fetcher.add(place, to, leaderEpoch);
@@ -147,10 +168,12 @@ export class MemberReader {
       ) {
         this.#lost.set(keyOf(place), { ...progress, topicId: cluster.known(place.topic)?.topicId });
       }
+      if (progress !== undefined) this.#sought.delete(progress);
       this.#forgetGiven(place);
       this.positions.stop(place);
       this.#fetcher.remove(place);
     }
+    this.#located.open();
   }
 
   close(): void {
@@ -173,7 +196,7 @@ export class MemberReader {
     const unknown = () =>
       this.#isClosed || this.#failure !== null
         ? undefined
-        : begun.find(({ position }) => position === UNKNOWN_OFFSET);
+        : begun.find((one) => one.position === UNKNOWN_OFFSET && this.positions.of(one) === one);
     while (!isLate && unknown() !== undefined) await this.#located.wait();
     timer.cancel();
     return unknown();
@@ -227,9 +250,9 @@ export class MemberReader {
     // Nobody has got further meanwhile, so the member continues after its own last record. Otherwise a record that
     // takes longer than the group allows would be repeated for ever.
     if (lost?.committed === progress.committed && lost.topicId === cluster.known(topic)?.topicId) {
-      this.seek(progress, lost.processed, lost.leaderEpoch);
+      this.#moveTo(progress, lost.processed, lost.leaderEpoch);
       this.#parts.onRegained();
-    } else if (progress.committed >= 0) this.seek(progress, progress.committed, committed!.leaderEpoch);
-    else this.seek(progress, partition < (this.#firstCounts!.get(topic) ?? 0) ? options.startAt : START);
+    } else if (progress.committed >= 0) this.#moveTo(progress, progress.committed, committed!.leaderEpoch);
+    else this.#moveTo(progress, partition < (this.#firstCounts!.get(topic) ?? 0) ? options.startAt : START);
   }
 }
