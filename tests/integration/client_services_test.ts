@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import type { Client, Consumer } from "../../src/package/client/index.d.cts";
 import { startCluster } from "../harness/cluster.ts";
 import { until } from "../harness/eventually.ts";
+import { checkOfflinePartition } from "../harness/library/reading.ts";
 import { clientAt, createTopic, numbers, QUICK_GROUPS, sorted } from "../harness/library/target.ts";
 
 const PARTITIONS = 3;
@@ -108,4 +109,9 @@ Deno.test("client: a transport, a batch sink and a ledger go on when a broker is
   stop.abort();
   await Promise.all([killed, ...services]);
   assert.deepEqual([sorted(store), sorted(database.rows)], [numbers(180), numbers(180)]);
+});
+
+Deno.test("client: a partition without a leader holds up no other", async () => {
+  await using cluster = await startCluster({ configs: QUICK_GROUPS });
+  await checkOfflinePartition({ bootstrap: cluster.bootstrap }, { brokers: 3, stop: () => cluster.stop(2) });
 });

@@ -8,7 +8,7 @@ import type {
   ReceivedRecord,
   Subscribed,
 } from "../../../src/package/client/index.d.cts";
-import { until } from "../eventually.ts";
+import { eventually, until } from "../eventually.ts";
 import { clientAt, createTopic, firstRecords, numbers, sleep, sorted, type Target } from "./target.ts";
 
 /** A loop that runs in the background, and remembers its records and partitions. */
@@ -159,6 +159,26 @@ async function patternAndStaticMember(target: Target): Promise<void> {
   await loop.consumer.close();
   const { members } = await kafka.admin.describeGroup({ group: "lib-like" });
   assert.equal(members.length, 1, "a static member keeps its place");
+}
+
+/** Needs a cluster of `brokers`. `stop` stops the one with the id 2. */
+export async function checkOfflinePartition(
+  target: Target,
+  { brokers, stop }: { readonly brokers: number; stop(): Promise<void> },
+): Promise<void> {
+  await using kafka = await clientAt(target);
+  const topic = "lib-offline";
+  await kafka.admin.createTopic({ topic, partitions: brokers, replicationFactor: 1 });
+  await eventually(async () => void await kafka.admin.describeTopic({ topic }));
+  await kafka.send(topic, numbers(brokers).map((partition) => ({ partition, value: partition })));
+  const { partitions } = await kafka.admin.describeTopic({ topic });
+  const online = partitions.filter(({ leader }) => leader !== 2).map(({ partition }) => partition);
+  assert.equal(online.length, brokers - 1);
+  await stop();
+  for (const options of [{}, { group: topic }, { group: `${topic}-classic`, protocol: "classic" }] as const) {
+    const records = await firstRecords(kafka.consume<number>(topic, options), online.length);
+    assert.deepEqual(sorted(records.map(({ value }) => value)), sorted(online));
+  }
 }
 
 export const readingCases = {

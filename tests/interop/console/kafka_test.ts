@@ -12,6 +12,7 @@ import { eventually } from "../../harness/eventually.ts";
 import { kafkaTools } from "../../harness/kafka_tools.ts";
 import { checkClient } from "../../harness/library/cases.ts";
 import { CASE_CONFIGS } from "../../harness/library/target.ts";
+import { checkOfflinePartition } from "../../harness/library/reading.ts";
 import { checkOperations } from "../../harness/operations.ts";
 import { checkPlansOfFiles, checkResultsOfFailures } from "../../harness/plan_properties.ts";
 import { checkExports, checkSearches } from "../../harness/record_properties.ts";
@@ -95,4 +96,19 @@ Deno.test("the dashboard and the client work with Apache Kafka", { ignore: tools
     worked.stderr,
     /^dead letters lack the job's headers.*retried at once: these brokers lack[^\n]*\n$/,
   );
+  await t.step("a partition without a leader holds up no other", async () => {
+    const second = await startRealKafka(tools!, {
+      name: "console-2",
+      format: [],
+      properties: {
+        "process.roles": "broker",
+        "node.id": "2",
+        "controller.quorum.bootstrap.servers": `127.0.0.1:${kafka.controllerPort}`,
+      },
+    });
+    let stopping: Promise<void> | undefined;
+    const stop = () => stopping ??= second.stop();
+    await using _ = { [Symbol.asyncDispose]: stop };
+    await checkOfflinePartition({ bootstrap: `127.0.0.1:${kafka.port}` }, { brokers: 2, stop });
+  });
 });
