@@ -114,11 +114,12 @@ function* cheapOutcomes(
   for (let at = from; at < to && output.position < TURN_BYTES && isCheap(items[at]!, task); at++) {
     if (at > from) yield;
     const { schema, bytes } = items[at]!;
-    if (!works.has(schema)) works.set(schema, workOf(task, schema.cheap!.parsed));
-    input.reset();
+    let work = works.get(schema);
+    if (work === undefined) works.set(schema, work = workOf(task, schema.cheap!.parsed));
+    input.position = 0;
     input.writeRaw(bytes);
     data.restart(input.buffer, 0, bytes.length);
-    problems.push(attempt(works.get(schema)!, data, output));
+    problems.push(attempt(work, data, output));
     ends.push(output.position);
     // One allocation for the expected size is cheaper than growing step by step.
     if (at === from) output.ensure(Math.min(TURN_BYTES, Math.ceil(1.25 * output.position * (to - at - 1))));

@@ -25,13 +25,15 @@ function checkRoundTrip(schema: Schema, data: Uint8Array, seed: number): void {
     assert.deepEqual(schema.typedEncoderOf!()(forSchema(one, true)), data, what);
   }
   assert.deepEqual(schema.readTyped(schema.converterFrom(schema)(data)), value, what);
-  const { length } = decodeText(schema, data);
+  const shown = decodeText(schema, data);
+  assert.deepEqual(schema.readTyped(schema.encode(shown)), value, `${what} shows another value: ${shown}`);
+  const { length } = shown;
   if (schema.maxCheapBytes >= data.length) {
     assert(length <= CHEAP_COST * (data.length + 1) / (schema.maxCheapBytes + 1) + 2_000, what);
   }
 }
 
-Deno.test("Avro data that are read, stored and written back are the same bytes", () => {
+Deno.test("Avro data that are read, stored and written back are the same bytes, and show the same value", () => {
   for (let seed = 1; seed <= 400; seed++) {
     const { json, write } = generateAvro(new Prng(seed));
     const schema = avro(json);
@@ -43,7 +45,7 @@ Deno.test("Avro data that are read, stored and written back are the same bytes",
   }
 });
 
-Deno.test("Protobuf data that are read, stored and written back are the same bytes", () => {
+Deno.test("Protobuf data that are read, stored and written back are the same bytes, and show the same value", () => {
   for (let seed = 1; seed <= 60; seed++) {
     const { text, json } = generateProtobuf(new Prng(seed));
     const schema = parseProtobuf(text, new Map());

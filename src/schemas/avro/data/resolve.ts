@@ -105,10 +105,10 @@ function convertRecord(reader: RecordType, writer: RecordType, source: TypedRead
   const found = new Map<Field, Uint8Array>();
   writer.fields.forEach(({ name, type }, index) => {
     const target = fields[index];
-    source.part(
-      name,
-      () => target ? found.set(target, convert(target.type, type, source)) : source.value(type),
-    );
+    source.enter(name);
+    if (target) found.set(target, convert(target.type, type, source));
+    else source.value(type);
+    source.path.leave();
   });
   return concatenate(reader.fields.map((field) =>
     found.get(field) ??

@@ -1,7 +1,7 @@
 /** Converts Avro's binary encoding to typed values. */
 
 import { ByteReader } from "../../../core/bytes/byte_reader.ts";
-import { textOf } from "../../../core/bytes/utf8.ts";
+import { decodeUtf8, textOf } from "../../../core/bytes/utf8.ts";
 import { setField, WrittenNumber } from "../../../core/text/exact_json.ts";
 import { Decimal } from "../../decimal.ts";
 import { shortestFloat } from "../../floats.ts";
@@ -13,6 +13,7 @@ import {
   type MapType,
   nameOf,
   type PrimitiveType,
+  type RecordType,
 } from "../types.ts";
 import {
   choose,
@@ -36,103 +37,151 @@ const MAX_DATE_MS = 8.64e15;
 export class TypedReader {
   readonly path = new Path();
   readonly data: ByteReader;
-  #partsLeft: number;
+  #partsLeft = 0;
 
   constructor(data: Uint8Array) {
     this.data = new ByteReader(data);
-    this.#partsLeft = MAX_FREE_PARTS + 2 * data.length;
   }
 
   /** Runs `read`, and checks that it has used all data. */
-  whole<T>(read: () => T): T {
-    const value = read();
+  whole<T>(read: (source: TypedReader) => T): T {
+    this.path.clear();
+    this.#partsLeft = MAX_FREE_PARTS + 2 * this.data.remaining;
+    const value = read(this);
     const { remaining } = this.data;
     return remaining === 0 ? value : this.path.fail(`${remaining} unexpected bytes after the value`);
   }
 
   value(type: AvroType): unknown {
-    const { data, path } = this;
-    switch (type.kind) {
-      case "null":
-        return null;
-      case "boolean":
-        return readBoolean(data, path);
-      case "int":
-      case "long":
-        return this.#integer(type);
-      case "float":
-        return shortestFloat(readFloat(data));
-      case "double":
-        return readDouble(data);
-      case "string":
-        return this.#text();
-      case "bytes":
-      case "fixed":
-        return this.#bytes(type);
-      case "enum":
-        return choose(type.symbols, "symbol", data, path);
-      case "array":
-      case "map": {
-        const items: unknown[] = [];
-        const read = (itemType: AvroType, key: string | null) =>
-          items.push(key === null ? this.value(itemType) : [key, this.value(itemType)]);
-        this.eachItem(type, read);
-        return type.kind === "array" ? items : new Map(items as [string, unknown][]);
-      }
-      case "record": {
-        const record = {};
-        for (const field of type.fields) {
-          this.part(field.name, () => setField(record, field.name, this.value(field.type)));
-        }
-        return record;
-      }
-      case "union": {
-        const branch = choose(type.branches, "branch", data, path);
-        const isBare = bareClassesOf(type)[type.branches.indexOf(branch)] !== null;
-        return isBare ? this.value(branch) : { [nameOf(branch)]: this.value(branch) };
-      }
-    }
+    return readerOf(type)(this);
   }
 
   /** Calls `read` at each item of an array, whose key is null, or of a map. */
   eachItem(type: ArrayType | MapType, read: (itemType: AvroType, key: string | null) => void): void {
     for (let index = 0, left; (left = readBlockCount(this.data, this.path)) > 0;) {
       for (; left > 0; left--, index++) {
-        const key = type.kind === "map" ? this.#text() : null;
-        this.part(key ?? index, () => read(type.kind === "map" ? type.values : type.items, key));
+        const key = type.kind === "map" ? readText(this) : null;
+        this.enter(key ?? index);
+        read(type.kind === "map" ? type.values : type.items, key);
+        this.path.leave();
       }
     }
   }
 
-  /** Calls `read` for a field or an item. */
-  part(step: string | number, read: () => void): void {
+  /** Begins a field or an item. `path.leave` ends it. */
+  enter(step: string | number): void {
     if (--this.#partsLeft < 0) this.path.fail(`the value has more than ${MAX_FREE_PARTS} parts`);
     this.path.enter(step);
-    read();
-    this.path.leave();
-  }
-
-  #text(): string {
-    return textOf(this.data.readView(readLength(this.data, this.path))) ??
-      this.path.fail("the text is not UTF-8");
-  }
-
-  #integer(type: PrimitiveType): number | bigint | Date {
-    const value = readInteger(type, this.data, this.path);
-    const ms = Number(value) * (dateUnitOf(type) ?? NaN);
-    return Math.abs(ms) <= MAX_DATE_MS ? new Date(ms) : type.kind === "int" ? value : BigInt(value);
-  }
-
-  #bytes(type: PrimitiveType | FixedType): unknown {
-    const bytes = readContent(type, this.data, this.path);
-    const shown = readableBytes(type)?.show(bytes, (reason) => this.path.fail(reason)) ??
-      new Uint8Array(bytes);
-    return shown instanceof WrittenNumber ? new Decimal(shown.text) : shown;
   }
 }
 
+type Read = (source: TypedReader) => unknown;
+
+/** Each type is compiled once, however many paths lead to it. */
+const readers = new WeakMap<AvroType, Read>();
+
+function readerOf(type: AvroType): Read {
+  let read = readers.get(type);
+  if (read === undefined) readers.set(type, read = compile(type));
+  return read;
+}
+
+function compile(type: AvroType): Read {
+  switch (type.kind) {
+    case "null":
+      return () => null;
+    case "boolean":
+      return ({ data, path }) => readBoolean(data, path);
+    case "int":
+    case "long":
+      return integerReader(type);
+    case "float":
+      return ({ data }) => shortestFloat(readFloat(data));
+    case "double":
+      return ({ data }) => readDouble(data);
+    case "string":
+      return readText;
+    case "bytes":
+    case "fixed":
+      return bytesReader(type);
+    case "enum":
+      return ({ data, path }) => choose(type.symbols, "symbol", data, path);
+    case "array": {
+      const read = readerOf(type.items);
+      return (source) => {
+        const items: unknown[] = [];
+        source.eachItem(type, () => items.push(read(source)));
+        return items;
+      };
+    }
+    case "map": {
+      const read = readerOf(type.values);
+      return (source) => {
+        const items = new Map<unknown, unknown>();
+        source.eachItem(type, (_, key) => items.set(key, read(source)));
+        return items;
+      };
+    }
+    case "record":
+      return recordReader(type);
+    case "union": {
+      const branches = type.branches.map((branch, index): Read => {
+        const read = readerOf(branch);
+        return bareClassesOf(type)[index] !== null ? read : (source) => ({ [nameOf(branch)]: read(source) });
+      });
+      return (source) => choose(branches, "branch", source.data, source.path)(source);
+    }
+  }
+}
+
+function readText({ data, path }: TypedReader): string {
+  const from = data.take(readLength(data, path));
+  const text = decodeUtf8(data.bytes, from, data.position);
+  const isValid = !text.includes("\uFFFD") || textOf(data.bytes.subarray(from, data.position)) !== null;
+  return isValid ? text : path.fail("the text is not UTF-8");
+}
+
+function integerReader(type: PrimitiveType): Read {
+  const unitMs = dateUnitOf(type) ?? NaN;
+  return ({ data, path }) => {
+    const value = readInteger(type, data, path);
+    const ms = Number(value) * unitMs;
+    return Math.abs(ms) <= MAX_DATE_MS ? new Date(ms) : type.kind === "int" ? value : BigInt(value);
+  };
+}
+
+function bytesReader(type: PrimitiveType | FixedType): Read {
+  const readable = readableBytes(type);
+  return ({ data, path }) => {
+    const bytes = readContent(type, data, path);
+    const shown = readable?.show(bytes, (reason) => path.fail(reason)) ?? new Uint8Array(bytes);
+    return shown instanceof WrittenNumber ? new Decimal(shown.text) : shown;
+  };
+}
+
+/** The readers of the fields are created lazily, because a record can be recursive. */
+function recordReader(type: RecordType): Read {
+  let fields: readonly { readonly name: string; readonly read: Read }[] | undefined;
+  return (source) => {
+    fields ??= type.fields.map(({ name, type }) => ({ name, read: readerOf(type) }));
+    const record = {};
+    for (const { name, read } of fields) {
+      source.enter(name);
+      setField(record, name, read(source));
+      source.path.leave();
+    }
+    return record;
+  };
+}
+
+/** Small data are copied here, because a reader for other bytes costs more than to decode them. */
+const small = new Uint8Array(1_024);
+const smallSource = new TypedReader(small);
+
 /** Decodes the data of one key or value. Throws if they violate `type`. */
 export function readTyped(type: AvroType, data: Uint8Array): unknown {
-  const reader = new TypedReader(data);
-  return reader.whole(() => reader.value(type));
+  if (data.length > small.length) return new TypedReader(data).whole(readerOf(type));
+  small.set(data);
+  smallSource.data.restart(small, 0, data.length);
+  return smallSource.whole(readerOf(type));
 }
