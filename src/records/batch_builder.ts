@@ -56,6 +56,8 @@ interface BatchMark {
 }
 
 const NO_HEADERS: readonly RecordHeader[] = [];
+/** All builders write their headers here, because a new buffer costs more than the header. */
+const header = new ByteWriter(BATCH_HEADER_BYTES);
 
 /** Returns the size in bytes of the 32-bit `value` as a zigzag varint. */
 function varintBytes(value: number): number {
@@ -243,7 +245,7 @@ export class BatchBuilder {
     const isAppendTime = options.timestampType === "LogAppendTime";
     const attributes = codecId | (isAppendTime ? 8 : 0) | (options.isTransactional ? 16 : 0) |
       (options.isControl ? 32 : 0) | (options.deleteHorizonMs === undefined ? 0 : 64);
-    const header = new ByteWriter(BATCH_HEADER_BYTES);
+    header.reset();
     header.writeInt64(options.baseOffset ?? 0);
     header.writeInt32(batch.length - LOG_OVERHEAD_BYTES);
     header.writeInt32(options.partitionLeaderEpoch ?? -1);

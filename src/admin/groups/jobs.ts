@@ -118,7 +118,8 @@ export const runJobNow = jobChange("runNow", {
   name: "runJobNow",
   route: "POST /consumer-groups/{group}/jobs/run",
   summary: "Ends the delay or back-off of a job of a share group",
-  description: "The job is then ready for the next free worker.",
+  description:
+    "The job is then ready. Workers take the ready jobs of a partition in the order of their offsets.",
 });
 
 function jobChange<const Name extends string>(
@@ -150,9 +151,12 @@ function jobChange<const Name extends string>(
           `group "${group}" has no unfinished job ${name} among the records that it can read so far`,
         );
       }
+      const effect = found.state === "ready"
+        ? "was ready already, and keeps its place in the queue"
+        : "due now";
       const change = action === "cancel"
         ? { action: "delete", details: [`of group ${group}`], risk: "data" } as const
-        : { action: "change", details: [`of group ${group}`, "due now"] } as const;
+        : { action: "change", details: [`of group ${group}`, effect] } as const;
       const { topicId } = await cluster.topic(topic);
       return planOf({
         ...step({ ...change, details: [...change.details], kind: "job", name }, () => ask(action)),

@@ -10,12 +10,11 @@ import type { ProducerRecord } from "../../client/producer/options.ts";
 import { recordBytes } from "../../client/producer/batch.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { storeRecords } from "../../client/producer/store_records.ts";
-import { textOf } from "../../core/bytes/utf8.ts";
 import { isSameList } from "../../core/collections/lists.ts";
 import { messageOf } from "../../core/errors.ts";
 import { DeadLetterConfig } from "../../core/dead_letters.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import { DELIVER_AT_HEADER } from "../../protocol/records/queue_headers.ts";
+import { DELIVER_AT_HEADER, dueTimeOf } from "../../protocol/records/queue_headers.ts";
 import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
 import { groupId, position } from "../fields.ts";
 import { type Caller, operation } from "../operation.ts";
@@ -203,7 +202,7 @@ class Redrive {
       }
       // A job that was run before its due time must not wait for that time again.
       const headers = content.headers.filter(({ key, value }) =>
-        key !== DELIVER_AT_HEADER || !(Number(value && textOf(value)) > this.#cluster.brokerWallMs())
+        key !== DELIVER_AT_HEADER || dueTimeOf(value) <= this.#cluster.brokerWallMs()
       );
       // In a topic that was made again with fewer partitions, the key chooses one.
       const record = { ...content, headers, partition: hasPartition ? partition : undefined };

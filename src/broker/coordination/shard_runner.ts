@@ -8,7 +8,7 @@ import { assert } from "../../core/assert.ts";
 import { messageOf } from "../../core/errors.ts";
 import { inOneTurn, runSteps } from "../../core/work/runner.ts";
 import type { Moment, ShardAppend, ShardEffects, ShardNotice } from "../../coordinator/shard.ts";
-import type { Timer } from "../../platform/platform.ts";
+import { Alarm } from "../../platform/time/alarm.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { BatchCursor } from "../../records/batch.ts";
 import type { Partition } from "../replica/partition.ts";
@@ -32,15 +32,15 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
   readonly #replies = new Map<number, (response: Response) => void>();
   readonly #events: (Event | ShardNotice | Request)[] = [];
   readonly #writer: ShardWriter<Record>;
+  readonly #alarm: Alarm;
   #stepping = false;
   #nextToken = 1;
-  #timer: Timer | undefined;
-  #timerAtMs = Infinity;
   #unloaded = false;
   #loaded = false;
 
   constructor(parts: RunnerParts) {
     this.#parts = parts;
+    this.#alarm = new Alarm(parts, () => this.notice({ type: "tick" }));
     this.#writer = new ShardWriter<Record>(parts, {
       isUnloaded: () => this.#unloaded,
       encode: (record) => this.encode(record),
@@ -148,7 +148,7 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
     if (this.#unloaded) return;
     this.notice({ type: "unload" });
     this.#unloaded = true;
-    this.#timer?.cancel();
+    this.#alarm.cancel();
   }
 
   /**
@@ -215,18 +215,7 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
     this.#arm(effects.nextDeadlineMs);
   }
 
-  /**
-   * Sets the shard's timer to `deadlineMs`. If the timer is already set to an earlier time, it stays unchanged, because
-   * waking the shard too early is harmless.
-   */
   #arm(deadlineMs: number): void {
-    if (deadlineMs === Infinity || this.#timerAtMs <= deadlineMs || this.#unloaded) return;
-    this.#timer?.cancel();
-    this.#timerAtMs = deadlineMs;
-    const delayMs = Math.max(0, Math.ceil(deadlineMs - this.#parts.clock.monotonicMs()));
-    this.#timer = this.#parts.timers.after(delayMs, () => {
-      this.#timerAtMs = Infinity;
-      this.notice({ type: "tick" });
-    });
+    if (!this.#unloaded) this.#alarm.set(deadlineMs);
   }
 }

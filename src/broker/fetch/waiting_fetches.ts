@@ -15,6 +15,8 @@ export class WaitingFetches {
   readonly storedReaders = new FetchPlace();
   /** Followers that wait for the log to grow. */
   readonly replicas = new FetchPlace();
+  /** Called whenever a consumer may have something new to read or to learn. Share groups listen here. */
+  readonly listeners = new Set<() => void>();
   /**
    * The number of appended bytes that consumers cannot read yet, because they are above the high watermark. This is an
    * estimate.
@@ -55,6 +57,7 @@ export class WaitingFetches {
     }
     this.#unreadableBytes -= bytes;
     this.readers.onReadable(bytes);
+    this.#tellListeners();
     this.#unstableBytes += bytes;
     const { lastStableOffset } = log;
     if (lastStableOffset <= stableBefore) return this.committedReaders.onMoved();
@@ -75,6 +78,7 @@ export class WaitingFetches {
   /** Wakes the consumers that wait for remote storage, because records have arrived or the read has failed. */
   onStored(): void {
     this.storedReaders.finish();
+    this.#tellListeners();
   }
 
   /** Ends all waits. */
@@ -83,5 +87,11 @@ export class WaitingFetches {
     this.committedReaders.finish();
     this.storedReaders.finish();
     this.replicas.finish();
+    this.#tellListeners();
+  }
+
+  #tellListeners(): void {
+    if (this.listeners.size === 0) return;
+    for (const listener of this.listeners) listener();
   }
 }

@@ -12,10 +12,10 @@ import type { StateWrite } from "../../coordinator/share/types.ts";
 import { isoDurationMs } from "../../config/changes/rules.ts";
 import { sum } from "../../core/collections/lists.ts";
 import type { Timer } from "../../platform/platform.ts";
+import { Alarm } from "../../platform/time/alarm.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import type { RequestError } from "../../protocol/refusals.ts";
 import type { Logger } from "../../core/logger.ts";
-import type { FetchWaiter } from "../fetch/watch.ts";
 import type { Partition } from "../replica/partition.ts";
 import { type DeadLetterParts, DeadLetterWriter } from "./dead_letters.ts";
 import { EARLIEST, LATEST } from "./leader_calls.ts";
@@ -68,13 +68,9 @@ export class LedShare {
   /** Resolves when the latest load of the state has ended. */
   loaded = Promise.resolve();
   readonly #parts: LedShareParts;
-  /** Listens for new records, also from remote storage, and for a change of the leader or the log's start. */
-  readonly #listener: FetchWaiter = {
-    isWaiting: false,
-    onReadable: () => this.#wakeWaiters(),
-    onMoved() {},
-    finish: () => void (this.error ?? this.#wakeWaiters()),
-  };
+  /** Hears of new records, also from remote storage, and of a change of the leader or the log's start. */
+  readonly #listener = () => void (this.error ?? this.#wakeWaiters());
+  readonly #alarm: Alarm;
   readonly #leaderEpoch: number;
   readonly #deadLetters: DeadLetterWriter;
   /**
@@ -96,8 +92,6 @@ export class LedShare {
   #isReading = false;
   /** One callback for each acknowledgement that waits to be stored by the next state write. */
   #unsent: ((error: RequestError) => void)[] = [];
-  #timer: Timer | undefined;
-  #timerAtMs = Infinity;
   #idleTimer: Timer | undefined;
   #wake: "none" | "running" | "again" = "none";
 
@@ -109,7 +103,8 @@ export class LedShare {
     this.#leaderEpoch = partition.leaderEpoch;
     this.#deadLetters = new DeadLetterWriter(parts.broker, this);
     this.reader = new ShareReader(parts.broker, partition, () => this.config.readCommitted);
-    for (const place of this.#places) place.add(this.#listener);
+    this.#alarm = new Alarm(parts.broker.platform, () => this.flush());
+    partition.fetches.listeners.add(this.#listener);
   }
 
   get config(): ShareConfig {
@@ -210,16 +205,16 @@ export class LedShare {
     this.#parts.broker.shares.counters.expiredLocks += state.tick(now);
     const write = this.#isReading ? null : state.takeWrite();
     if (write !== null) this.#writing = this.#write(state, write);
-    this.#arm(state.nextDeadlineMs(now), now);
+    this.#alarm.set(Math.max(state.nextDeadlineMs(now), now.monotonicMs + MIN_TICK_MS));
     this.#wakeWaiters();
   }
 
   close(error: RequestError): void {
     if (this.#error !== null) return;
     this.#error = error;
-    this.#timer?.cancel();
+    this.#alarm.cancel();
     this.#idleTimer?.cancel();
-    for (const place of this.#places) place.delete(this.#listener);
+    this.partition.fetches.listeners.delete(this.#listener);
     this.#deadLetters.stop();
     this.#parts.broker.shares.openBatches.forget(this);
     for (const resolve of this.#unsent.splice(0)) resolve(error);
@@ -231,11 +226,6 @@ export class LedShare {
   warn(message: string, fields: Readonly<Record<string, string | number>>): void {
     const { topic, index } = this.partition;
     this.#parts.broker.shares.warn(message, { group: this.key.groupId, topic, partition: index, ...fields });
-  }
-
-  get #places() {
-    const { readers, committedReaders, storedReaders } = this.partition.fetches;
-    return [readers, committedReaders, storedReaders];
   }
 
   async #load(): Promise<void> {
@@ -345,21 +335,6 @@ export class LedShare {
         reason: why,
       });
     }
-  }
-
-  /**
-   * Sets the single timer to `deadlineMs`. An existing timer that fires earlier is kept, because an extra tick is
-   * harmless.
-   */
-  #arm(deadlineMs: number, now: Moment): void {
-    if (deadlineMs >= this.#timerAtMs) return;
-    this.#timer?.cancel();
-    this.#timerAtMs = deadlineMs;
-    const delayMs = Math.min(Math.max(MIN_TICK_MS, Math.ceil(deadlineMs - now.monotonicMs)), 0x7fffffff);
-    this.#timer = this.#parts.broker.platform.timers.after(delayMs, () => {
-      this.#timerAtMs = Infinity;
-      this.flush();
-    });
   }
 
   /** Whether a waiting fetch should try again, because there may be records to acquire or an error to report. */

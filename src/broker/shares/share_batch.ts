@@ -8,7 +8,7 @@ import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { partitionPoint } from "../../core/collections/lists.ts";
 import type { Work } from "../../core/work/runner.ts";
 import { outcomeOf, type Steps } from "../../core/work/steps.ts";
-import { DELIVER_AT_HEADER } from "../../protocol/records/queue_headers.ts";
+import { DELIVER_AT_HEADER, dueTimeOf } from "../../protocol/records/queue_headers.ts";
 import type { BatchView } from "../../records/batch.ts";
 import { BatchBuilder, headerOf } from "../../records/batch_builder.ts";
 import { crc32c } from "../../records/checksums/crc32c.ts";
@@ -111,18 +111,3 @@ export class ShareBatch implements OfferedBatch {
 }
 
 const DELIVER_AT = encodeUtf8(DELIVER_AT_HEADER);
-/** The maximum number of digits in a delivery time header. A longer number is not a plausible time. */
-const MAX_DIGITS = 15;
-const DIGIT_ZERO = 0x30;
-
-/** Parses a header value as a time. Returns -1 if the value is missing or not an integer. */
-function dueTimeOf(value: Uint8Array | null): number {
-  if (value === null || value.length === 0 || value.length > MAX_DIGITS) return -1;
-  let time = 0;
-  for (let at = 0; at < value.length; at++) {
-    const digit = value[at]! - DIGIT_ZERO;
-    if (digit < 0 || digit > 9) return -1;
-    time = time * 10 + digit;
-  }
-  return time;
-}

@@ -5,7 +5,7 @@ import { describeConfigs as describeConfigsApi } from "../../protocol/messages/3
 import { incrementalAlterConfigs as alterConfigsApi } from "../../protocol/messages/44_incremental_alter_configs.ts";
 import { listConfigResources } from "../../protocol/messages/74_list_config_resources.ts";
 import type { Cluster } from "../cluster.ts";
-import { mustSucceed } from "../errors.ts";
+import { isConnectionError, mustSucceed } from "../errors.ts";
 import { callController, type Outcome } from "./call.ts";
 
 /** The types of resources with configs, with Kafka's numbers. */
@@ -125,6 +125,15 @@ export async function topicConfigValues(
   return values;
 }
 
+/** The value of one config of a topic; undefined if the topic is missing, or the user may not read its configs. */
+export async function topicConfigValue(
+  cluster: Cluster,
+  topic: string,
+  config: string,
+): Promise<string | undefined> {
+  return (await topicConfigValues(cluster, [topic], config)).get(topic);
+}
+
 /** Reads the value of one config from the broker itself; null if it has no value there. */
 export async function brokerConfigValue(
   cluster: Cluster,
@@ -139,6 +148,19 @@ export async function brokerConfigValue(
     }],
   });
   return results[0]?.configs.find((one) => one.name === config)?.value ?? null;
+}
+
+/** Reads the value of one config from the first broker that responds. */
+export async function anyBrokerConfigValue(cluster: Cluster, config: string): Promise<string | null> {
+  const brokerIds = [...cluster.brokers.keys()];
+  for (const brokerId of brokerIds) {
+    try {
+      return await brokerConfigValue(cluster, brokerId, config);
+    } catch (error) {
+      if (!isConnectionError(error) || brokerId === brokerIds.at(-1)) throw error;
+    }
+  }
+  return null;
 }
 
 export interface ConfigChange {

@@ -98,14 +98,18 @@ export function shareTopics(
   places: readonly SharePlace[],
   acknowledgements: readonly Acknowledgement[] = [],
 ) {
-  const byPlace = Map.groupBy(acknowledgements, ({ place }) => keyOfPlace(place));
-  const named = [...places, ...acknowledgements.map(({ place }) => place)];
-  const distinct = new Map(named.map((place) => [keyOfPlace(place), place]));
-  return [...Map.groupBy(distinct.values(), ({ topicId }) => topicId)].map(([topicId, ofTopic]) => ({
+  const topics = new Map<string, Map<number, Acknowledgement[]>>();
+  const listOf = ({ topicId, partition }: SharePlace) => {
+    const partitions = topics.get(topicId) ?? topics.set(topicId, new Map()).get(topicId)!;
+    return partitions.get(partition) ?? partitions.set(partition, []).get(partition)!;
+  };
+  for (const place of places) listOf(place);
+  for (const one of acknowledgements) listOf(one.place).push(one);
+  return Array.from(topics, ([topicId, partitions]) => ({
     topicId,
-    partitions: ofTopic.map((place) => ({
-      partitionIndex: place.partition,
-      acknowledgementBatches: batchesOf(byPlace.get(keyOfPlace(place)) ?? []),
+    partitions: Array.from(partitions, ([partitionIndex, ofPartition]) => ({
+      partitionIndex,
+      acknowledgementBatches: batchesOf(ofPartition),
     })),
   }));
 }

@@ -4,7 +4,7 @@ import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { messageOf } from "../../core/errors.ts";
 import { within } from "../../platform/time/within.ts";
 import { DELIVER_AT_HEADER } from "../../protocol/records/queue_headers.ts";
-import { topicConfigValues } from "../admin/configs.ts";
+import { topicConfigValue } from "../admin/configs.ts";
 import type { Cluster } from "../cluster.ts";
 import type { ProducerRecord } from "../producer/options.ts";
 
@@ -50,8 +50,7 @@ export class Delays {
   }
 
   async #retentionMs(topic: string): Promise<number> {
-    const valueOf = async (config: string) =>
-      (await topicConfigValues(this.#cluster, [topic], config)).get(topic);
+    const valueOf = (config: string) => topicConfigValue(this.#cluster, topic, config);
     try {
       const retentionMs = Number(await valueOf("retention.ms") ?? -1);
       return retentionMs < 0 || await valueOf("cleanup.policy") === "compact" ? Infinity : retentionMs;

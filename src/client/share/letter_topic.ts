@@ -3,10 +3,10 @@
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { DeadLetterConfig, deadLetterTopicProblem } from "../../core/dead_letters.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import { brokerConfigValue, topicConfigValues } from "../admin/configs.ts";
-import { countsOf, createTopics } from "../admin/topics.ts";
+import { anyBrokerConfigValue, topicConfigValue } from "../admin/configs.ts";
+import { countsOf, createMissingTopics } from "../admin/topics.ts";
 import type { Cluster } from "../cluster.ts";
-import { BrokerError, mustSucceed } from "../errors.ts";
+import { BrokerError } from "../errors.ts";
 import { murmur2 } from "../murmur2.ts";
 
 const DEFAULT_PREFIX = "dlq.";
@@ -17,9 +17,8 @@ const HEADER_BYTES = 16_384;
 
 /** Returns `dlq.GROUP`. If the group's id is no valid topic name, a hash keeps the name apart from similar ones. */
 export async function letterTopicName(cluster: Cluster, groupId: string): Promise<string> {
-  const [brokerId = -1] = cluster.brokers.keys();
-  // Without the prefix of the cluster, the default is tried. If that is wrong, the broker's log says so.
-  const prefix = await brokerConfigValue(cluster, brokerId, DeadLetterConfig.prefix).catch(() => null);
+  // A user who may not read the brokers' configs gets no prefix. If the default is wrong, the broker's log says so.
+  const prefix = await anyBrokerConfigValue(cluster, DeadLetterConfig.prefix);
   const name = groupId.replaceAll(/[^\w.-]/g, "-").slice(0, MAX_GROUP_LENGTH);
   const hash = name === groupId ? "" : `-${(murmur2(encodeUtf8(groupId)) >>> 0).toString(16)}`;
   return `${prefix ?? DEFAULT_PREFIX}${name}${hash}`;
@@ -30,16 +29,16 @@ export async function letterTopicName(cluster: Cluster, groupId: string): Promis
  * `BrokerError` if it cannot.
  */
 export async function ensureLetterTopic(cluster: Cluster, name: string, topic: string): Promise<void> {
-  const valueOf = async (of: string, config: string) =>
-    (await topicConfigValues(cluster, [of], config)).get(of);
   const action = `cannot create topic "${name}"`;
-  const enabled = await valueOf(name, DeadLetterConfig.enabled);
+  const enabled = await topicConfigValue(cluster, name, DeadLetterConfig.enabled);
   if (enabled !== undefined) {
     const problem = deadLetterTopicProblem(name, { prefix: "", createsTopics: false, enabled });
     if (problem !== null) throw new BrokerError(action, ErrorCode.TOPIC_ALREADY_EXISTS, problem);
     return;
   }
-  const messageBytes = Number(await valueOf(topic, "max.message.bytes") ?? DEFAULT_MESSAGE_BYTES);
+  const messageBytes = Number(
+    await topicConfigValue(cluster, topic, "max.message.bytes") ?? DEFAULT_MESSAGE_BYTES,
+  );
   const configs = Object.entries({
     [DeadLetterConfig.enabled]: "true",
     "cleanup.policy": "delete",
@@ -52,7 +51,5 @@ export async function ensureLetterTopic(cluster: Cluster, name: string, topic: s
     countsOf(await cluster.topic(topic)).replicationFactor,
     cluster.brokers.size,
   );
-  const [outcome] = await createTopics(cluster, [{ name, partitions: 1, replicationFactor, configs }]);
-  // Another worker of the group may have been quicker.
-  if (outcome!.errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS) mustSucceed(action, outcome!);
+  await createMissingTopics(cluster, [{ name, partitions: 1, replicationFactor, configs }]);
 }

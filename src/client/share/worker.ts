@@ -11,9 +11,8 @@
 import { DeadLetterConfig } from "../../core/dead_letters.ts";
 import { asError, messageOf } from "../../core/errors.ts";
 import { sum } from "../../core/collections/lists.ts";
-import { textOf } from "../../core/bytes/utf8.ts";
-import type { Timer } from "../../platform/platform.ts";
-import { DELIVER_AT_HEADER } from "../../protocol/records/queue_headers.ts";
+import { Alarm } from "../../platform/time/alarm.ts";
+import { DELIVER_AT_HEADER, dueTimeOf } from "../../protocol/records/queue_headers.ts";
 import type { Cluster } from "../cluster.ts";
 import { isRetriable, topicDeleted } from "../errors.ts";
 import type { AssignedTopic } from "../group/heartbeats.ts";
@@ -83,12 +82,12 @@ export class ShareWorker {
   /** The sessions with a request in flight, each with the job slots that are reserved for its response. */
   readonly #busy = new Map<ShareSession, { readonly slots: number; readonly untilMs: number }>();
   readonly #slots: JobSlots;
+  readonly #alarm: Alarm;
   readonly #drained = Promise.withResolvers<void>();
   /** The last assignment that had partitions. It shows that the group has a state for this topic id. */
   #assigned: AssignedTopic | null = null;
   #memberEpoch = -1;
   #partitionCount = 0;
-  #timer: Timer | null = null;
   #isPumpComing = false;
   #isStopping = false;
   #failure: Error | null = null;
@@ -108,8 +107,10 @@ export class ShareWorker {
     this.#slots = new JobSlots(cluster.options, {
       parallel: options.parallel,
       run: (lock) => this.#runJob(lock),
-      onEnded: () => this.#pumpSoon(),
+      // The last job has no other to wait for.
+      onEnded: () => this.#slots.isIdle ? this.#pump() : this.#pumpSoon(),
     });
+    this.#alarm = new Alarm(cluster.options, () => this.#pump());
     this.#lookups = new Repeater(cluster.options.timers, () => this.#lookUpLeaders());
     this.#emptyChecks = new Repeater(cluster.options.timers, () => this.#stopIfEmpty());
     this.#membership = new ShareMembership(cluster, {
@@ -194,8 +195,7 @@ export class ShareWorker {
 
   /** Begins the requests that are due, and sets the timer for the next ones. */
   #pump(): void {
-    const { clock, timers } = this.#cluster.options;
-    const nowMs = clock.monotonicMs();
+    const nowMs = this.#cluster.options.clock.monotonicMs();
     const sessions = [...this.#sessions.values()];
     this.#slots.start();
     const all = this.#isStopping || !this.#mayAcquire ? [] : sessions.filter(({ wanted }) => wanted.size > 0);
@@ -219,11 +219,10 @@ export class ShareWorker {
       const fetchMs = all.includes(session) ? fetchDueMs(session, answering) : Infinity;
       wakes.push(expiresMs, renewalMs, this.#busy.get(session)?.untilMs ?? fetchMs);
     }
-    const wakeMs = Math.min(...wakes.filter((ms) => ms > nowMs));
-    const isDrained = this.#isStopping && this.#slots.isIdle && this.#busy.size === 0;
-    this.#timer?.cancel();
-    this.#timer = wakeMs === Infinity || isDrained ? null : timers.after(wakeMs - nowMs, () => this.#pump());
-    if (isDrained) this.#drained.resolve();
+    this.#alarm.set(Math.min(...wakes.filter((ms) => ms > nowMs)));
+    if (!this.#isStopping || !this.#slots.isIdle || this.#busy.size > 0) return;
+    this.#alarm.cancel();
+    this.#drained.resolve();
   }
 
   async #exchange(session: ShareSession, limits: FetchLimits | null): Promise<void> {
@@ -250,8 +249,8 @@ export class ShareWorker {
 
   #warnIfEarly({ headers }: Delivery): void {
     if (this.#isEarlyTold || this.#queue.settings.valueOf(DELAYED_DELIVERY) === "true") return;
-    const due = headers.findLast(({ key }) => key === DELIVER_AT_HEADER)?.value;
-    if (!due || !(Number(textOf(due)) > this.#cluster.brokerWallMs() + CLOCK_SKEW_MS)) return;
+    const due = headers.findLast(({ key }) => key === DELIVER_AT_HEADER)?.value ?? null;
+    if (dueTimeOf(due) <= this.#cluster.brokerWallMs() + CLOCK_SKEW_MS) return;
     this.#isEarlyTold = true;
     this.#cluster.options.logger.warn("delayed records were delivered before their due time", {
       reason:

@@ -3,7 +3,7 @@
  * ranges with the same state and delivery count are merged.
  */
 
-import { partitionPoint } from "../../core/collections/lists.ts";
+import { partitionPoint, replaceRange } from "../../core/collections/lists.ts";
 import type { StateBatch } from "./types.ts";
 
 export class StateBatches {
@@ -49,12 +49,9 @@ export class StateBatches {
       offset = last + 1;
     }
     append(merged, added, offset, added.lastOffset);
-    if (merged.length < MAX_ARGUMENTS) list.splice(from, to - from, ...merged);
-    else this.#list = list.slice(0, from).concat(merged, list.slice(to));
+    this.#list = replaceRange(list, [from, to], merged);
   }
 }
-
-const MAX_ARGUMENTS = 1_000;
 
 /**
  * Returns whether `one` is a newer state than `other`. The comparison is needed because writes may arrive in any order.

@@ -8,7 +8,7 @@
  * All other offsets below `endOffset` are finished and use no memory.
  */
 
-import { partitionPoint } from "../../core/collections/lists.ts";
+import { partitionPoint, replaceRange } from "../../core/collections/lists.ts";
 import { DelayedRecords } from "./delayed_records.ts";
 import { KeyOrder } from "./key_order.ts";
 import { type Checkpoint, RecordState } from "./types.ts";
@@ -22,7 +22,6 @@ export interface Unit {
 }
 
 export const NO_CHANGE = -1;
-const MAX_ARGUMENTS = 1_000;
 
 /** Consecutive records in the same state. */
 export interface Run {
@@ -192,8 +191,7 @@ export class Window {
   /** Replaces the consecutive runs `before`, which must not be empty. */
   replace(before: readonly Run[], after: readonly Run[]): void {
     const index = this.indexAt(before[0]!.first);
-    if (after.length < MAX_ARGUMENTS) this.runs.splice(index, before.length, ...after);
-    else this.runs = this.runs.slice(0, index).concat(after, this.runs.slice(index + before.length));
+    this.runs = replaceRange(this.runs, [index, index + before.length], after);
   }
 
   insert(run: Run): void {

@@ -75,3 +75,13 @@ export function indexOfBytes(bytes: Uint8Array, wanted: Uint8Array): number {
 export function compareTexts(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
+
+/** A call takes only so many arguments. */
+const MAX_ARGUMENTS = 1_000;
+
+/** Replaces the items from `from` up to `to` with any number of others. Returns the result, which may be `list` itself. */
+export function replaceRange<T>(list: T[], [from, to]: readonly [number, number], items: readonly T[]): T[] {
+  if (items.length >= MAX_ARGUMENTS) return list.slice(0, from).concat(items, list.slice(to));
+  list.splice(from, to - from, ...items);
+  return list;
+}

@@ -7,8 +7,6 @@ import { keyOf } from "../../client/group/topic_partitions.ts";
 import { type Delivery, MAX_RETRY_AFTER_MS, type Outcome } from "../../client/share/deliveries.ts";
 import { type JobLock, MAX_PARALLEL, ShareWorker } from "../../client/share/worker.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
-import type { Timers } from "../../platform/platform.ts";
-import { within } from "../../platform/time/within.ts";
 import { msOf } from "../../stream/dsl/groups/windows.ts";
 import type { Serdes } from "../../stream/serdes/serde.ts";
 import {
@@ -24,6 +22,7 @@ import {
   throwPublic,
 } from "./calls.ts";
 import { type ClientFormats, decodeRecord, schemasFor } from "./formats.ts";
+import { JobTimeouts } from "./job_timeouts.ts";
 import { closeOwner, runAsJobOf } from "./running_jobs.ts";
 
 const WORK_OPTIONS: Readonly<Record<keyof WorkOptions, Rule>> = {
@@ -52,7 +51,8 @@ export function startWorker<V, K>(
   checkValue("work: the handler", parts.handle, FUNCTION);
   const serdes = parts.formats.serdes(options, "deserialize");
   const timeoutMs = options.timeout === undefined ? null : msOf(options.timeout, "work: timeout", 1);
-  const runner = { serdes, handle: parts.handle, timers: parts.cluster.timers, timeoutMs };
+  const timeouts = timeoutMs === null ? null : new JobTimeouts(parts.cluster, timeoutMs);
+  const runner = { serdes, handle: parts.handle, timeouts };
   const cluster = new Cluster(parts.cluster);
   const member: ShareWorker = new ShareWorker(cluster, {
     topic,
@@ -90,9 +90,8 @@ export function startWorker<V, K>(
 
 interface JobRunner<V, K> {
   readonly serdes: Serdes;
-  readonly timers: Timers;
   /** Null for no limit. */
-  readonly timeoutMs: number | null;
+  readonly timeouts: JobTimeouts | null;
   handle(job: Job<V, K>): unknown;
 }
 
@@ -105,7 +104,7 @@ interface JobRunner<V, K> {
 async function runJob<V, K>(
   delivery: Delivery,
   lock: JobLock,
-  { serdes, timers, timeoutMs, handle }: JobRunner<V, K>,
+  { serdes, timeouts, handle }: JobRunner<V, K>,
 ): Promise<Outcome> {
   try {
     await schemasFor(serdes, delivery, delivery);
@@ -125,15 +124,8 @@ async function runJob<V, K>(
       reject,
       retryIn,
     });
-    const running = handle(
-      Object.defineProperty(job as Job<V, K>, "signal", { get: () => lock.signal }),
-    );
-    if (timeoutMs === null) await running;
-    else if (await within(timers, timeoutMs, Promise.resolve(running).then(() => true)) === null) {
-      const timeout = new DOMException(`timeout after ${timeoutMs} ms`, "TimeoutError");
-      lock.abort(timeout);
-      throw timeout;
-    }
+    const run = () => handle(Object.defineProperty(job as Job<V, K>, "signal", { get: () => lock.signal }));
+    await (timeouts === null ? run() : timeouts.run(delivery, lock, run));
   } catch (error) {
     outcome ??= { type: "release", reason: messageOf(error) };
   }

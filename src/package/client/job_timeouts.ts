@@ -1,0 +1,48 @@
+/** The option `timeout` of `work`. A handler cannot be stopped, so its retry must not simply start beside it. */
+
+import type { ClusterOptions } from "../../client/cluster.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import type { Delivery } from "../../client/share/deliveries.ts";
+import type { JobLock } from "../../client/share/worker.ts";
+import { within } from "../../platform/time/within.ts";
+
+export class JobTimeouts {
+  readonly #platform: Pick<ClusterOptions, "timers" | "logger">;
+  readonly #timeoutMs: number;
+  /** The ends of the handlers that have timed out and still run, by record. */
+  readonly #overdue = new Map<string, Promise<unknown>>();
+
+  constructor(platform: Pick<ClusterOptions, "timers" | "logger">, timeoutMs: number) {
+    this.#platform = platform;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /** Runs the handler of a job. At the timeout, aborts the job's signal and rejects. */
+  async run(delivery: Delivery, lock: JobLock, handle: () => unknown): Promise<void> {
+    const job = `${keyOf(delivery)} at offset ${delivery.offset}`;
+    const earlier = this.#overdue.get(job);
+    if (earlier !== undefined) {
+      const hasEnded = await this.#endsInTime(earlier);
+      lock.signal.throwIfAborted();
+      if (!hasEnded) {
+        this.#platform.logger.warn("a job starts beside its earlier run", {
+          reason: `${job}: the handler that timed out has not ended; pass job.signal to what it waits for`,
+        });
+      }
+    }
+    const running = Promise.resolve(handle());
+    if (await this.#endsInTime(running)) return;
+    // The timeout is the job's failure, whatever the handler throws later.
+    const ended = Promise.allSettled([running]).then(() => {
+      if (this.#overdue.get(job) === ended) this.#overdue.delete(job);
+    });
+    this.#overdue.set(job, ended);
+    const timeout = new DOMException(`timeout after ${this.#timeoutMs} ms`, "TimeoutError");
+    lock.abort(timeout);
+    throw timeout;
+  }
+
+  async #endsInTime(running: Promise<unknown>): Promise<boolean> {
+    return await within(this.#platform.timers, this.#timeoutMs, running.then(() => true)) !== null;
+  }
+}
