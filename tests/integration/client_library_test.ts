@@ -147,8 +147,26 @@ Deno.test("client: a job that reaches its timeout is aborted and delivered again
   });
   assert.deepEqual(
     kafka.warnings.map((text) => text.split(": ").at(-1)),
-    Array(2).fill("timeout after 50 ms"),
+    [
+      ...Array(2).fill("timeout after 50 ms"),
+      "the handler that timed out has not ended; pass job.signal to what it waits for",
+    ],
   );
+});
+
+Deno.test("client: the retry of a job waits for the handler that has timed out", async () => {
+  await using kafka = await clientAt(target());
+  await kafka.send("overdue", recordsOf([1]));
+  const events: string[] = [];
+  const worker = kafka.work("overdue", { timeout: "1500ms" }, async ({ deliveryCount }) => {
+    events.push(`begin ${deliveryCount}`);
+    // The retry is due after the timeout and a back-off of 1 s.
+    if (deliveryCount === 1) await new Promise((resolve) => setTimeout(resolve, 3_000));
+    events.push(`end ${deliveryCount}`);
+  });
+  await until(() => events.length === 4, "two runs");
+  await worker.close();
+  assert.deepEqual(events, ["begin 1", "end 1", "begin 2", "end 2"]);
 });
 
 Deno.test("client: the option registry names another schema registry", async () => {

@@ -80,7 +80,7 @@ export class ShardWriter<Record> {
     this.#isWriting = true;
     try {
       while (this.#queued.length > 0) {
-        await this.#parts.timers.yield();
+        await this.#parts.timers.yield(true);
         // Skips the write if the shard was unloaded. Its pending requests have already received an error.
         if (this.#shard.isUnloaded()) return;
         const queued = this.#queued;

@@ -4,6 +4,9 @@
  *
  * A request lists only the partitions to add to its share session or to remove from it. Like Kafka, the broker does not
  * check that the client is a group member or has these partitions assigned.
+ *
+ * Kafka's clients get their response when its acknowledgements are stored. Sluice's workers get new records at once, and
+ * the result of those acknowledgements with the next response. So they work while the state is written and replicated.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -17,14 +20,21 @@ import { type Handler, handler, type RequestContext } from "../../server/handler
 import type { BrokerContext } from "../context.ts";
 import { COPIED_BYTES } from "../fetch/readers.ts";
 import { type LedShare, NO_ERROR } from "../shares/led_share.ts";
-import { CLOSE_EPOCH, OPEN_EPOCH, partitionKey, type SessionPartition } from "../shares/sessions.ts";
+import {
+  type AcknowledgeResult,
+  CLOSE_EPOCH,
+  OPEN_EPOCH,
+  partitionKey,
+  type SessionPartition,
+} from "../shares/sessions.ts";
 import { Fetched, type FetchLimits, ShareFetch } from "../shares/share_fetch.ts";
 import {
   acknowledge,
-  type AcknowledgeResult,
   checkMember,
   checkPlace,
+  confirm,
   failure,
+  hasAcknowledgements,
   type InSession,
   type Place,
   sessionResponse,
@@ -50,10 +60,7 @@ interface FetchResult extends Place {
 export function shareFetchHandler(broker: BrokerContext): Handler {
   return handler(shareFetch, async (request, context) => {
     const { sessions } = broker.shares;
-    const hasAcknowledgements = request.topics.some(({ partitions }) =>
-      partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0)
-    );
-    const refusal = checkMember(broker, request, context) ?? checkRequest(request, hasAcknowledgements);
+    const refusal = checkMember(broker, request, context) ?? checkRequest(request);
     if (refusal !== null) return refused(refusal);
     const { groupId, memberId, shareSessionEpoch: epoch } = request;
     const session = epoch === OPEN_EPOCH
@@ -69,9 +76,10 @@ export function shareFetchHandler(broker: BrokerContext): Handler {
       const message = `a share session may name at most ${MAX_UNKNOWN_PARTITIONS} unknown partitions`;
       return refused(failure(ErrorCode.INVALID_REQUEST, message));
     }
-    const acknowledging = hasAcknowledgements ? acknowledge(broker, request, asked) : [];
-    const fetching = epoch === CLOSE_EPOCH || request.isRenewAck ? [] : fetch(broker, asked);
-    const [acknowledged, fetched] = await Promise.all([acknowledging, fetching]);
+    const own = hasAcknowledgements(request) ? acknowledge(broker, request, asked) : [];
+    const fetched = epoch === CLOSE_EPOCH || request.isRenewAck ? [] : await fetch(broker, asked);
+    const mayPostpone = request.isSluiceWorker && fetched.some((one) => one.fetched.byteLength > 0);
+    const acknowledged = await confirm(session, own, { mayPostpone });
     if (epoch === CLOSE_EPOCH) sessions.close(session);
     return respond(broker, asked, { acknowledged, fetched });
   });
@@ -82,11 +90,11 @@ function refused(error: RequestError): ShareFetchResponse {
 }
 
 /** Rejects invalid combinations of fields in a ShareFetch request. The error message is the same as Kafka's. */
-function checkRequest(request: ShareFetchRequest, hasAcknowledgements: boolean): RequestError | null {
+function checkRequest(request: ShareFetchRequest): RequestError | null {
   const limits = request.isRenewAck ? ["maxBytes", "minBytes", "maxRecords", "maxWaitMs"] as const : [];
   const wrong = limits.filter((name) => request[name] !== 0).map((name) => `${name} must be set to 0, `);
   if (wrong.length > 0) return failure(ErrorCode.INVALID_REQUEST, `${wrong.join("")}if isRenewAck is true.`);
-  return request.shareSessionEpoch === OPEN_EPOCH && hasAcknowledgements
+  return request.shareSessionEpoch === OPEN_EPOCH && hasAcknowledgements(request)
     ? failure(ErrorCode.INVALID_REQUEST)
     : null;
 }
@@ -139,7 +147,7 @@ async function fetch(broker: BrokerContext, asked: Asked): Promise<FetchResult[]
   const add = (partition: SessionPartition, fetched: Fetched) => {
     const isFailed = fetched.error !== NO_ERROR;
     if (isFailed || fetched.byteLength > 0 || fetched.deletedRecords > 0 || partition.isOwed) {
-      results.push({ ...partition, fetched });
+      results.push({ topicId: partition.topicId, index: partition.index, fetched });
     }
     partition.isOwed = isFailed;
   };
@@ -191,12 +199,12 @@ function respond(
   results: { readonly acknowledged: readonly AcknowledgeResult[]; readonly fetched: readonly FetchResult[] },
 ): ShareFetchResponse {
   const merged = new Map<string, FetchResult & AcknowledgeResult>();
-  for (const one of results.fetched) {
-    merged.set(partitionKey(one.topicId, one.index), { ...one, error: NO_ERROR });
+  for (const { topicId, index, fetched } of results.fetched) {
+    merged.set(partitionKey(topicId, index), { topicId, index, fetched, error: NO_ERROR });
   }
-  for (const one of results.acknowledged) {
-    const key = partitionKey(one.topicId, one.index);
-    merged.set(key, { ...one, fetched: merged.get(key)?.fetched ?? new Fetched() });
+  for (const { topicId, index, error } of results.acknowledged) {
+    const key = partitionKey(topicId, index);
+    merged.set(key, { topicId, index, error, fetched: merged.get(key)?.fetched ?? new Fetched() });
   }
   const answers = Array.from(merged.values(), ({ topicId, index, fetched, error }) => ({
     topicId,

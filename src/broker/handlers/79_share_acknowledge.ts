@@ -6,8 +6,15 @@
 import { shareAcknowledge } from "../../protocol/messages/79_share_acknowledge.ts";
 import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
+import { NO_ERROR } from "../shares/led_share.ts";
 import { CLOSE_EPOCH } from "../shares/sessions.ts";
-import { acknowledge, checkMember, sessionResponse } from "../shares/share_requests.ts";
+import {
+  acknowledge,
+  checkMember,
+  confirm,
+  hasAcknowledgements,
+  sessionResponse,
+} from "../shares/share_requests.ts";
 
 const NOTHING = { responses: [], nodeEndpoints: [] };
 
@@ -18,7 +25,10 @@ export function shareAcknowledgeHandler(broker: BrokerContext): Handler {
     if (refusal !== null) return { ...refusal, ...NOTHING };
     const session = sessions.advance(request.groupId!, request.memberId!, request.shareSessionEpoch);
     if (typeof session === "number") return { errorCode: session, ...NOTHING };
-    const results = await acknowledge(broker, request, { session, context });
+    const own = acknowledge(broker, request, { session, context });
+    // The result of a renewal must not be mixed with earlier ones.
+    const all = await (request.isRenewAck ? Promise.all(own) : confirm(session, own, { mayPostpone: false }));
+    const results = hasAcknowledgements(request) ? all : all.filter(({ error }) => error !== NO_ERROR);
     if (request.shareSessionEpoch === CLOSE_EPOCH) sessions.close(session);
     const answers = results.map(({ topicId, index, error }) => ({ topicId, index, ...error }));
     return sessionResponse(broker, answers, { session, context });

@@ -30,6 +30,15 @@ export function partitionKey(topicId: Uuid, index: number): string {
   return `${topicId}:${index}`;
 }
 
+export interface AcknowledgeResult {
+  readonly topicId: Uuid;
+  readonly index: number;
+  readonly error: RequestError;
+}
+
+/** The acknowledgements of one partition in a request; a promise while they are being stored. */
+export type Acknowledging = AcknowledgeResult | Promise<AcknowledgeResult>;
+
 export interface ShareSession {
   readonly group: SessionGroup;
   readonly memberId: string;
@@ -38,6 +47,8 @@ export interface ShareSession {
   nextEpoch: number;
   /** The session's ShareFetch request that is still waiting for its response; null if there is none. */
   fetch: { finish(): void } | null;
+  /** The acknowledgements of the last request, if its response has left before they were stored. */
+  postponed: Acknowledging[];
   /** Stops watching the connection. */
   unwatch: () => void;
 }
@@ -121,6 +132,7 @@ export class ShareSessions {
       partitions: new Map(),
       nextEpoch: 1,
       fetch: null,
+      postponed: [],
       unwatch() {},
     };
     group.sessions.set(memberId, session);

@@ -74,7 +74,7 @@ export class ShareFetch implements ShareWaiter {
   readonly #limits: FetchLimits;
   readonly #outcome = Promise.withResolvers<ReadonlyMap<LedShare, Fetched>>();
   readonly #fetched = new Map<LedShare, Fetched>();
-  readonly #timer: Timer | undefined;
+  #timer: Timer | undefined;
   #records = 0;
   #bytes = 0;
   #running: Promise<void> | null = null;
@@ -89,11 +89,12 @@ export class ShareFetch implements ShareWaiter {
     this.result = this.#outcome.promise;
     this.#isOverdue = limits.maxWaitMs <= 0;
     for (const share of shares) share.waiters.add(this);
-    this.#timer = this.#isOverdue ? undefined : broker.platform.timers.after(limits.maxWaitMs, () => {
+    void this.attempt();
+    if (this.#isDone || this.#isOverdue) return;
+    this.#timer = broker.platform.timers.after(limits.maxWaitMs, () => {
       this.#isOverdue = true;
       void this.attempt();
     });
-    void this.attempt();
   }
 
   attempt(): Promise<void> {
@@ -117,7 +118,8 @@ export class ShareFetch implements ShareWaiter {
     if (this.#isDone) return;
     try {
       const isLast = this.#isOverdue;
-      await runSteps(this.#round(), { loop: this.#broker.platform, what: "ShareFetch" });
+      const round = runSteps(this.#round(), { loop: this.#broker.platform, what: "ShareFetch" });
+      if (round instanceof Promise) await round;
       const hasError = [...this.#fetched.values()].some(({ error }) => error !== NO_ERROR);
       if (isLast || hasError || this.#records > 0) this.finish();
     } catch (error) {

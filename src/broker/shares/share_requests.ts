@@ -18,7 +18,7 @@ import type { Shares } from "./shares.ts";
 import type { AddressParts } from "../broker_address.ts";
 import { CurrentLeaders } from "../current_leaders.ts";
 import { NO_ERROR } from "./led_share.ts";
-import { partitionKey, type ShareSession } from "./sessions.ts";
+import { type AcknowledgeResult, type Acknowledging, partitionKey, type ShareSession } from "./sessions.ts";
 
 interface ShareRequestParts extends AddressParts {
   readonly access: Access;
@@ -104,43 +104,60 @@ export interface InSession {
   readonly context: RequestContext;
 }
 
-export interface AcknowledgeResult extends Place {
-  readonly error: RequestError;
-}
-
-/**
- * Applies the acknowledgements of a request, and resolves when they are stored.
- *
- * Normally the result has an entry for each partition in the request. If the request has no acknowledgements, the
- * result lists only the partitions with an error.
- */
-export async function acknowledge(
+/** Applies the acknowledgements of a request. Returns a result for each of its partitions, or a promise until it is stored. */
+export function acknowledge(
   broker: ShareRequestParts,
   { topics, isRenewAck }: Pick<ShareAcknowledgeRequest, "topics" | "isRenewAck">,
   { session, context }: InSession,
-): Promise<AcknowledgeResult[]> {
+): Acknowledging[] {
   const named = new Map<string, Place & { readonly batches: readonly AcknowledgementBatch[] }>();
   for (const { topicId, partitions } of topics) {
     for (const { partitionIndex: index, acknowledgementBatches: batches } of partitions) {
       named.set(partitionKey(topicId, index), { topicId, index, batches });
     }
   }
-  const all = [...named.values()];
-  const results = await Promise.all(all.map(async ({ topicId, index, batches }) => {
+  return Array.from(named.values(), ({ topicId, index, batches }) => {
+    const resultOf = (error: RequestError) => {
+      if (error === NO_ERROR) count(broker, batches);
+      return { topicId, index, error };
+    };
     const errorCode = isWellFormed(batches, isRenewAck)
       ? checkPlace(broker, { topicId, index }, context)
       : ErrorCode.INVALID_REQUEST;
-    if (errorCode !== ErrorCode.NONE) return { topicId, index, error: failure(errorCode) };
-    if (batches.length === 0) return { topicId, index, error: NO_ERROR };
+    if (errorCode !== ErrorCode.NONE) return resultOf(failure(errorCode));
+    if (batches.length === 0) return resultOf(NO_ERROR);
     const share = session.group.shares.get(broker.replicas.findById(topicId, index)!);
-    const error = await share?.change((state, now) => state.acknowledge(session.memberId, batches, now)) ??
+    const error = share?.change((state, now) => state.acknowledge(session.memberId, batches, now)) ??
       failure(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
-    if (error === NO_ERROR) count(broker, batches);
-    return { topicId, index, error };
-  }));
-  return all.some(({ batches }) => batches.length > 0)
-    ? results
-    : results.filter(({ error }) => error !== NO_ERROR);
+    return error instanceof Promise ? error.then(resultOf) : resultOf(error);
+  });
+}
+
+export function hasAcknowledgements({ topics }: Pick<ShareAcknowledgeRequest, "topics">): boolean {
+  return topics.some(({ partitions }) =>
+    partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0)
+  );
+}
+
+/**
+ * Waits for the results that a response confirms: those that the session's last response has postponed, and then `own`.
+ * With `mayPostpone`, the acknowledgements that are still being stored are left for the next response.
+ */
+export async function confirm(
+  session: Pick<ShareSession, "postponed">,
+  own: readonly Acknowledging[],
+  { mayPostpone }: { readonly mayPostpone: boolean },
+): Promise<AcknowledgeResult[]> {
+  const due = session.postponed;
+  session.postponed = [];
+  for (const one of own) (mayPostpone && one instanceof Promise ? session.postponed : due).push(one);
+  const results = new Map<string, AcknowledgeResult>();
+  for (const one of due) {
+    const result = await one;
+    const key = partitionKey(result.topicId, result.index);
+    if (result.error !== NO_ERROR || !results.has(key)) results.set(key, result);
+  }
+  return [...results.values()];
 }
 
 function count({ shares: { counters } }: ShareRequestParts, batches: readonly AcknowledgementBatch[]): void {

@@ -145,7 +145,8 @@ export class ShareSession {
   /** Ends the session; the broker releases the records that are still locked. Never rejects. */
   async close(): Promise<void> {
     if (this.#epoch !== OPEN_EPOCH) {
-      const request = { ...this.#header(), shareSessionEpoch: CLOSE_EPOCH, topics: [] };
+      const { groupId, memberId } = this.#options;
+      const request = { groupId, memberId, shareSessionEpoch: CLOSE_EPOCH, topics: [] };
       // Errors are ignored. Closing the connection also ends the session, although a little later.
       await this.#connection?.send(shareAcknowledge, request, { timeoutMs: CLOSE_TIMEOUT_MS }).catch(
         () => {},
@@ -160,10 +161,12 @@ export class ShareSession {
   ): Promise<Lock[]> {
     const [before, wanted] = [this.#named, this.wanted];
     const onlyIn = (one: typeof wanted, other: typeof wanted) =>
-      [...one].filter(([key]) => !other.has(key)).map(([, place]) => place);
+      one === other ? [] : [...one].filter(([key]) => !other.has(key)).map(([, place]) => place);
     const connection = this.#connection ??= await this.#connect();
     const response = await connection.send(shareFetch, {
-      ...this.#header(),
+      groupId: this.#options.groupId,
+      memberId: this.#options.memberId,
+      shareSessionEpoch: this.#nextEpoch(),
       maxWaitMs,
       minBytes: 1,
       maxBytes: MAX_BYTES,
@@ -186,7 +189,8 @@ export class ShareSession {
     let isRefused = false;
     for (const { topicId, partitions } of response.responses) {
       for (const answer of partitions) {
-        const place = wanted.get(keyOfPlace({ topicId, partition: answer.partitionIndex }));
+        const key = keyOfPlace({ topicId, partition: answer.partitionIndex });
+        const place = wanted.get(key) ?? before.get(key);
         if (place === undefined) continue;
         isRefused = !this.#checkFetched(place, answer) || isRefused;
         const { deliveries, gaps } = acquiredIn(place, answer);
@@ -270,7 +274,9 @@ export class ShareSession {
 
   async #send(acknowledgements: readonly Acknowledgement[]) {
     const response = await this.#connection!.send(shareAcknowledge, {
-      ...this.#header(),
+      groupId: this.#options.groupId,
+      memberId: this.#options.memberId,
+      shareSessionEpoch: this.#nextEpoch(),
       isRenewAck: acknowledgements[0]?.type === "renew",
       topics: shareTopics([], acknowledgements),
     });
@@ -278,7 +284,9 @@ export class ShareSession {
     const places = new Map(acknowledgements.map(({ place }) => [keyOfPlace(place), place]));
     const results = response.responses.flatMap(({ topicId, partitions }) =>
       partitions.flatMap((answer) => {
-        const place = places.get(keyOfPlace({ topicId, partition: answer.partitionIndex }));
+        // The response may also confirm the acknowledgements of the last fetch.
+        const key = keyOfPlace({ topicId, partition: answer.partitionIndex });
+        const place = places.get(key) ?? this.#named.get(key);
         return place === undefined ? [] : [{ ...answer, place }];
       })
     );
@@ -298,15 +306,11 @@ export class ShareSession {
     return this.#acknowledgements.splice(0);
   }
 
-  /**
-   * Returns the common fields of the next request, and advances the session epoch. After its maximum, the epoch wraps
-   * to 1.
-   */
-  #header() {
-    const { groupId, memberId } = this.#options;
-    const shareSessionEpoch = this.#epoch;
-    this.#epoch = shareSessionEpoch % 0x7fffffff + 1;
-    return { groupId, memberId, shareSessionEpoch };
+  /** Returns the session epoch of the next request. After its maximum, the epoch wraps to 1. */
+  #nextEpoch(): number {
+    const epoch = this.#epoch;
+    this.#epoch = epoch % 0x7fffffff + 1;
+    return epoch;
   }
 
   async #connect(): Promise<ClientConnection> {
