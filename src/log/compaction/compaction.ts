@@ -22,7 +22,7 @@ import { CLEANED_SUFFIX, LOG_SUFFIX } from "../files/file_names.ts";
 import { shrinkGradually } from "../retention/gradual_removal.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { Segment } from "../segments/segment.ts";
-import { BatchReader } from "./batch_reader.ts";
+import { OrderedBatches } from "./ordered_batches.ts";
 import { type CompactionPlan, groupSegments } from "./compaction_plan.ts";
 import { KeyHash } from "./key_hash.ts";
 import { OffsetMap } from "./offset_map.ts";
@@ -182,7 +182,7 @@ class Compaction {
     for (const segment of segments.list.slice(segments.indexOf(firstDirtyOffset))) {
       if (segment.baseOffset >= firstUncleanableOffset) break;
       // Reads from the segment's start. A wrong offset index could hide a tombstone, and its key would come back.
-      const reader = new BatchReader(this.#log, segment, { from: 0, windowBytes: this.#bufferBytes });
+      const reader = new OrderedBatches(this.#log, segment, { from: 0, windowBytes: this.#bufferBytes });
       while (yield* this.#fill(reader)) {
         while (reader.next()) {
           yield;
@@ -239,7 +239,7 @@ class Compaction {
     return "more";
   }
 
-  *#fill(reader: BatchReader): Steps<boolean> {
+  *#fill(reader: OrderedBatches): Steps<boolean> {
     const { quota } = this.#options;
     const before = reader.bytesRead;
     for (let waitMs; (waitMs = quota?.waitMs ?? 0) > 0;) yield this.#log.context.timers.sleep(waitMs);
@@ -251,7 +251,7 @@ class Compaction {
     return isMore;
   }
 
-  #mustBeSound(segment: Segment, { fault }: BatchReader): void {
+  #mustBeSound(segment: Segment, { fault }: OrderedBatches): void {
     if (fault === null) return;
     if (segment.deleted) throw new Stopped("the segment is being removed");
     const path = segment.path(LOG_SUFFIX);
@@ -321,7 +321,7 @@ class Compaction {
     writer: SegmentWriter,
     { filter, isLast }: { readonly filter: BatchFilter; readonly isLast: boolean },
   ): Steps<void> {
-    const reader = new BatchReader(this.#log, segment, { from: 0, windowBytes: this.#bufferBytes });
+    const reader = new OrderedBatches(this.#log, segment, { from: 0, windowBytes: this.#bufferBytes });
     while (yield* this.#fill(reader)) {
       while (reader.next()) {
         // Yields after each call to the filter, because a call can take long for a large batch.

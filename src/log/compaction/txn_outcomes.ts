@@ -13,7 +13,7 @@ import { type Steps, waitFor } from "../../core/work/steps.ts";
 import type { BatchView } from "../../records/batch.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { endTxnMarkerOf } from "../producers/producer_state.ts";
-import { BatchReader } from "./batch_reader.ts";
+import { OrderedBatches } from "./ordered_batches.ts";
 
 interface Marker {
   readonly offset: number;
@@ -42,7 +42,7 @@ export class TxnOutcomes {
       if (segment.baseOffset >= end) break;
       const { offsets } = yield* waitFor(segments.ensureIndexes(segment, log.config.indexIntervalBytes));
       const from = offsets.positionFor(offset);
-      const reader = new BatchReader(log, segment, { from, windowBytes: WINDOW_BYTES });
+      const reader = new OrderedBatches(log, segment, { from, windowBytes: WINDOW_BYTES });
       // Ignores damaged batches here. Compaction reports the damage when it needs those batches.
       while (yield* waitFor(reader.fill())) {
         while (reader.next()) {

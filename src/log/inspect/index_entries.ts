@@ -4,7 +4,7 @@ import type { Long } from "../../core/bytes/long.ts";
 import { ByteReader } from "../../core/bytes/bytes.ts";
 import { OFFSET_INDEX_ENTRY_BYTES } from "../segments/offset_index.ts";
 import { TIME_INDEX_ENTRY_BYTES } from "../segments/time_index.ts";
-import type { Damage } from "./segment_reader.ts";
+import type { Damage } from "./damaged_batches.ts";
 
 /** The size of an entry of a transaction index. */
 export const TXN_INDEX_ENTRY_BYTES = 34;

@@ -22,7 +22,7 @@ import { decodeProducerSnapshot } from "../producers/producer_snapshot.ts";
 import { knownFile } from "./file_kind.ts";
 import type { VerifyReport } from "./finding.ts";
 import type { SegmentFiles } from "./segment_files.ts";
-import { SegmentReader } from "./segment_reader.ts";
+import { reportingReader } from "./damaged_batches.ts";
 import { textEntries } from "./text_files.ts";
 import { verifySegment } from "./verify_segment.ts";
 
@@ -205,18 +205,18 @@ export async function verifyMetadataSnapshot(
   const file = report.attempt(path, () => disk.open(path, { readOnly: true }));
   if (file === null) return;
   try {
-    const reader = new SegmentReader(file, {
+    const reader = reportingReader(file, {
       onDamage: ({ position, what }) => report.damage(path, what, position),
     });
     let hasHeader = false;
     let hasFooter = false;
     do {
-      while (reader.take()) {
+      while (reader.next()) {
         const types = controlTypes(reader.batch);
         hasHeader ||= reader.position === 0 && types[0] === "SnapshotHeader";
         hasFooter = types.at(-1) === "SnapshotFooter";
       }
-    } while (await reader.more());
+    } while (await reader.fill());
     if (!hasHeader || !hasFooter) report.damage(path, "the snapshot has no header or no footer");
   } catch (error) {
     if (!(error instanceof DecodeError || error instanceof DiskError)) throw error;

@@ -29,9 +29,10 @@ import {
   txnIndexEntries,
 } from "./index_entries.ts";
 import { MAX_RELATIVE_OFFSET, OFFSET_INDEX_ENTRY_BYTES } from "../segments/offset_index.ts";
+import type { SegmentReader } from "../segments/segment_reader.ts";
 import { TIME_INDEX_ENTRY_BYTES } from "../segments/time_index.ts";
 import type { SegmentFiles } from "./segment_files.ts";
-import { type Damage, SegmentReader } from "./segment_reader.ts";
+import { type Damage, reportingReader } from "./damaged_batches.ts";
 
 export interface VerifySegmentOptions {
   readonly disk: SegmentFiles;
@@ -82,7 +83,7 @@ export async function verifySegment(options: VerifySegmentOptions): Promise<Veri
     const file = disk.open(path, { readOnly: true });
     try {
       const verification = new Verification(options, path);
-      return await verification.run(new SegmentReader(file, verification), file.size);
+      return await verification.run(reportingReader(file, verification), file.size);
     } finally {
       file.close();
     }
@@ -132,9 +133,9 @@ class Verification {
     counts.segments++;
     const before = counts.bytes;
     do {
-      while (reader.take()) this.#batch(reader.batch, reader.position, reader.isWhole);
-      counts.bytes = before + reader.readBytes;
-    } while (await reader.more());
+      while (reader.next()) this.#batch(reader.batch, reader.position, reader.isWhole);
+      counts.bytes = before + reader.bytesRead;
+    } while (await reader.fill());
     counts.bytes = before + size;
     // Reports the remaining batches with wrong offsets. This step does not detect missing records at the end of the
     // log. A later check finds those by comparing the log end offset with the high watermark.

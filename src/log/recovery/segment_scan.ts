@@ -5,26 +5,15 @@
 
 import { type Steps, waitFor } from "../../core/work/steps.ts";
 import type { DiskFile } from "../../platform/disk.ts";
-import {
-  BATCH_HEADER_BYTES,
-  batchBytes,
-  type BatchFault,
-  BatchView,
-  checkFrame,
-  checksumOf,
-  extendChecksum,
-  headerBytes,
-} from "../../records/batch.ts";
+import { type BatchFault, BatchView, checkFrame, headerBytes } from "../../records/batch.ts";
 import { firstOffsetOf, isMisplaced } from "../segments/batch_order.ts";
 import { MAX_RELATIVE_OFFSET } from "../segments/offset_index.ts";
 import { findNextBatch } from "./batch_search.ts";
 import type { Segment } from "../segments/segment.ts";
+import { SegmentReader } from "../segments/segment_reader.ts";
 
-/** How much of a file is held at a time. A batch that is larger is checked piece by piece. */
-const WINDOW_BYTES = 1024 * 1024;
 /** In a header-only scan, the records of batches above this size are not read. */
 const LARGE_BATCH_BYTES = 64 * 1024;
-const HEADER_READ_BYTES = 4096;
 
 export interface ScanOptions {
   /** The file position where the scan starts. It must be the start of a batch. */
@@ -79,17 +68,10 @@ export interface ScanResult {
   readonly fault: ScanFault | null;
 }
 
-/** Scans the batches of a segment file once, using a read buffer that moves forward through the file. */
+/** One scan of a segment file. It checks the order of the batches, and searches for the next batch behind damage. */
 class Scan {
   readonly #file: Pick<DiskFile, "read">;
   readonly #options: ScanOptions;
-  readonly #view: BatchView;
-  #window: Uint8Array<ArrayBuffer>;
-  /** The file position of the first byte in the read buffer `#window`. */
-  #windowAt: number;
-  #windowLength = 0;
-  /** True if the next file read should fetch only a batch header instead of filling the whole buffer. */
-  #isShort = false;
   /** The offset at which the next batch is expected to start. Only batches with valid offsets advance it. */
   #nextOffset: number | null;
   /**
@@ -101,12 +83,7 @@ class Scan {
   constructor(file: Pick<DiskFile, "read">, options: ScanOptions) {
     this.#file = file;
     this.#options = options;
-    this.#windowAt = options.from;
     this.#nextOffset = options.order?.nextOffset ?? null;
-    this.#window = new Uint8Array(
-      Math.max(BATCH_HEADER_BYTES, Math.min(WINDOW_BYTES, options.to - options.from)),
-    );
-    this.#view = new BatchView(this.#window);
   }
 
   *run(): Steps<ScanResult> {
@@ -116,8 +93,7 @@ class Scan {
       if (fault === null || fault === "torn offset" || this.#options.onFault?.(fault) !== true) return result;
       const next = yield* this.#findBehind(end, fault);
       if (next === null) return result;
-      position = this.#windowAt = next;
-      this.#windowLength = 0;
+      position = next;
       this.#unverifiedAt = null;
     }
   }
@@ -139,123 +115,59 @@ class Scan {
   }
 
   *#scanFrom(from: number): Steps<ScanResult> {
-    const { to, onBatch, checkCrc } = this.#options;
-    let position = from;
-    while (position < to) {
-      const buffered = this.#windowAt + this.#windowLength - position;
-      const remaining = to - position;
-      if (buffered < headerBytes(remaining)) {
-        const isThere = yield* this.#moveTo(position, headerBytes(remaining));
-        if (!isThere) return { end: position, fault: "truncated" };
+    const { to, onBatch, checkCrc, headersOnly } = this.#options;
+    const reader = new SegmentReader(this.#file, {
+      from,
+      to,
+      checks: checkCrc === true ? "checksum" : "frame",
+      maxWholeBytes: headersOnly === true ? LARGE_BATCH_BYTES : undefined,
+    });
+    const { batch } = reader;
+    while (!reader.isLast && reader.fault === null && (yield* waitFor(reader.fill()))) {
+      while (reader.next()) {
+        const { position } = reader;
+        const following = this.#leavesGap(batch) ? yield* this.#followingOffset(reader) : null;
+        if (this.#stepsOver(batch, following)) {
+          if (this.#options.onMisplaced?.(batch, position) === false) {
+            return { end: position, fault: "torn offset" };
+          }
+        } else if (onBatch(batch, position, reader.isWhole) === false) return { end: position, fault: null };
+        if (checkCrc !== true) this.#unverifiedAt = position;
+        yield;
       }
-      const at = position - this.#windowAt;
-      const frame = checkFrame(this.#window, at, at + remaining);
-      if (frame !== null) return { end: position, fault: frame };
-      const size = batchBytes(this.#window, at);
-      const inWindow = size <= this.#windowLength - at;
-      const isSkipped = this.#options.headersOnly === true && size > LARGE_BATCH_BYTES;
-      if (!inWindow && !isSkipped && (at > 0 || this.#isShort) && size <= this.#window.length) {
-        if (!(yield* this.#moveTo(position, size))) return { end: position, fault: "truncated" };
-        continue;
-      }
-      const fault = isSkipped
-        ? null
-        : inWindow
-        ? this.#checkHere(at, size)
-        : yield* this.#checkLarge(position, size);
-      // After a skipped large batch, reads only the next header, because the next batch is probably large too.
-      this.#isShort = isSkipped;
-      if (fault !== null) return { end: position, fault };
-      this.#view.at = position - this.#windowAt;
-      const following = this.#leavesGap ? yield* this.#offsetAt(position + size) : null;
-      if (this.#stepsOver(following)) {
-        if (this.#options.onMisplaced?.(this.#view, position) === false) {
-          return { end: position, fault: "torn offset" };
-        }
-      } else if (onBatch(this.#view, position, inWindow && !isSkipped) === false) {
-        return { end: position, fault: null };
-      }
-      if (checkCrc !== true) this.#unverifiedAt = position;
-      position += size;
-      yield;
     }
-    return { end: position, fault: null };
+    return { end: reader.fault === null ? Math.max(from, to) : reader.position, fault: reader.fault };
   }
 
-  /** Whether offsets are missing before the current batch. */
-  get #leavesGap(): boolean {
-    return this.#nextOffset !== null && firstOffsetOf(this.#view, this.#nextOffset) > this.#nextOffset;
+  /** Whether offsets are missing before a batch. */
+  #leavesGap(batch: BatchView): boolean {
+    return this.#nextOffset !== null && firstOffsetOf(batch, this.#nextOffset) > this.#nextOffset;
   }
 
   /**
-   * Returns true if the current batch has wrong offsets and must be skipped. Otherwise advances the expected offset.
+   * Returns true if a batch has wrong offsets and must be skipped. Otherwise advances the expected offset.
    * `followingOffset` is the base offset of the next batch.
    */
-  #stepsOver(followingOffset: number | null): boolean {
+  #stepsOver(batch: BatchView, followingOffset: number | null): boolean {
     const { order } = this.#options;
     if (order === undefined) return false;
-    const from = this.#nextOffset ?? this.#view.baseOffset;
-    if (isMisplaced(this.#view, { from, to: order.endOffset }, followingOffset)) return true;
-    this.#nextOffset = this.#view.nextOffset;
+    const from = this.#nextOffset ?? batch.baseOffset;
+    if (isMisplaced(batch, { from, to: order.endOffset }, followingOffset)) return true;
+    this.#nextOffset = batch.nextOffset;
     return false;
   }
 
-  /** The base offset of the batch at `position`; null if there is no batch. Does not move the window. */
-  *#offsetAt(position: number): Steps<number | null> {
+  /** The base offset of the batch behind the reader's current one; null if there is no batch. */
+  *#followingOffset(reader: SegmentReader): Steps<number | null> {
+    const position = reader.position + reader.batch.sizeBytes;
     const remaining = this.#options.to - position;
     const length = headerBytes(remaining);
-    let bytes = this.#window.subarray(
-      Math.min(position - this.#windowAt, this.#windowLength),
-      this.#windowLength,
-    );
+    let bytes = reader.ahead;
     if (bytes.length < length) {
       bytes = new Uint8Array(length);
       if ((yield* waitFor(this.#file.read(bytes, position))) < length) return null;
     }
     return checkFrame(bytes, 0, remaining) === null ? new BatchView(bytes).baseOffset : null;
-  }
-
-  /** Fills the window from `position` on; false when fewer than `needed` bytes are there. */
-  *#moveTo(position: number, needed: number): Steps<boolean> {
-    const isShort = this.#isShort && needed <= HEADER_READ_BYTES;
-    const want = Math.min(isShort ? HEADER_READ_BYTES : this.#window.length, this.#options.to - position);
-    this.#windowAt = position;
-    this.#windowLength = yield* waitFor(this.#file.read(this.#window.subarray(0, want), position));
-    return this.#windowLength >= needed;
-  }
-
-  #checkHere(at: number, size: number): BatchFault | null {
-    if (this.#options.checkCrc !== true) return null;
-    return checksumOf(this.#window, at, at + size) === this.#crcAt(at) ? null : "crc mismatch";
-  }
-
-  #crcAt(at: number): number {
-    this.#view.at = at;
-    return this.#view.crc;
-  }
-
-  /**
-   * Checks a batch that does not fit into the read buffer (`#window`). Afterwards, the buffer starts with the batch's
-   * header.
-   */
-  *#checkLarge(position: number, size: number): Steps<BatchFault | null> {
-    if (!(yield* this.#moveTo(position, BATCH_HEADER_BYTES))) return "truncated";
-    if (this.#options.checkCrc !== true) return null;
-    const header = this.#window.slice(0, BATCH_HEADER_BYTES);
-    const { magic } = new BatchView(header);
-    let crc = checksumOf(this.#window, 0, this.#windowLength);
-    let at = position + this.#windowLength;
-    while (at < position + size) {
-      const part = this.#window.subarray(0, Math.min(this.#window.length, position + size - at));
-      const length = yield* waitFor(this.#file.read(part, at));
-      if (length === 0) return "truncated";
-      crc = extendChecksum(crc, magic, part, length);
-      at += length;
-    }
-    this.#window.set(header);
-    this.#windowAt = position;
-    this.#windowLength = BATCH_HEADER_BYTES;
-    return crc === this.#crcAt(0) ? null : "crc mismatch";
   }
 }
 

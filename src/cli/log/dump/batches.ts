@@ -1,7 +1,8 @@
 /** Dumps the batches and records of a segment or metadata snapshot in bounded memory. */
 
 import { DecodeError, messageOf } from "../../../core/errors.ts";
-import { type Damage, SegmentReader } from "../../../log/inspect/segment_reader.ts";
+import { type Damage, reportingReader } from "../../../log/inspect/damaged_batches.ts";
+import type { SegmentReader } from "../../../log/segments/segment_reader.ts";
 import type { DiskFile } from "../../../platform/disk.ts";
 import type { BatchView } from "../../../records/batch.ts";
 import { recordsOf } from "../../../records/record.ts";
@@ -34,18 +35,18 @@ export async function dumpBatches(
     await output.flush();
     await options.onProblem(position, what);
   };
-  const reader = new SegmentReader(file, { onDamage: (damage) => damages.push(damage) });
+  const reader = reportingReader(file, { onDamage: (damage) => damages.push(damage) });
   do {
     let hasBatch = true;
     while (hasBatch) {
-      hasBatch = reader.take();
+      hasBatch = reader.next();
       for (const { position, what } of damages.splice(0)) await tell(position, what);
       if (!hasBatch || reader.batch.lastOffset < options.from) continue;
       const problem = await dumpBatch(reader, output, printer, options);
       if (problem !== null) await tell(reader.position, problem);
       if (output.isFull) await output.flush();
     }
-  } while (await reader.more());
+  } while (await reader.fill());
   for (const { position, what } of damages) await tell(position, what);
 }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { type Damage, SegmentReader } from "../../../../src/log/inspect/segment_reader.ts";
+import { type Damage, reportingReader } from "../../../../src/log/inspect/damaged_batches.ts";
 import type { DiskFile } from "../../../../src/platform/disk.ts";
 import { BATCH_HEADER_BYTES } from "../../../../src/records/batch.ts";
 import { batch } from "../../../harness/batches.ts";
@@ -32,9 +32,9 @@ interface Seen {
 
 async function readAll(bytes: Uint8Array): Promise<Seen> {
   const seen: Seen = { batches: [], damages: [] };
-  const reader = new SegmentReader(fileOf(bytes), { onDamage: (damage) => seen.damages.push(damage) });
+  const reader = reportingReader(fileOf(bytes), { onDamage: (damage) => seen.damages.push(damage) });
   do {
-    while (reader.take()) {
+    while (reader.next()) {
       const { batch, position, isWhole } = reader;
       const { baseOffset, sizeBytes } = batch;
       seen.batches.push({
@@ -45,7 +45,7 @@ async function readAll(bytes: Uint8Array): Promise<Seen> {
         first: isWhole ? batch.payload[0]! : -1,
       });
     }
-  } while (await reader.more());
+  } while (await reader.fill());
   return seen;
 }
 
