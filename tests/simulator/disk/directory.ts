@@ -4,8 +4,7 @@
  */
 
 import { compareTexts } from "../../../src/core/collections/lists.ts";
-import type { Prng } from "../../../src/core/prng.ts";
-import { FileContent } from "./file_content.ts";
+import { FileContent, type Luck } from "./file_content.ts";
 
 /** A file or a directory, whatever its names are. */
 export type Entry = FileContent | Directory;
@@ -55,18 +54,22 @@ export class Directory {
     this.#firstChange += done;
   }
 
-  /** Applies a power cut to this directory and everything below it. */
-  powerCut(prng: Prng): void {
-    const some = prng.below(this.#changes.length + 1);
-    const survive = prng.pick([0, some, some, this.#changes.length]);
-    this.sync(this.#firstChange + survive);
+  /** Applies a power cut to this directory and everything below it. Without order, any of the changes may survive. */
+  powerCut(prng: Luck, keepsOrder = true): void {
+    if (keepsOrder) {
+      const some = prng.below(this.#changes.length + 1);
+      this.sync(this.#firstChange + prng.pick([0, some, some, this.#changes.length]));
+    } else this.#changes.filter(() => !prng.chance(0.5)).forEach(makeDurable);
     for (const change of this.#changes) change.durable = true;
     this.#firstChange += this.#changes.length;
     this.#changes = [];
     this.#names.clear();
     this.#sorted = null;
     for (const [name, entry] of this.#durable) this.#names.set(name, entry);
-    for (const [, entry] of this.entries()) entry.powerCut(prng);
+    for (const [, entry] of this.entries()) {
+      if (entry instanceof Directory) entry.powerCut(prng, keepsOrder);
+      else entry.powerCut(prng);
+    }
   }
 
   /** All files in this directory and below it, with their paths. */

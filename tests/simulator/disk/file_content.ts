@@ -6,6 +6,9 @@
 
 import type { Prng } from "../../../src/core/prng.ts";
 
+/** The random choices of a power cut. */
+export type Luck = Pick<Prng, "below" | "chance" | "pick">;
+
 /** A change that may be lost, with what it replaced. */
 interface Change {
   /** Where bytes were written; the new size for a truncation. */
@@ -109,7 +112,7 @@ export class FileContent {
   }
 
   /** The content after a power cut, all of it on the disk. */
-  powerCut(prng: Prng): void {
+  powerCut(prng: Luck): void {
     const changes = this.#changes;
     this.#changes = [];
     this.#firstChange += changes.length;
@@ -127,7 +130,7 @@ export class FileContent {
     this.#resize(sizeBefore);
   }
 
-  #redoPrefix(changes: readonly Change[], sectorBytes: number, prng: Prng): void {
+  #redoPrefix(changes: readonly Change[], sectorBytes: number, prng: Luck): void {
     const whole = prng.below(changes.length + 1);
     for (const change of changes.slice(0, whole)) this.#redo(change);
     const torn = changes[whole];
@@ -139,7 +142,7 @@ export class FileContent {
     if (length > 0) this.#put(torn.bytes.subarray(0, length), torn.at);
   }
 
-  #redoSectors(changes: readonly Change[], sectorBytes: number, prng: Prng): void {
+  #redoSectors(changes: readonly Change[], sectorBytes: number, prng: Luck): void {
     const survives = prng.pick([0.3, 0.7, 0.95]);
     for (const change of changes) {
       if (change.bytes === null) {

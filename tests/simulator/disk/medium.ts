@@ -1,10 +1,9 @@
 /** The disk of a machine: its content survives the end of processes, and partly a power cut. */
 
-import type { Prng } from "../../../src/core/prng.ts";
 import { DiskError } from "../../../src/platform/disk.ts";
 import type { Life } from "../life.ts";
 import { changeNames, Directory, type Entry } from "./directory.ts";
-import { FileContent } from "./file_content.ts";
+import { FileContent, type Luck } from "./file_content.ts";
 
 /** Where a path leads. */
 export interface Place {
@@ -97,9 +96,9 @@ export class Medium {
   }
 
   /** Everything that was not synced may be gone, or torn. */
-  powerCut(prng: Prng): void {
+  powerCut(prng: Luck, keepsNamesInOrder = true): void {
     this.powerCuts++;
-    this.root.powerCut(prng);
+    this.root.powerCut(prng, keepsNamesInOrder);
     this.usedBytes = 0;
     for (const [, file] of this.root.files("")) this.usedBytes += file.size;
   }

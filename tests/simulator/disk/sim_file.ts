@@ -3,18 +3,18 @@
 import { assert } from "../../../src/core/assert.ts";
 import { DiskError, type DiskFile } from "../../../src/platform/disk.ts";
 import type { FileContent } from "./file_content.ts";
-import type { SimDisk } from "./sim_disk.ts";
+import type { MediumDisk } from "./medium_disk.ts";
 
 export class SimFile implements DiskFile {
   readonly path: string;
-  readonly #disk: SimDisk;
+  readonly #disk: MediumDisk;
   readonly #content: FileContent;
   #closed = false;
   /** A sync has failed: data written before are lost permanently, and no later sync may report otherwise. */
   #syncFailed = false;
   readonly isCached?: (position: number, length: number) => boolean;
 
-  constructor(disk: SimDisk, path: string, content: FileContent) {
+  constructor(disk: MediumDisk, path: string, content: FileContent) {
     this.#disk = disk;
     this.path = path;
     this.#content = content;
@@ -47,7 +47,7 @@ export class SimFile implements DiskFile {
 
   async writeAside(bytes: Uint8Array, position: number): Promise<void> {
     this.#mustBeOpen("write");
-    await this.#disk.pause("sync", this.path);
+    await this.#disk.wait("sync", this.path);
     this.write(bytes, position);
   }
 
@@ -71,7 +71,7 @@ export class SimFile implements DiskFile {
 
   async read(target: Uint8Array, position: number): Promise<number> {
     this.#mustBeOpen("read");
-    await this.#disk.pause("read", this.path);
+    await this.#disk.wait("read", this.path);
     this.#disk.begin("read", "read", this.path);
     return this.#content.read(target, position);
   }
@@ -84,7 +84,7 @@ export class SimFile implements DiskFile {
   /** The file may be closed meanwhile. */
   async shrink(size: number): Promise<void> {
     this.#mustBeOpen("truncate");
-    await this.#disk.pause("sync", this.path);
+    await this.#disk.wait("sync", this.path);
     this.#cut(size);
   }
 
@@ -99,7 +99,7 @@ export class SimFile implements DiskFile {
   async sync(): Promise<void> {
     this.#mustBeOpen("sync");
     const upTo = this.#content.changeCount;
-    await this.#disk.pause("sync", this.path);
+    await this.#disk.wait("sync", this.path);
     try {
       this.#disk.begin("sync", "sync", this.path);
       if (this.#syncFailed) throw new DiskError("io", this.path, `sync ${this.path}: an earlier sync failed`);

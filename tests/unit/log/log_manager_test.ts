@@ -124,7 +124,8 @@ Deno.test("a killed process has lost nothing while the operating system runs on,
   const rebooted = disk.afterKill();
   rebooted.bootId = "tuesday";
   assert.equal((await open({ disk: rebooted })).manager.previousBrokerEpoch, -1);
-  const killed = disk.afterKill();
+  const killed = rebooted.afterKill();
+  killed.bootId = "monday";
   const second = await open({ disk: killed });
   assert.equal(second.manager.previousBrokerEpoch, 7);
   killed.onOperation = (operation, path) => {
@@ -437,8 +438,7 @@ Deno.test("flush.messages=1 makes acks wait, and those that wait together share 
     acks.push(log.flushedTo(index + 1));
   }
   assert.deepEqual(await Promise.all(acks), acks.map(() => true));
-  // The disk in memory counts the beginning and the end of each.
-  assert.equal(syncs, 2);
+  assert.equal(syncs, 1);
 });
 
 Deno.test("checkpoints are saved from time to time", async () => {
