@@ -5,6 +5,7 @@
  * because recovery can rebuild them. Then the recovery point advances.
  */
 
+import { assert } from "../core/assert.ts";
 import { DiskError } from "../platform/disk.ts";
 import type { LeaderEpochCache } from "./files/leader_epoch_cache.ts";
 import type { LogContext } from "./log_context.ts";
@@ -95,6 +96,7 @@ export class LogFlusher {
 
   /** Adds a rolled segment, and syncs it in the background. */
   onSealed(segment: Segment, endOffset: number, snapshot: Uint8Array): void {
+    assert(endOffset > (this.#sealed.at(-1)?.endOffset ?? -1), "segments are sealed in order");
     segment.indexPins++;
     this.#sealed.push({ segment, endOffset, snapshot: this.#log.damage === null ? snapshot : null });
     this.#kick();
@@ -199,6 +201,7 @@ export class LogFlusher {
       // If the log was truncated during the sync, new records may have replaced the synced ones at the same offsets.
       // The new records are not durable until the next sync.
       if (generation !== this.#generation) return;
+      assert(endOffset <= this.#log.logEndOffset, "a flush ends within the log");
       this.#onDurable(endOffset);
       await this.#saveCompanions(sealed);
     } catch (error) {

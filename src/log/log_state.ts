@@ -1,5 +1,6 @@
 /** The offsets of a log: start, end, high watermark, last stable offset and first dirty offset. */
 
+import { assert } from "../core/assert.ts";
 import type { ProducerState } from "./producers/producer_state.ts";
 
 /** The offsets with which a log starts when it is opened. {@link LogState} explains each offset. */
@@ -47,6 +48,15 @@ export class LogState {
   /** An offset outside the log is clamped to the log's start or end. */
   set highWatermark(offset: number) {
     this.#highWatermark = Math.min(Math.max(offset, this.logStartOffset), this.logEndOffset);
+  }
+
+  /** To be called after each change of the log's start or end. The order is broken only while a truncation runs. */
+  assertOrder(): void {
+    assert(
+      this.logStartOffset <= this.#highWatermark,
+      "the high watermark is not below the log start offset",
+    );
+    assert(this.#highWatermark <= this.logEndOffset, "the high watermark is not above the log end offset");
   }
 
   /**

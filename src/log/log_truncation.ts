@@ -128,6 +128,7 @@ export class LogTruncation {
       return log.noteDamage(`no valid batch found before offset ${offset}`, segment.baseOffset);
     }
     const endOffset = point.nextOffset ?? segment.baseOffset;
+    assert(endOffset <= offset, "a truncation keeps no record at or behind its offset");
     // The log end offset must not fall below the log start offset, or old offsets would be reused. In that case, the
     // log is emptied and restarts at the log start offset.
     if (endOffset < log.logStartOffset) return yield* this.#emptyAt(log.logStartOffset);
@@ -216,9 +217,11 @@ export class LogTruncation {
    * new records that replace them.
    */
   *#endAt(endOffset: number): Steps<void> {
-    const { state, segments, producers, epochs } = this.#parts;
+    const { state, segments, producers, epochs, flusher } = this.#parts;
     state.logEndOffset = endOffset;
     state.highWatermark = Math.min(state.highWatermark, endOffset);
+    state.assertOrder();
+    assert(flusher.flushedOffset <= endOffset, "truncated records do not count as flushed");
     const { context, directory } = this.#log;
     const snapshots = snapshotsIn(context, directory);
     removeSnapshots(context, directory, snapshots.filter((offset) => offset > endOffset));

@@ -417,6 +417,7 @@ export class PartitionLog {
         this.integrity.remove(range, "missing");
       }
     }
+    state.assertOrder();
     state.clean = false;
     this.#parts.tail.clear();
     for (const { epoch, startOffset } of epochs) {
@@ -586,6 +587,7 @@ export class PartitionLog {
     if (target <= this.logStartOffset || this.#offline !== null) return;
     this.#state.logStartOffset = target;
     if (this.highWatermark < target) this.highWatermark = target;
+    this.#state.assertOrder();
     this.#parts.epochs.truncateFromStart(target);
     const damage = this.integrity.unreadableFrom(0);
     if (damage !== undefined && damage.to <= target) {

@@ -479,6 +479,11 @@ export class Partition {
     const highWatermark = this.log.highWatermark;
     const next = this.#replicatedOffset();
     if (next <= highWatermark) return;
+    assert(next <= this.#localEndOffset(), "a leader commits only records that it has stored");
+    assert(
+      this.#state.replicas.length === 1 || this.hasEnoughInSync,
+      "records are committed only with min.insync.replicas",
+    );
     const stableBefore = this.lastStableOffset;
     this.log.highWatermark = next;
     this.#waiters.onReached(next);

@@ -1,5 +1,6 @@
 /** Completes a decided transaction: writes markers to its partitions, and then its final state. */
 
+import { assert } from "../../core/assert.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { PartitionSet } from "./partition_set.ts";
 import type { Transaction, TransactionShardState } from "./shard_state.ts";
@@ -53,6 +54,11 @@ export function completeOverdue(state: TransactionShardState): void {
 function complete(state: TransactionShardState, transaction: Transaction): void {
   const current = transaction.state;
   if (current === null || transaction.isChanging || !isEnding(current)) return;
+  assert(
+    (transaction.unmarked?.size ?? 0) === 0,
+    "a transaction is complete only when all markers are written",
+  );
+  state.incomplete.delete(transaction);
   state.change(transaction, completed(current, state.now.wallMs), (errorCode) => {
     // Does not retry after a timeout, because the completion record is still being replicated and may yet be committed.
     if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.REQUEST_TIMED_OUT) return;

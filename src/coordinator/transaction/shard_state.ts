@@ -7,7 +7,7 @@ import { assert } from "../../core/assert.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { appendErrorToResponse } from "../append_error.ts";
 import type { PartitionSet } from "./partition_set.ts";
-import { isEnding } from "./transitions.ts";
+import { assertTransition, isEnding } from "./transitions.ts";
 import type {
   Markers,
   Moment,
@@ -148,6 +148,7 @@ export class TransactionShardState {
    */
   change(transaction: Transaction, next: TransactionState | null, onSettled: OnSettled): void {
     assert(!transaction.isChanging, "a transaction changes one step at a time");
+    assertTransition(transaction.state, next);
     transaction.isChanging = true;
     const appendId = this.#nextAppendId++;
     const dueMs = this.now.monotonicMs + this.config.appendTimeoutMs;

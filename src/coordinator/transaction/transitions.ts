@@ -3,8 +3,9 @@
  * epoch, so that a late record cannot enter the next transaction.
  */
 
+import { assert } from "../../core/assert.ts";
 import { PartitionSet, type TopicPartitions } from "./partition_set.ts";
-import type { TransactionState } from "./types.ts";
+import type { TransactionState, TransactionStatus } from "./types.ts";
 
 /** The highest producer epoch that a client can get. The next higher epoch is reserved for fencing that client. */
 const LAST_EPOCH = 32_766;
@@ -34,6 +35,37 @@ export function isEnding({ status }: TransactionState): boolean {
 /** Returns whether a transaction is ongoing, or has ended but still lacks some markers. */
 export function isOpen(state: TransactionState): boolean {
   return state.status === "Ongoing" || isEnding(state);
+}
+
+const BETWEEN_TRANSACTIONS = ["Empty", "Ongoing", "PrepareAbort", "removed"] as const;
+
+/** The states that may follow each state. Once the outcome is decided, it never changes. */
+const NEXT: Readonly<Record<TransactionStatus | "new", readonly (TransactionStatus | "removed")[]>> = {
+  new: ["Empty"],
+  Empty: BETWEEN_TRANSACTIONS,
+  Ongoing: ["Ongoing", "PrepareCommit", "PrepareAbort"],
+  PrepareCommit: ["CompleteCommit"],
+  PrepareAbort: ["CompleteAbort"],
+  CompleteCommit: BETWEEN_TRANSACTIONS,
+  CompleteAbort: BETWEEN_TRANSACTIONS,
+};
+
+/** Asserts the rules for a change that this coordinator makes. States that are loaded from the log are not checked. */
+export function assertTransition(state: TransactionState | null, next: TransactionState | null): void {
+  const [from, to] = [state?.status ?? "new", next?.status ?? "removed"] as const;
+  assert(NEXT[from].includes(to), () => `a transaction does not go from ${from} to ${to}`);
+  if (state === null || next === null) return;
+  const mayChangeId = isEnding(state) || (!isOpen(next) && isExhausted(state.producerEpoch));
+  if (!mayChangeId) {
+    assert(next.producerId === state.producerId, "a producer id changes only between transactions");
+    assert(next.producerEpoch >= state.producerEpoch, "a producer epoch never goes back");
+  }
+  if (from === "Ongoing") {
+    assert(
+      next.partitions.size >= state.partitions.size,
+      "a transaction keeps its partitions until they have markers",
+    );
+  }
 }
 
 /** Returns the initial state of a new transactional id. */

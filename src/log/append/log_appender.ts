@@ -70,6 +70,8 @@ export class LogAppender {
     cursor.restart();
     let offset = baseOffset;
     while (cursor.next()) {
+      const isFenced = cursor.producerId >= 0 && this.#parts.producers.isStaleEpoch(cursor);
+      assert(!isFenced, "a leader appends no batch of a fenced producer");
       setBaseOffset(records, cursor.at, offset);
       setPartitionLeaderEpoch(records, cursor.at, options.leaderEpoch);
       if (asLogAppendTime) {
@@ -77,6 +79,7 @@ export class LogAppender {
       }
       offset += cursor.lastOffsetDelta + 1;
     }
+    assert(offset === lastOffset + 1, "the batches take the offsets that the producer is told");
     cursor.restart();
     return this.#write(cursor) ??
       this.#appended({ baseOffset, lastOffset, appendedAtMs: nowMs, duplicate: false });
@@ -201,6 +204,7 @@ export class LogAppender {
     const isCached = tail.append(records, segment, { position, baseOffset: cursor.baseOffset });
     while (cursor.next()) {
       const { baseOffset, lastOffset, partitionLeaderEpoch } = cursor;
+      assert(lastOffset >= state.logEndOffset, "each batch moves the log end offset forward");
       segment.indexBatch(cursor, position, this.#log.config.indexIntervalBytes);
       if (isCached) tail.noteBatch(position, lastOffset);
       if (cursor.producerId >= 0) {
@@ -211,6 +215,8 @@ export class LogAppender {
       position += cursor.sizeBytes;
       state.logEndOffset = lastOffset + 1;
     }
+    assert(position === segment.sizeBytes, "each written byte belongs to a batch");
+    state.assertOrder();
     const { flushMessages } = this.#log.config;
     if (flushMessages > 1 && state.logEndOffset - flusher.flushedOffset >= flushMessages) {
       void this.#log.flush();

@@ -8,6 +8,7 @@
  * because a producer cannot handle it without risking a duplicate.
  */
 
+import { assert } from "../../core/assert.ts";
 import type { Long } from "../../core/bytes/long.ts";
 import type { BatchView } from "../../records/batch.ts";
 import { readControlKey, readEndTxnMarker } from "../../records/control_record.ts";
@@ -298,11 +299,21 @@ export class ProducerState {
     // An empty batch does not open a transaction. Compaction in earlier releases could keep such a batch but remove its
     // end marker, and the transaction would then stay open forever.
     if (entry.currentTxnFirstOffset < 0 && batch.recordsCount > 0) {
+      this.#assertListed(entry);
       entry.currentTxnFirstOffset = firstOffset;
       this.#ongoing.set(producerId, firstOffset);
       this.#firstUnstable = NOT_SEARCHED;
     }
     return null;
+  }
+
+  /** The last stable offset comes from `#ongoing`, and snapshots come from the entries, so the two must agree. */
+  #assertListed({ producerId, currentTxnFirstOffset }: ProducerEntry): void {
+    const listed = this.#ongoing.get(producerId) ?? -1;
+    assert(
+      currentTxnFirstOffset < 0 ? listed < 0 : listed === currentTxnFirstOffset,
+      "the list of open transactions agrees with the producer's entry",
+    );
   }
 
   #entryOf(producerId: Long): ProducerEntry {
@@ -320,6 +331,7 @@ export class ProducerState {
     entry.adoptEpoch(batch.producerEpoch);
     entry.coordinatorEpoch = marker.coordinatorEpoch;
     entry.lastTimestampMs = Number(batch.maxTimestamp);
+    this.#assertListed(entry);
     const firstOffset = entry.currentTxnFirstOffset;
     entry.currentTxnFirstOffset = -1;
     this.#ongoing.delete(entry.producerId);
@@ -339,6 +351,7 @@ export class ProducerState {
   expire(nowMs: number, expirationMs: number): void {
     for (const entry of this.#producers.values()) {
       const isIdle = entry.currentTxnFirstOffset < 0 && nowMs - entry.lastTimestampMs >= expirationMs;
+      this.#assertListed(entry);
       if (isIdle) this.#producers.delete(entry.producerId);
     }
     for (const { producerId, askedMs } of this.#guards.values()) {
@@ -386,11 +399,11 @@ export class ProducerState {
     const saved = decodeProducerSnapshot(bytes);
     this.clear();
     for (const each of saved) this.#entryOf(each.producerId).restore(each);
-    this.expire(nowMs, expirationMs);
     const open = [...this.#producers.values()].filter((entry) => entry.currentTxnFirstOffset >= 0);
     open.sort((a, b) => a.currentTxnFirstOffset - b.currentTxnFirstOffset);
     for (const entry of open) this.#ongoing.set(entry.producerId, entry.currentTxnFirstOffset);
     this.#firstUnstable = NOT_SEARCHED;
+    this.expire(nowMs, expirationMs);
   }
 }
 

@@ -6,6 +6,7 @@
  * which is in the producer state but not in the abort marker.
  */
 
+import { InvariantError } from "../../core/assert.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Steps } from "../../core/work/steps.ts";
 import { verifyBatch } from "../../records/batch.ts";
@@ -58,6 +59,7 @@ function loadNewestSnapshot(
       producers.load(context.disk.readFile(path), context.clock.wallMs(), context.producerIdExpirationMs);
       return offset;
     } catch (error) {
+      if (error instanceof InvariantError) throw error;
       context.disk.remove(path);
       const message = `removed ${path}: ${messageOf(error)}`;
       context.report({ kind: "rebuilt", log: baseName(directory), message });
