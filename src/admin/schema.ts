@@ -16,6 +16,7 @@
  */
 
 import { UsageError } from "../core/errors.ts";
+import * as rules from "../core/input/rules.ts";
 import { isFields, longOf, plainNumber, printExact } from "../core/text/exact_json.ts";
 import { type Long, MAX_LONG, MIN_LONG, parseLong } from "../core/bytes/long.ts";
 
@@ -69,23 +70,21 @@ function fault(value: unknown, wanted: string): InvalidValue {
   );
 }
 
-/**
- * Creates a schema for a scalar. The function `accept` returns the value if it is valid, and undefined if it is
- * invalid. The text `wanted` describes the valid values in error messages.
- */
+/** Creates a schema for a scalar that follows a rule. */
 function scalar<T>(
   json: JsonSchema,
-  wanted: string,
-  { accept, parse }: {
-    readonly accept: (value: unknown) => T | undefined;
+  [wanted, accepts]: rules.Rule,
+  { convert, parse }: {
+    /** Converts a JSON value before the rule tests it. */
+    readonly convert?: (value: unknown) => unknown;
     /** Converts text from a URL path or query string to a value. Omitted if the text needs no conversion. */
     readonly parse?: (text: string) => unknown;
-  },
+  } = {},
 ): Schema<T> {
   const read = (given: unknown): T => {
-    const value = accept(given);
-    if (value === undefined) throw fault(given, wanted);
-    return value;
+    const value = convert === undefined ? given : convert(given);
+    if (!accepts(value)) throw fault(given, wanted);
+    return value as T;
   };
   return { json, read, parse: (text) => read(parse?.(text) ?? text) };
 }
@@ -107,12 +106,10 @@ export function string(options: {
     ...(maxLength < Infinity ? [`of at most ${maxLength} characters`] : []),
     ...(pattern === undefined ? [] : [`that matches ${pattern.source}`]),
   ].join(" ");
-  return scalar({ type: "string", ...rest, ...(pattern && { pattern: pattern.source }) }, wanted, {
-    accept(value) {
-      if (typeof value !== "string" || value.length < minLength || value.length > maxLength) return undefined;
-      return pattern?.test(value) === false ? undefined : value;
-    },
-  });
+  const accepts = (value: unknown) =>
+    typeof value === "string" && value.length >= minLength && value.length <= maxLength &&
+    pattern?.test(value) !== false;
+  return scalar({ type: "string", ...rest, ...(pattern && { pattern: pattern.source }) }, [wanted, accepts]);
 }
 
 /**
@@ -140,11 +137,12 @@ export function integer(options: {
 } = {}): Schema<number> {
   const { minimum = Number.MIN_SAFE_INTEGER, maximum = Number.MAX_SAFE_INTEGER } = options;
   const json = { type: "integer", ...options, minimum, maximum };
-  return scalar(json, `a whole number from ${minimum} to ${maximum}`, {
-    accept(given) {
-      const value = plainNumber(given) as number;
-      return Number.isSafeInteger(value) && value >= minimum && value <= maximum ? value : undefined;
-    },
+  const range = rules.integer(
+    Math.max(minimum, Number.MIN_SAFE_INTEGER),
+    Math.min(maximum, Number.MAX_SAFE_INTEGER),
+  );
+  return scalar(json, rules.described(`a whole number from ${minimum} to ${maximum}`, range), {
+    convert: plainNumber,
     parse: (text) => /^-?\d{1,16}$/.test(text) ? Number(text) : undefined,
   });
 }
@@ -155,30 +153,24 @@ export function long(
 ): Schema<Long> {
   const minimum = options.minimum ?? MIN_LONG;
   const json = { type: "integer", format: "int64", ...options };
-  return scalar(json, `a whole number from ${minimum} to ${MAX_LONG}`, {
-    accept(given) {
-      const value = longOf(given);
-      return value !== null && value >= minimum ? value : undefined;
-    },
+  const accepts = (value: unknown) => value !== null && value as Long >= minimum;
+  return scalar(json, [`a whole number from ${minimum} to ${MAX_LONG}`, accepts], {
+    convert: longOf,
     parse: parseLong,
   });
 }
 
 /** Creates a schema for a finite number. */
 export function number(options: { readonly description?: string } = {}): Schema<number> {
-  return scalar({ type: "number", ...options }, "a number", {
-    accept(given) {
-      const value = plainNumber(given) as number;
-      return Number.isFinite(value) ? value : undefined;
-    },
+  return scalar({ type: "number", ...options }, ["a number", Number.isFinite], {
+    convert: plainNumber,
     parse: (text) => /^-?\d+(\.\d+)?$/.test(text) ? Number(text) : undefined,
   });
 }
 
 /** Creates a schema for a boolean. */
 export function boolean(options: { readonly description?: string } = {}): Schema<boolean> {
-  return scalar({ type: "boolean", ...options }, "true or false", {
-    accept: (value) => typeof value === "boolean" ? value : undefined,
+  return scalar({ type: "boolean", ...options }, rules.BOOLEAN, {
     parse: (text) => text === "true" || (text === "false" ? false : undefined),
   });
 }
@@ -188,9 +180,8 @@ export function oneOf<const T extends string>(
   values: readonly T[],
   options: { readonly description?: string } = {},
 ): Schema<T> {
-  return scalar({ type: "string", enum: values, ...options }, `one of ${values.join(", ")}`, {
-    accept: (value) => values.find((one) => one === value),
-  });
+  const rule = rules.described(`one of ${values.join(", ")}`, rules.oneOf(...values));
+  return scalar({ type: "string", enum: values, ...options }, rule);
 }
 
 /** Any JSON value. */

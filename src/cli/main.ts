@@ -1,6 +1,6 @@
 /** Finds and runs the command of a command line, and maps errors to exit codes. */
 
-import { nearest } from "../config/suggest.ts";
+import { nearest } from "../core/input/suggest.ts";
 import { UsageError } from "../core/errors.ts";
 import { BUILD, VERSION } from "../core/version.ts";
 import type { Platform } from "../platform/platform.ts";

@@ -3,7 +3,7 @@
 import { UsageError } from "../core/errors.ts";
 import { choice, type Definition, list, secret, text, type ValueOf } from "./definition.ts";
 import { SECURITY_PROTOCOLS } from "./changes/rules.ts";
-import { nearest } from "./suggest.ts";
+import { nearest } from "../core/input/suggest.ts";
 import { definitionIn, type Table } from "./table.ts";
 import { saslConfigs as ofLogins } from "./table/access/sasl.ts";
 import { securityConfigs as ofNodes } from "./table/access/security.ts";

@@ -13,7 +13,7 @@ import {
   parseDocument,
   visit,
 } from "yaml";
-import { nearest } from "../../config/suggest.ts";
+import { nameHint } from "../../core/input/suggest.ts";
 import { UsageError } from "../../core/errors.ts";
 import { OperationError } from "../errors.ts";
 import { InvalidValue, type Schema } from "../schema.ts";
@@ -197,10 +197,7 @@ export class Field {
     const entries = this.entries();
     for (const [name, field] of entries) {
       if (keys.includes(name as Key) || ignores?.test(name)) continue;
-      const near = nearest(name, keys);
-      throw field.invalid(
-        `unknown key; ${near === null ? `expected ${keys.join(", ")}` : `did you mean ${near}?`}`,
-      );
+      throw field.invalid(`unknown key; ${nameHint(name, keys)}`);
     }
     return Object.fromEntries(entries) as Partial<Record<Key, Field>>;
   }

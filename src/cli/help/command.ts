@@ -1,6 +1,6 @@
 /** `sluice help`: explains commands and prints the manual. */
 
-import { nearest } from "../../config/suggest.ts";
+import { nearest } from "../../core/input/suggest.ts";
 import { UsageError } from "../../core/errors.ts";
 import { type Command, defineCommand } from "../command.ts";
 import { type Group, route } from "../command_tree.ts";

@@ -5,7 +5,7 @@
 
 import { UsageError } from "../../core/errors.ts";
 import { type Definition, type Unit, unitOf } from "../definition.ts";
-import { nearest } from "../suggest.ts";
+import { nearest } from "../../core/input/suggest.ts";
 import { definitionIn, type Table } from "../table.ts";
 import { parseWithUnit } from "../units.ts";
 import { complaintAbout, formatValue, type Parsed, parseType } from "../values.ts";

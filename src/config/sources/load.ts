@@ -16,7 +16,7 @@ import { jaasFileSettings } from "./jaas_file.ts";
 import { baseName } from "../listeners/listener_prefix.ts";
 import { withoutPluginStorage } from "./plugin_storage.ts";
 import { withoutQuotes } from "./properties_file.ts";
-import { nearest } from "../suggest.ts";
+import { nearest } from "../../core/input/suggest.ts";
 import { brokerTable, definitionIn, sameMeaning, topicTable } from "../table.ts";
 import { formatValue } from "../values.ts";
 

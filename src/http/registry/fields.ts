@@ -3,61 +3,61 @@
  * boolean. A number or boolean is also accepted in place of a string. Many clients send such values.
  */
 
+import { BOOLEAN, described, integer, type Rule, STRING } from "../../core/input/rules.ts";
 import { isFields, plainNumber, WrittenNumber } from "../../core/text/exact_json.ts";
 import { RegistryError } from "../../registry/errors.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
 
 const MAX_INT = 2 ** 31 - 1;
+const INT = described("a whole number below 2^31", integer(-MAX_INT, MAX_INT));
+const OBJECT: Rule = ["an object", isFields];
+const OBJECTS: Rule = ["a list of objects", (value) => Array.isArray(value) && value.every(isFields)];
+const LIST: Rule = ["a list of strings", Array.isArray];
+
+/** Returns the value of a field if it follows the rule, or null if it is missing. */
+function checked<T>(name: string, value: unknown, [expected, accepts]: Rule): T | null {
+  if (value === null || value === undefined) return null;
+  if (!accepts(value)) throw unreadable(name, expected);
+  return value as T;
+}
 
 export function textIn(fields: Fields, name: string): string | null {
   const value = fields[name] ?? null;
-  if (value === null || typeof value === "string") return value;
   if (value instanceof WrittenNumber) return value.text;
-  if (typeof value === "object") throw unreadable(name, "a string");
-  return String(value);
+  return checked(name, typeof value === "object" ? value : String(value), STRING);
 }
 
 /** Reads a field as an int32, truncating any fraction. Returns null if the field is missing. */
 export function numberIn(fields: Fields, name: string): number | null {
   const value = plainNumber(fields[name] ?? null);
-  if (value === null || (typeof value === "string" && value.trim() === "")) return null;
+  if (typeof value === "string" && value.trim() === "") return null;
   const isNumber = typeof value === "number" || (typeof value === "string" && /^\s*[-+]?\d+\s*$/.test(value));
-  const number = isNumber ? Math.trunc(Number(value)) : NaN;
-  if (!(Math.abs(number) <= MAX_INT)) throw unreadable(name, "a whole number below 2^31");
-  return number;
+  return checked(name, isNumber ? Math.trunc(Number(value)) : value, INT);
 }
 
 export function flagIn(fields: Fields, name: string): boolean | null {
   const value = plainNumber(fields[name] ?? null);
-  if (value === null || typeof value === "boolean") return value;
   if (typeof value === "number") return value !== 0;
   const text = typeof value === "string" ? value.trim().toLowerCase() : null;
   if (text === "") return null;
-  if (text !== "true" && text !== "false") throw unreadable(name, "true or false");
-  return text === "true";
+  return checked(name, text === "true" || text === "false" ? text === "true" : value, BOOLEAN);
 }
 
 export function objectIn(fields: Fields, name: string): Fields | null {
-  const value = fields[name] ?? null;
-  if (value === null || isFields(value)) return value;
-  throw unreadable(name, "an object");
+  return checked(name, fields[name], OBJECT);
 }
 
 /** Reads a field as a list of objects. Returns null if the field is missing. */
 export function objectsIn(fields: Fields, name: string): readonly Fields[] | null {
-  const value = fields[name] ?? null;
-  if (value === null) return null;
-  if (!Array.isArray(value) || !value.every(isFields)) throw unreadable(name, "a list of objects");
-  return value;
+  return checked(name, fields[name], OBJECTS);
 }
 
 /** Reads a field as a sorted list of strings without duplicates. Returns null if the field is missing. */
 export function textsIn(fields: Fields, name: string): readonly string[] | null {
-  const value = fields[name] ?? null;
-  if (value === null) return null;
-  if (!Array.isArray(value)) throw unreadable(name, "a list of strings");
-  const texts = value.map((_, index) => textIn(value as unknown as Fields, String(index)));
+  const list = checked<readonly unknown[]>(name, fields[name], LIST);
+  if (list === null) return null;
+  const texts = list.map((_, index) => textIn(list as unknown as Fields, String(index)));
   return [...new Set(texts.filter((one) => one !== null))].sort();
 }
 

@@ -9,6 +9,8 @@ import type { ClusterOptions } from "../../client/cluster.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
+import { checkOptions, checkValue } from "../../core/input/options.ts";
+import { ANY, FUNCTION, oneOf, type Rule, STRING, TEXT } from "../../core/input/rules.ts";
 import { VERSION } from "../../core/version.ts";
 import { visible } from "../../core/text/visible.ts";
 import { currentPlatform, currentProcess } from "../../platform/adapters/current.ts";
@@ -17,7 +19,7 @@ import type { Clock, Platform } from "../../platform/platform.ts";
 import { within } from "../../platform/time/within.ts";
 import type { ClientLogin } from "../../security/sasl/client_login.ts";
 import { msOf } from "../../stream/dsl/groups/windows.ts";
-import { ANY, checkOptions, checkValue, FUNCTION, oneOf, type Rule, SIGNAL, TEXT } from "./calls.ts";
+import { SIGNAL } from "./calls.ts";
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 30_000;
@@ -171,7 +173,7 @@ async function configsOf({ tls = false, sasl, configs = {} }: ConnectOptions): P
     own.set("security.protocol", `${has("sasl.") ? "SASL_" : ""}${isEncrypted ? "SSL" : "PLAINTEXT"}`);
   }
   for (const [name, value] of Object.entries(configs)) {
-    checkValue(`connect: the config ${name}`, value, ["a string", (one) => typeof one === "string"]);
+    checkValue(`connect: the config ${name}`, value, STRING);
     if (own.has(name)) {
       throw new UsageError(
         `connect: ${name} is set twice, in the option "configs" and through the option "tls" or "sasl"; ` +

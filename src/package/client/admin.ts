@@ -6,10 +6,12 @@
 import type { Admin, CallOptions } from "./index.d.cts";
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
-import { nearest } from "../../config/suggest.ts";
+import { nearest } from "../../core/input/suggest.ts";
 import { UsageError } from "../../core/errors.ts";
+import { checkOptions } from "../../core/input/options.ts";
+import { TEXT } from "../../core/input/rules.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import { checkOptions, orAborted, planFactsOf, SIGNAL, TEXT } from "./calls.ts";
+import { orAborted, planFactsOf, SIGNAL } from "./calls.ts";
 
 /**
  * The Kafka error codes for failures that an admin operation detects itself. In these cases no broker has returned an

@@ -1,65 +1,15 @@
-/**
- * The code that all public calls share: argument checks, `AbortSignal` handling, and the errors that calling programs
- * see.
- */
+/** The code that all public calls share: `AbortSignal` handling, and the errors that calling programs see. */
 
 import type { Sent, Signal } from "./index.d.cts";
 import { BrokerError, NotServedError, UnreachableError } from "../../client/errors.ts";
 import { BufferFullError } from "../../client/producer/send_buffer.ts";
 import { DecodeError, messageOf, UsageError } from "../../core/errors.ts";
+import { integer, type Rule } from "../../core/input/rules.ts";
 import { NetworkError } from "../../platform/network/network.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
-import { checked } from "../../stream/dsl/options.ts";
 
-/** The allowed values of an option: a description for errors, and the test. */
-export type Rule = readonly [expected: string, accepts: (value: unknown) => boolean];
-
-export const TEXT: Rule = ["a non-empty string", (value) => typeof value === "string" && value !== ""];
-export const BOOLEAN: Rule = ["true or false", (value) => typeof value === "boolean"];
-export const FUNCTION: Rule = ["a function", (value) => typeof value === "function"];
 export const SIGNAL: Rule = ["an AbortSignal", (value) => typeof Object(value).aborted === "boolean"];
-/** A rule that accepts any value. It is used for options that are validated elsewhere. */
-export const ANY: Rule = ["anything", () => true];
-
-export function oneOf(...values: readonly string[]): Rule {
-  return [values.join(" or "), (value) => values.includes(value as string)];
-}
-
-export function integer(least: number, most: number): Rule {
-  const accepts = (value: number) => Number.isInteger(value) && value >= least && value <= most;
-  return [`an integer from ${least} to ${most}`, accepts as Rule[1]];
-}
-
 export const PARTITION = integer(0, 2 ** 31 - 1);
-
-/**
- * Checks a value against a rule, and throws {@link UsageError} if it is invalid. The message never shows the content of
- * an object or the value of a secret.
- */
-export function checkValue(name: string, value: unknown, [expected, accepts]: Rule): void {
-  if (accepts(value)) return;
-  const isShown = (Object(value) !== value && !/pass(word|phrase)|key$|configs/.test(name)) || value === "";
-  const found = isShown
-    ? typeof value === "string" ? `"${value}"` : String(value)
-    : `of type ${typeof value}`;
-  throw new UsageError(`${name} is ${found}; expected ${expected}`);
-}
-
-/** Throws {@link UsageError} for an unknown option or an invalid value. Undefined counts as left out. */
-export function checkOptions(call: string, options: object, rules: Readonly<Record<string, Rule>>): void {
-  if (typeof options === "string") {
-    throw new UsageError(`${call}: the options must be an object, not a string`);
-  }
-  // `checked` words the errors. It is called only then, because this runs for every record.
-  if (typeof options !== "object" || options === null || Array.isArray(options)) {
-    checked(call, options, Object.keys(rules));
-  }
-  for (const name of Object.keys(options)) {
-    if (!Object.hasOwn(rules, name)) checked(call, { [name]: undefined }, Object.keys(rules));
-    const value = options[name as keyof object];
-    if (value !== undefined && !rules[name]![1](value)) checkValue(`${call}: ${name}`, value, rules[name]!);
-  }
-}
 
 /**
  * Calls `listener` when the signal is aborted. If the signal is already aborted, calls `listener` at once. Returns a

@@ -11,8 +11,10 @@ import { defaultGroupConsumerOptions, type RebalanceListener } from "../../clien
 import { protocolFor } from "../../client/group/member/protocol_choice.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { UsageError } from "../../core/errors.ts";
+import { checkOptions } from "../../core/input/options.ts";
+import { ANY, BOOLEAN, FUNCTION, oneOf, type Rule, TEXT } from "../../core/input/rules.ts";
 import { msOf } from "../../stream/dsl/groups/windows.ts";
-import { ANY, BOOLEAN, checkOptions, FUNCTION, oneOf, type Rule, SIGNAL, TEXT } from "./calls.ts";
+import { SIGNAL } from "./calls.ts";
 import { positionOf, START } from "./places.ts";
 import { LOOKUP_INTERVAL_MS, type Subscription } from "./subscription.ts";
 

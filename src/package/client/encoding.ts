@@ -4,12 +4,14 @@ import { isDeepStrictEqual } from "node:util";
 import type { ReceivedRecord, RecordToSend } from "./index.d.cts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
 import { UsageError } from "../../core/errors.ts";
+import { checkOptions, checkValue } from "../../core/input/options.ts";
+import { ANY, integer, type Rule, STRING } from "../../core/input/rules.ts";
 import type { RecordHeader } from "../../records/record.ts";
 import { msOf } from "../../stream/dsl/groups/windows.ts";
 import { type AnySerde, isBytes, type Serdes } from "../../stream/serdes/serde.ts";
 import { bytesOfText, textOfBytes } from "../../stream/serdes/small_bytes.ts";
 import { typeOf } from "../../schemas/typed.ts";
-import { ANY, checkOptions, checkValue, integer, PARTITION, type Rule } from "./calls.ts";
+import { PARTITION } from "./calls.ts";
 import { type Source, sourceOf } from "./source.ts";
 
 /** What the records of one `send` have in common. */
@@ -44,7 +46,6 @@ const RECEIVED_FIELDS: Readonly<Record<string, Rule>> = {
   },
   timestamp: integer(-1, Number.MAX_SAFE_INTEGER),
 };
-const HEADER_NAME: Rule = ["a string", (name) => typeof name === "string"];
 const HEADER_VALUE: Rule = ["a string, a Uint8Array or null", (value) => value === null || isBytes(value)];
 const NO_HEADERS: readonly RecordHeader[] = [];
 
@@ -115,7 +116,7 @@ function headersOf(given: NonNullable<RecordToSend["headers"]>): RecordHeader[] 
     : Object.entries(given).filter(([, value]) => value !== undefined);
   return pairs.map(([key, one]) => {
     const value = typeof one === "string" ? bytesOfText(one) : one;
-    checkValue("send: the name of a header", key, HEADER_NAME);
+    checkValue("send: the name of a header", key, STRING);
     checkValue(`send: header "${key}"`, value, HEADER_VALUE);
     return { key, value };
   });

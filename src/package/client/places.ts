@@ -2,8 +2,10 @@
 
 import type { Start, TopicPartition } from "./index.d.cts";
 import type { Position } from "../../client/consumer/positions.ts";
+import { checkValue } from "../../core/input/options.ts";
+import { integer, type Rule, STRING, TEXT } from "../../core/input/rules.ts";
 import { typeOf } from "../../schemas/typed.ts";
-import { checkValue, integer, PARTITION, type Rule, TEXT } from "./calls.ts";
+import { PARTITION } from "./calls.ts";
 
 type Fields = Readonly<Record<string, Rule>>;
 
@@ -21,7 +23,7 @@ export const SEEK_FIELDS: Fields = { offset: TARGET };
 export const START_FIELDS: Fields = { offset: optional(TARGET) };
 export const COMMIT_FIELDS: Fields = {
   offset: OFFSET,
-  metadata: optional(["a string", (value) => typeof value === "string"]),
+  metadata: optional(STRING),
 };
 
 /**

@@ -9,9 +9,10 @@ import { keyOf } from "../../client/group/topic_partitions.ts";
 import { Repeater } from "../../client/repeater.ts";
 import { eachOnce } from "../../core/collections/lists.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
+import { checkValue } from "../../core/input/options.ts";
+import { TEXT } from "../../core/input/rules.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { typeOf } from "../../schemas/typed.ts";
-import { checkValue, TEXT } from "./calls.ts";
 import { checkPlace, positionOf, START_FIELDS } from "./places.ts";
 
 /** How often a consumer looks for new topics and partitions, in milliseconds. */

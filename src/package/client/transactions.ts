@@ -12,8 +12,10 @@ import {
   type TransactionalProducerOptions,
 } from "../../client/transactions/transactional_producer.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
+import { checkOptions, checkValue } from "../../core/input/options.ts";
+import { FUNCTION, TEXT } from "../../core/input/rules.ts";
 import { within } from "../../platform/time/within.ts";
-import { checkOptions, checkValue, FUNCTION, orAborted, SIGNAL, TEXT, throwPublic } from "./calls.ts";
+import { orAborted, SIGNAL, throwPublic } from "./calls.ts";
 import { RecordConsumer } from "./consumer.ts";
 import { RecordSender, type SenderParts } from "./sender.ts";
 

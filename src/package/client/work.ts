@@ -7,20 +7,11 @@ import { keyOf } from "../../client/group/topic_partitions.ts";
 import { type Delivery, MAX_RETRY_AFTER_MS, type Outcome } from "../../client/share/deliveries.ts";
 import { type JobLock, MAX_PARALLEL, ShareWorker } from "../../client/share/worker.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
+import { checkOptions, checkValue } from "../../core/input/options.ts";
+import { ANY, FUNCTION, integer, type Rule, TEXT } from "../../core/input/rules.ts";
 import { msOf } from "../../stream/dsl/groups/windows.ts";
 import type { Serdes } from "../../stream/serdes/serde.ts";
-import {
-  ANY,
-  checkOptions,
-  checkValue,
-  FUNCTION,
-  integer,
-  onAbort,
-  type Rule,
-  SIGNAL,
-  TEXT,
-  throwPublic,
-} from "./calls.ts";
+import { onAbort, SIGNAL, throwPublic } from "./calls.ts";
 import { type ClientFormats, decodeRecord, schemasFor } from "./formats.ts";
 import { JobTimeouts } from "./job_timeouts.ts";
 import { closeOwner, runAsJobOf } from "./running_jobs.ts";

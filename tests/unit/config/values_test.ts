@@ -4,7 +4,7 @@ import { ClientConfig } from "../../../src/config/client_config.ts";
 import { choice, int, list, long, unitOf } from "../../../src/config/definition.ts";
 import { parseHumanValue } from "../../../src/config/sources/human_values.ts";
 import { formatProperties, parseProperties } from "../../../src/config/sources/properties_file.ts";
-import { editDistance, nearest } from "../../../src/config/suggest.ts";
+import { editDistance, nearest } from "../../../src/core/input/suggest.ts";
 import { parseDuration, parseSize } from "../../../src/config/units.ts";
 import { formatValue, parseValue } from "../../../src/config/values.ts";
 

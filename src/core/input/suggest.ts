@@ -51,3 +51,9 @@ export function nearest(
   }
   return best;
 }
+
+/** The end of an error about an unknown name: the nearest known name, or else all of them. */
+export function nameHint(name: string, known: readonly string[]): string {
+  const near = nearest(name, known);
+  return near === null ? `expected ${known.join(", ")}` : `did you mean ${near}?`;
+}
