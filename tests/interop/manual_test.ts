@@ -43,7 +43,10 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
   README: {
     setup:
       `${AVRO}; echo 'import { stream } from "sluice/stream"; stream("orders", { value: "text" }).to("payments");' >large.ts`,
-    skip: [[/^npm install/, "install_test.ts runs it"], [/task ok/, "it runs this test"]],
+    skip: [[/^npm install/, "install_test.ts runs it"], [/task ok/, "it runs this test"], [
+      /task start/,
+      "it is `sluice broker` from the sources",
+    ]],
     replace: [[/FILE/g, SEGMENT], [/--cores all/g, "--cores 2 --data-dir two"]],
   },
   clients: clientsScene,
