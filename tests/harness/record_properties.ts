@@ -3,9 +3,10 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { encodeUtf8 } from "../../src/core/bytes/utf8.ts";
-import { parseExact } from "../../src/core/text/exact_json.ts";
+import { parseExact, printExact } from "../../src/core/text/exact_json.ts";
 import { exportFormats } from "../../src/http/dashboard/client/records/export_text.ts";
 import type { RecordJson } from "../../src/http/rest/records/record_json.ts";
+import { valueFormats } from "../../src/http/rest/records/write/json_values.ts";
 import type { Address } from "../../src/platform/network/network.ts";
 import { batch, recordsIn, type TestRecord } from "./batches.ts";
 import { bootstrapOf } from "./broker.ts";
@@ -71,6 +72,7 @@ const bytes = fc.oneof(
   fc.constant(null),
   fc.uint8Array({ maxLength: 12 }),
   fc.string({ unit: "binary", maxLength: 8 }).map(encodeUtf8),
+  fc.constantFrom('"q"', '{"a":1,"a":2}', " 1", "1e999", "[1.0]").map(encodeUtf8),
   fc.constantFrom("", "a\r\nb\r", "\uFEFFx", '{ "n": 1.10, "id": 12345678901234567891 }', "null", "\u001b[1m")
     .map(encodeUtf8),
 );
@@ -80,7 +82,7 @@ const exported: fc.Arbitrary<TestRecord> = fc.record({
   headers: fc.array(fc.tuple(fc.constantFrom("a", "", "zoë", "__proto__"), bytes), { maxLength: 3 }),
 });
 
-/** The export of the command and that of the dashboard both give `produce` the same bytes in the same partition. */
+/** The exports of the command, the dashboard and REST all give `produce` the same bytes in the same partition. */
 export async function checkExports(address: Address, rest: Rest, runs: number): Promise<void> {
   using client = await WireClient.connect(address);
   const sluice = async (words: string[], input = "") => {
@@ -104,17 +106,25 @@ export async function checkExports(address: Address, rest: Rest, runs: number): 
   await holds(fc.array(exported, { minLength: 1, maxLength: 20, size: "max" }), { runs }, async (records) => {
     const topic = await newTopic();
     await produceTo(client, { topic, partition: 1 }, batch(records));
-    const page = parseExact(
-      await (await rest.request("GET", `/topics/${topic}/records`)).text(),
-    ) as unknown as { records: RecordJson[] };
+    const read = async (format: string) =>
+      (parseExact(
+        await (await rest.request("GET", `/topics/${topic}/records?format=${format}`)).text(),
+      ) as unknown as { records: RecordJson[] }).records;
     const files = [
       await sluice(["consume", topic, "--exit"]),
-      page.records.map((one) => exportFormats["jsonl"]!.line(one, [])).join(""),
+      (await read("text")).map((one) => exportFormats["jsonl"]!.line(one, [])).join(""),
+      printExact(await read("json")),
     ];
     for (const file of files) {
       const copy = await newTopic();
       await sluice(["produce", copy], file);
       assert.deepEqual(await stored(copy), await stored(topic));
+    }
+    for (const format of valueFormats) {
+      const copy = await newTopic();
+      const text = printExact({ records: await read(format) });
+      assert.equal((await rest.ask("POST", `/topics/${copy}/produce`, { text })).status, 200);
+      assert.deepEqual(await stored(copy), await stored(topic), format);
     }
   });
 }

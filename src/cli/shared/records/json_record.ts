@@ -1,5 +1,6 @@
 /** Records as JSON objects, in the form that `sluice consume --format json` prints. */
 
+import { unlessEdited } from "../../../admin/records/same_json.ts";
 import type { ProducerRecord } from "../../../client/producer/options.ts";
 import { fromBase64 } from "../../../core/bytes/base64.ts";
 import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
@@ -37,7 +38,8 @@ export const NO_SCHEMAS: WithSchemas = { key: false, value: false };
 
 /**
  * Fields that the input may contain because `sluice consume --format json` prints them. They are accepted, but are not
- * copied to the record. `decodedKey` and `decodedValue` are read when the record is written with a schema.
+ * copied to the record. `decodedKey` and `decodedValue` are read when the record is written with a schema. REST adds
+ * `keyText` and `valueText`, which give an unedited key or value its stored bytes.
  */
 const ignored: ReadonlySet<string> = new Set(
   [
@@ -47,6 +49,8 @@ const ignored: ReadonlySet<string> = new Set(
     "decodedValue",
     "keySchema",
     "valueSchema",
+    "keyText",
+    "valueText",
     "keyProblem",
     "valueProblem",
     "transaction",
@@ -129,7 +133,7 @@ function jsonPartOf(fields: Readonly<Record<string, unknown>>, name: RecordPart)
 function bytesOf(fields: Readonly<Record<string, unknown>>, name: "key" | "value"): Uint8Array | null {
   const base64 = fields[`${name}Base64`];
   if (base64 !== undefined) return base64Bytes(`${name}Base64`, base64);
-  const value = fields[name];
+  const value = unlessEdited(fields[`${name}Text`], fields[name]);
   if (value === undefined || value === null) return null;
   return encodeUtf8(typeof value === "string" ? value : printExact(value));
 }

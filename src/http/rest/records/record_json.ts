@@ -5,6 +5,7 @@ import type { ProducerRecord } from "../../../client/producer/options.ts";
 import type { FetchedRecord } from "../../../client/consumer/fetched.ts";
 import { TRANSACTION_STATES } from "../../../admin/records/fetch_with_states.ts";
 import { recordFields } from "../../../admin/records/record_fields.ts";
+import { unlessEdited } from "../../../admin/records/same_json.ts";
 import type { Long } from "../../../core/bytes/long.ts";
 import { SCHEMA_TYPES } from "../../../schemas/schema.ts";
 import { partitionIndex, timestamp } from "../../../admin/fields.ts";
@@ -41,6 +42,12 @@ const READ_ONLY = "Part of records that were read; not used.";
 const decodedNote = (part: string) =>
   `Part of records that were read. It is encoded with ${part}Schema if either was changed; otherwise the original bytes are stored.`;
 
+const storedText = (part: string) =>
+  optional(string({
+    description: `With \`format=json\`, the stored text if the parsed ${part} does not give it again. ` +
+      `A copy is stored with this text unless its ${part} was edited.`,
+  }));
+
 const MAX_HEADERS = 1_000;
 
 const header = named(
@@ -58,8 +65,10 @@ export const newRecord = named(
   struct({
     key: optional(anyJson({ description: `Decides on the partition unless one is given. ${bytesNote}` })),
     keyBase64: optional(base64("key")),
+    keyText: storedText("key"),
     value: optional(anyJson({ description: `${bytesNote} A null is a tombstone.` })),
     valueBase64: optional(base64("value")),
+    valueText: storedText("value"),
     keySchema: optional(schemaChoice),
     valueSchema: optional(schemaChoice),
     headers: optional(either("an object, or a list of objects with key and value", [
@@ -102,8 +111,8 @@ export type SentRecord = ProducerRecord & { readonly timestamp: Long; readonly c
 export function recordOf(given: ReadyRecord, nowMs: number): SentRecord {
   const { partition, headers } = given;
   return {
-    key: bytesOf("key", given.key, given.keyBase64),
-    value: bytesOf("value", given.value, given.valueBase64),
+    key: bytesOf("key", unlessEdited(given.keyText, given.key), given.keyBase64),
+    value: bytesOf("value", unlessEdited(given.valueText, given.value), given.valueBase64),
     headers: headersOf(headers),
     partition: partition ?? undefined,
     timestamp: given.timestamp ?? nowMs,
@@ -141,8 +150,10 @@ export const storedRecord = named(
     timestamp: long({ description: "Unix milliseconds; -1 when it has none." }),
     key: optional(anyJson({ description: "Null for none; missing when it is not UTF-8." })),
     keyBase64: optional(base64("key")),
+    keyText: storedText("key"),
     value: optional(anyJson({ description: "Null for a tombstone; missing when it is not UTF-8." })),
     valueBase64: optional(base64("value")),
+    valueText: storedText("value"),
     headers: list(header),
     decodedKey: decoded("key"),
     keySchema: optional(usedSchema),

@@ -5,12 +5,11 @@
  */
 
 import { decodeUtf8 } from "../../../../core/bytes/utf8.ts";
-import { parseDigits, plainNumber, printExact } from "../../../../core/text/exact_json.ts";
 import type { Writer } from "../../../../registry/fence/record_encoder.ts";
 import { outcomesOf } from "../../../../registry/fence/record_jobs.ts";
-import { printTree } from "../../../../schemas/json/text.ts";
 import { MAX_JSON_BYTES } from "../../../../schemas/schema.ts";
 import { type RecordPart, SCHEMA_HEADERS, schemaDataOf } from "../../../../schemas/wire_format.ts";
+import { isSameJson, unlessEdited } from "../../../../admin/records/same_json.ts";
 import { InvalidValue } from "../../../../admin/schema.ts";
 import type { NewRecord, ReadyRecord } from "../record_json.ts";
 import { bytesOf, headersOf } from "./json_values.ts";
@@ -30,7 +29,7 @@ export function originalOf(record: NewRecord, part: RecordPart): Uint8Array | nu
   const id = record[`${part}Schema`]?.id;
   if (id === undefined || decodedOf(record, part) === undefined) return null;
   try {
-    const bytes = bytesOf(part, record[part], record[`${part}Base64`]);
+    const bytes = bytesOf(part, unlessEdited(record[`${part}Text`], record[part]), record[`${part}Base64`]);
     const named = schemaDataOf(part, bytes, headersOf(record.headers));
     // The bytes may name their schema by a GUID (a string) instead of a numeric id. REST clients send only numeric ids,
     // so a GUID cannot be checked against the request and is always accepted.
@@ -63,39 +62,6 @@ export async function withoutUnchanged<
     }
   }
   return parts.filter((one) => !unchanged.has(one));
-}
-
-/** Ignores the order of fields and the rounding of numbers to doubles, because many JSON libraries change both. */
-function isSameJson(original: string, sent: string): boolean {
-  if (original === sent) return true;
-  const plain = (json: string) => printTree(JSON.parse(json), true, JSON.stringify);
-  if (plain(original) !== plain(sent)) return false;
-  const before = numbersIn(original);
-  return numbersIn(sent).every((text, at) => digitsOf(text) === digitsOf(before[at]!) || isDouble(text));
-}
-
-/** The numbers of a JSON text as they are written, ordered by the names of their fields. */
-function numbersIn(json: string): string[] {
-  const numbers: string[] = [];
-  printTree(parseDigits(json), true, (leaf) => {
-    if (typeof plainNumber(leaf) === "number") numbers.push(printExact(leaf));
-    return "";
-  });
-  return numbers;
-}
-
-/** The significant digits of a number: "12" for -0.0120e5. */
-function digitsOf(number: string): string {
-  return /[1-9](?:\d*[1-9])?/.exec(number.replace(/[eE].*|\./g, ""))?.[0] ?? "";
-}
-
-/**
- * Whether a JSON library could have produced the text `number` by printing a double. Any other text has digits that
- * rounding cannot explain, so the user must have edited the number.
- */
-function isDouble(number: string): boolean {
-  const digits = digitsOf(number);
-  return digits === digitsOf(Number(number).toPrecision(Math.min(100, digits.length || 1)));
 }
 
 /** Replaces a key or value with newly encoded bytes, and removes the header that names its previous schema. */

@@ -75,16 +75,19 @@ export function shownBytes(
   if (format === "base64") return { [`${name}Base64`]: toBase64(bytes) };
   const shown = jsonBytes(name, bytes);
   const text = shown[name];
-  return format === "json" && typeof text === "string" ? { [name]: jsonOf(text) } : shown;
+  return format === "json" && typeof text === "string" ? parsedFields(name, text) : shown;
 }
 
-function jsonOf(text: string): Json {
+/** Shows a text parsed if it is JSON. Adds the text itself where the parsed value would be stored as other bytes. */
+function parsedFields(name: string, text: string): { readonly [field: string]: Json } {
   // A quick check before parsing: most texts are not JSON, and throwing a parse error is slow.
-  if (!/^\s*[[{"\d\-tfn]/.test(text)) return text;
+  if (!/^\s*[[{"\d\-tfn]/.test(text)) return { [name]: text };
   try {
-    return parseExact(text) as Json;
+    const value = parseExact(text) as Json;
+    const isExact = value !== null && typeof value !== "string" && printExact(value) === text;
+    return isExact ? { [name]: value } : { [name]: value, [`${name}Text`]: text };
   } catch {
-    return text;
+    return { [name]: text };
   }
 }
 

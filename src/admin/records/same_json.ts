@@ -1,0 +1,52 @@
+/** Tells whether the JSON of a record that was read and is sent again has been edited. */
+
+import { parseDigits, plainNumber, printExact } from "../../core/text/exact_json.ts";
+import { printTree } from "../../schemas/json/text.ts";
+
+/**
+ * Returns the stored text that came with a parsed key or value, if `value` still means the same. Otherwise returns
+ * `value`, which was then edited.
+ */
+export function unlessEdited<Value>(text: unknown, value: Value): Value | string {
+  if (typeof text !== "string" || value === undefined || value instanceof Uint8Array) return value;
+  try {
+    return isSameJson(text, printExact(value)) ? text : value;
+  } catch (error) {
+    // A text that is no JSON, or is nested too deeply, has not come from a response.
+    if (error instanceof SyntaxError || error instanceof RangeError) return value;
+    throw error;
+  }
+}
+
+/** Ignores the order of fields and the rounding of numbers to doubles, because many JSON libraries change both. */
+export function isSameJson(original: string, sent: string): boolean {
+  if (original === sent) return true;
+  const plain = (json: string) => printTree(JSON.parse(json), true, JSON.stringify);
+  if (plain(original) !== plain(sent)) return false;
+  const before = numbersIn(original);
+  return numbersIn(sent).every((text, at) => digitsOf(text) === digitsOf(before[at] ?? "") || isDouble(text));
+}
+
+/** The numbers of a JSON text as they are written, ordered by the names of their fields. */
+function numbersIn(json: string): string[] {
+  const numbers: string[] = [];
+  printTree(parseDigits(json), true, (leaf) => {
+    if (typeof plainNumber(leaf) === "number") numbers.push(printExact(leaf));
+    return "";
+  });
+  return numbers;
+}
+
+/** The significant digits of a number: "12" for -0.0120e5. */
+function digitsOf(number: string): string {
+  return /[1-9](?:\d*[1-9])?/.exec(number.replace(/[eE].*|\./g, ""))?.[0] ?? "";
+}
+
+/**
+ * Whether a JSON library could have produced the text `number` by printing a double. Any other text has digits that
+ * rounding cannot explain, so the user must have edited the number.
+ */
+function isDouble(number: string): boolean {
+  const digits = digitsOf(number);
+  return digits === digitsOf(Number(number).toPrecision(Math.min(100, digits.length || 1)));
+}
