@@ -14,6 +14,7 @@ import { problemOf } from "../../admin/problem.ts";
 import type { Call } from "../router.ts";
 import type { Sender } from "../sender.ts";
 import { inContext } from "./context_path.ts";
+import { refusePlan } from "./paths.ts";
 import { matchRegistryRoute } from "./routes/routes.ts";
 
 /** The content types that are accepted and returned; the first is the default. */
@@ -64,6 +65,7 @@ export class RegistryServer {
     const found = matchRegistryRoute(method, path.replace(/\/$/, ""));
     if (found === null) throw new RegistryError(404, "HTTP 404 Not Found");
     if (found.entry === null) throw new RegistryError(405, "HTTP 405 Method Not Allowed");
+    refusePlan(query);
     const registry = await this.#http.registry();
     return await found.entry.answer({
       clusterId: this.#http.node.clusterId,

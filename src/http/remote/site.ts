@@ -12,7 +12,7 @@ import type { Session } from "../dashboard/picture.ts";
 import { jsonAnswer } from "../json.ts";
 import type { HttpLoad } from "../load.ts";
 import { pathOf } from "../origin/url.ts";
-import { isRegistryPath } from "../registry/paths.ts";
+import { isRegistryPath, refusePlan } from "../registry/paths.ts";
 import { BodyReader, contentTypeOf, parseJson } from "../rest/body/body.ts";
 import { openRest } from "../rest/index.ts";
 import { Problem } from "../../admin/problem.ts";
@@ -123,8 +123,9 @@ export class Site {
   }
 
   async #forward({ method, url }: Request, body: unknown): Promise<Response> {
-    const { pathname, search } = new URL(url);
+    const { pathname, search, searchParams } = new URL(url);
     try {
+      refusePlan(searchParams);
       return jsonAnswer(await this.#registry.ask(method, pathname + search, body));
     } catch (error) {
       const code = isFields(error) ? error["code"] : undefined;
