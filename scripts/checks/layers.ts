@@ -88,6 +88,19 @@ export function importProblem({ from, to }: Import): string | null {
   return `${fromLayer} imports ${toLayer} (${to})`;
 }
 
+/** The places at which a front end sends a schema registry a request with a method other than GET. */
+export function registryChangesIn(path: string, file: ts.SourceFile): string[] {
+  if (!inSrc(path) || !frontEnds.includes(layer(path) ?? "")) return [];
+  const found: string[] = [];
+  walk(file, (node) => {
+    if (!ts.isCallExpression(node) || !ts.isPropertyAccessExpression(node.expression)) return;
+    const [method] = node.arguments;
+    const isChange = method !== undefined && ts.isStringLiteral(method) && method.text !== "GET";
+    if (isChange && node.expression.name.text === "ask") found.push(placeOf(path, file, node));
+  });
+  return found;
+}
+
 /** A chain of files that import each other at run time, or null. */
 export function findCycle(imports: readonly Import[]): string[] | null {
   const next = new Map<string, string[]>();
@@ -147,6 +160,9 @@ function run(): Outcome {
   for (const { path, file } of ownFiles()) {
     if (inSrc(path) && layer(path) === null) problems.push({ at: path, message: "is in no known layer" });
     imports.push(...importsOf(path, file));
+    for (const at of registryChangesIn(path, file)) {
+      problems.push({ at, message: "changes a schema registry itself; use a plan of src/admin/schemas" });
+    }
   }
   for (const one of imports) {
     const message = importProblem(one);

@@ -33,6 +33,8 @@ export interface Step {
   readonly ground?: unknown;
   /** Whether the plan continues when one of these changes is refused. */
   readonly isIndependent?: boolean;
+  /** An earlier step with a temporary change. If that may have been made, this step runs even after a failure. */
+  readonly undoes?: Step;
 }
 
 export interface Plan<Output = void> {
@@ -129,21 +131,24 @@ export function idOf(plan: Plan<unknown>): string {
 
 /**
  * Makes the changes of a plan, or with `isPreview` only asks whether they would be accepted. Returns a result for each
- * change; a failed request does not throw.
+ * change; a failed request does not throw. `cluster` is null for a plan that sends no request to a broker.
  */
 export async function carryOut(
-  cluster: Cluster,
+  cluster: Cluster | null,
   { steps }: Pick<Plan<unknown>, "steps">,
   { isPreview = false } = {},
 ): Promise<Result[]> {
   const results: Result[] = [];
   let isOver = false;
-  for (const { changes, run, check, isIndependent = false } of steps) {
-    if (isOver) {
+  const begun = new Set<Step | undefined>();
+  const lost = () => cluster?.lostResponses ?? 0;
+  for (const step of steps) {
+    const { changes, run, check, undoes, isIndependent = false } = step;
+    if (isOver && !begun.has(undoes)) {
       for (const change of changes) results.push({ change, error: null, outcome: "skipped" });
       continue;
     }
-    const lostBefore = cluster.lostResponses;
+    const lostBefore = lost();
     const all = (error: Error | null): readonly Attempt[] => changes.map((change) => ({ change, error }));
     const attempts = await (isPreview ? check?.() : run())?.catch((error) => {
       // A preview changes nothing, so it may fail as a whole. So may a step without a change to report the error for.
@@ -152,11 +157,12 @@ export async function carryOut(
     }) ?? all(null);
     // The client repeats a request whose response was lost. The repetition may be refused because the first request
     // has succeeded, as with "the topic already exists".
-    const wasRepeated = !isPreview && cluster.lostResponses > lostBefore;
+    const wasRepeated = !isPreview && lost() > lostBefore;
     for (const { change, error, hasBegun } of attempts) {
       const isRefused = error !== null && isRefusal(error) && !wasRepeated && !hasBegun;
       const outcome = error === null ? (isPreview ? "planned" : "done") : isRefused ? "refused" : "unknown";
       results.push({ change, error, outcome, isIndependent });
+      if (outcome === "done" || outcome === "unknown") begun.add(step);
       isOver ||= stopsPlan(results.at(-1)!);
     }
   }

@@ -200,6 +200,42 @@ Deno.test("a change that is made in part says what was done, and the log has its
   assert.ok(node.log.some((line) => line.includes('"change topic halved retention.ms: 1000 -> 2000"')));
 });
 
+Deno.test("a command that is refused in part tells a script what was done", async () => {
+  await done("topic create twice");
+  const { code, stderr } = await sluice("topic create twice once");
+  assert.equal(code, 1);
+  assert.match(stderr, /^done: create topic once\nsluice topic create: cannot create topic "twice"/);
+});
+
+Deno.test("the plan of a file knows that a subject is read-only", async () => {
+  const file = (type: string) => `topics: { beside: {} }\nschemas: { frozen: { schema: '"${type}"' } }`;
+  await node.rest.done("POST", "/subjects/frozen/versions", { schema: '"int"' });
+  await node.rest.done("PUT", "/mode/frozen", { mode: "READONLY" });
+  for (const line of ["apply - --plan", "apply -"]) {
+    const { code, stdout, stderr } = await sluice(line, file("long"));
+    assert.deepEqual([code, stdout], [1, ""]);
+    assert.match(stderr, /schemas.frozen: cannot change subject "frozen": its mode is READONLY/);
+  }
+  assert.equal((await done("apply -", file("int"))).stdout, "create\ttopic\tbeside\t\n");
+});
+
+Deno.test("a route of the registry refuses a request for a plan, and changes nothing", async () => {
+  await node.rest.done("POST", "/subjects/unplanned/versions", { schema: '"int"' });
+  for (const query of ["plan=true", "ifPlan=1"]) {
+    assert.equal((await node.rest.ask("DELETE", `/subjects/unplanned?${query}`)).status, 400);
+  }
+  assert.deepEqual(await node.rest.done("GET", "/subjects/unplanned/versions"), [1]);
+});
+
+Deno.test("a parsed value that was edited is stored in place of its old text", async () => {
+  const records = [{ value: { a: 2 }, valueText: '{ "a": 1 }' }, {
+    value: { a: 1 },
+    valueText: '{ "a": 1.0 }',
+  }];
+  await node.rest.done("POST", "/topics/edited/produce", { records });
+  assert.equal((await done("consume edited --exit")).stdout, '{"a":2}\n{ "a": 1.0 }\n');
+});
+
 Deno.test("a group loses its offsets of one topic, and shows its lag as a time", async () => {
   const timestamp = Date.now() - 7_200_000;
   for (const topic of ["first", "second"]) {

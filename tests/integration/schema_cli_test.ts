@@ -197,6 +197,36 @@ Deno.test("cli schema: nobody answers, or something else does", async () => {
   }
 });
 
+Deno.test("cli schema: each command that changes something shows its plan with --dry-run", async () => {
+  await using node = await startRestNode();
+  const { done } = shellOf({ SLUICE_REGISTRY: registryOf(node) });
+  await done(["register", "a", "-"], '"int"');
+  const before = await done(["export"]);
+  const line = JSON.stringify({ subject: "b", version: 2, id: 9, schema: '"long"' });
+  for (
+    const [words, input, plan] of [
+      ["register a -", '"int"', []],
+      ["register a -", '"long"', ["change a new AVRO version"]],
+      ["compatibility a --to full", "", ["change a compatibility: default -> FULL"]],
+      ["mode --to readonly", "", ["change * mode: READWRITE -> READONLY"]],
+      ["delete a --permanent", "", ["delete a version 1, soft", "delete a version 1, permanent"]],
+      ["import", before, []],
+      ["import", line, [
+        "change b mode: default -> IMPORT",
+        "create b version 2, id 9",
+        "change b mode: IMPORT -> default",
+      ]],
+    ] as const
+  ) {
+    const shown = await done([...words.split(" "), "--dry-run"], input);
+    assert.deepEqual(
+      shown.replaceAll("\tschema\t", " ").replaceAll("\t", " ").split("\n").slice(0, -1),
+      plan,
+    );
+  }
+  assert.deepEqual([await done(["export"]), await done(["mode"])], [before, "READWRITE\n"]);
+});
+
 Deno.test("cli schema: levels and modes are shown, set and unset", async () => {
   await using node = await startRestNode();
   const { run, done } = shellOf({ SLUICE_REGISTRY: registryOf(node) });

@@ -22,6 +22,8 @@ export interface SchemaStore {
   versions(): Promise<readonly StoredSchema[]>;
   /** Returns the subject's own settings, or null if it has none. */
   config(subject: string | null): Promise<RegistryConfig | null>;
+  /** Returns the mode that applies to a subject, such as READONLY; null if it is unknown. */
+  mode(subject: string): Promise<string | null>;
   /**
    * Sets the compatibility level of a subject. A `level` of null removes the subject's settings, so that the registry's
    * defaults apply.
@@ -41,6 +43,7 @@ export function storeOf(registry: Pick<Registry, "known" | "newest" | "change">)
       return state.subjects("without").flatMap((subject) => state.versions(subject, "without"));
     },
     config: (subject) => Promise.resolve(configOf(subject, registry.known, false)),
+    mode: (subject) => Promise.resolve(registry.known.state.modeFor(subject)),
     setLevel: (subject, compatibilityLevel) =>
       registry.change((basis) =>
         compatibilityLevel === null

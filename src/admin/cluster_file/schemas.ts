@@ -22,9 +22,8 @@ import { fileText, type Sources } from "./secrets.ts";
 import { forEach, isPruned, type Section, type Target } from "./section.ts";
 import { type Change } from "../change.ts";
 import { type Step, step } from "../plan.ts";
+import { mustBeWritable, WHOLE_REGISTRY as ALL } from "../schemas/change.ts";
 
-/** The name that means the whole registry in a cluster file. */
-const ALL = "*";
 /** The version number with which a schema reference selects the latest version. */
 const LATEST = -1;
 const VERSION_KEYS = ["file", "schema", "type", "references"] as const;
@@ -137,7 +136,7 @@ class SchemaPlan {
     if ((before ?? null) === level) return;
     await this.#trial.store.setLevel(subject, level);
     const detail = `compatibility: ${before === undefined ? "" : `${before} -> `}${level ?? "default"}`;
-    this.#add({ action: "change", name, details: [detail] }, (store) => store.setLevel(subject, level));
+    await this.#add({ action: "change", name, details: [detail] }, (store) => store.setLevel(subject, level));
   }
 
   /**
@@ -164,7 +163,11 @@ class SchemaPlan {
       this.#lastInFile.set(subject, (await field.requested(run(store)) as Registration).version.version);
       if (state.versions(subject).length === count) continue;
       const details = [`new ${version.schemaType} version`];
-      this.#add({ action: count === 0 ? "create" : "change", name: subject, details }, run);
+      await field.requested(
+        this.#add({ action: count === 0 ? "create" : "change", name: subject, details }, run, {
+          registers: true,
+        }),
+      );
     }
   }
 
@@ -184,7 +187,7 @@ class SchemaPlan {
         for (const one of state.referrers(subject, version)) await remove(one.subject);
       }
       await store.remove(subject);
-      this.#add(
+      await this.#add(
         { action: "delete", name: subject, details: [], risk: "data" },
         (store) => store.remove(subject),
       );
@@ -192,7 +195,13 @@ class SchemaPlan {
     for (const subject of subjects) await remove(subject);
   }
 
-  #add(change: Omit<Change, "kind">, run: (store: SchemaStore) => Promise<unknown>): void {
+  /** The copy has no modes, because a read-only subject that already matches the file is no error. */
+  async #add(
+    change: Omit<Change, "kind">,
+    run: (store: SchemaStore) => Promise<unknown>,
+    { registers = false } = {},
+  ): Promise<void> {
+    if (change.name !== ALL) mustBeWritable(change.name, await this.#store.mode(change.name), { registers });
     this.steps.push(step({ ...change, kind: "schema" }, () => run(this.#store)));
   }
 }
@@ -229,7 +238,9 @@ export const schemasSection: Section = {
       const named = [...wanted.keys()].filter((name) => name !== ALL);
       const { versions, configs } = await section.requested(contentOf(store, named));
       const plan = new SchemaPlan(store, trialRegistry(store.parser, versions, configs), wanted);
-      for (const [name, { level }] of wanted) if (level !== undefined) await plan.setLevel(name, level);
+      for (const [name, { field, level }] of wanted) {
+        if (level !== undefined) await field.requested(plan.setLevel(name, level));
+      }
       for (const subject of named) await plan.register(subject);
       for (const subject of named) {
         const { field, level } = wanted.get(subject)!;

@@ -3,6 +3,7 @@
 import { exportCluster, readClusterFile, SECTION_NAMES } from "../../admin/cluster_file/cluster_file.ts";
 import type { Target } from "../../admin/cluster_file/section.ts";
 import { passwordCheckByLogin } from "../../admin/cluster_file/users.ts";
+import { httpStore } from "../../admin/schemas/http_store.ts";
 import { isHidden } from "../../admin/topics/partitions.ts";
 import { UsageError } from "../../core/errors.ts";
 import { lazily } from "../../core/work/lazily.ts";
@@ -15,7 +16,6 @@ import { readAll } from "../shared/terminal/input.ts";
 import { openFence } from "../shared/schemas/fence.ts";
 import { hasNamedRegistry, openRegistry, type RegistryOptions } from "../shared/schemas/registry.ts";
 import type { ApplyOptions, ExportOptions } from "./command.ts";
-import { httpStore } from "./http_store.ts";
 import { counted } from "../../core/text/amounts.ts";
 import { confirmedPlan, failWith, printChanges, sayWarnings } from "../shared/change.ts";
 import { type Change, changeText } from "../../admin/change.ts";

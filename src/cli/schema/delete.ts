@@ -1,14 +1,12 @@
 /** `sluice schema delete`. */
 
+import { planDeletion } from "../../admin/schemas/change.ts";
 import { defineCommand } from "../command.ts";
 import { tell } from "../context.ts";
+import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
-import { RegistryRefusal } from "../shared/schemas/registry_client.ts";
-import { subject, versionFlag, versionsPath } from "../shared/schemas/schemas.ts";
-
-/** The registry's error codes for a subject or version that is already soft-deleted. */
-const DELETED_ALREADY: readonly number[] = [40404, 40406];
+import { subject, versionFlag } from "../shared/schemas/schemas.ts";
 
 export const deleteCommand = defineCommand({
   options: {
@@ -18,6 +16,7 @@ export const deleteCommand = defineCommand({
       "--permanent",
       message`Delete the schemas permanently. Records that were written with them can then no longer be decoded.`,
     ),
+    dryRun: dryRunFlag,
   },
   sharedOptions: registryFlags,
   description:
@@ -27,19 +26,8 @@ export const deleteCommand = defineCommand({
     ["sluice schema delete orders-value --version 3 --permanent", "Delete one version permanently"],
   ],
   async run(options, context) {
-    const registry = await openRegistry(options, context);
-    const place = versionsPath(options.subject);
-    const path = options.version === undefined
-      ? place.replace(/\/versions$/, "")
-      : `${place}/${options.version}`;
-    try {
-      await registry.ask("DELETE", path);
-    } catch (error) {
-      const isDone = options.permanent && error instanceof RegistryRefusal &&
-        DELETED_ALREADY.includes(error.code);
-      if (!isDone) throw error;
-    }
-    if (options.permanent) await registry.ask("DELETE", `${path}?permanent=true`);
-    await tell(context, `deleted ${options.subject}`);
+    const plan = await planDeletion(await openRegistry(options, context), options);
+    const show = () => tell(context, `deleted ${options.subject}`);
+    return await runPlan(plan, { cluster: null, context, dryRun: options.dryRun, show });
   },
 });

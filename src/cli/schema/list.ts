@@ -1,10 +1,10 @@
 /** `sluice schema list`. */
 
+import { schemasOf } from "../../admin/schemas/registry_api.ts";
 import { defineCommand } from "../command.ts";
 import { argument, message, optional, string, toggle } from "../shared/values/options.ts";
 import { outputFlags, printResult } from "../shared/terminal/output.ts";
 import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
-import { schemasOf } from "../shared/schemas/schemas.ts";
 
 export const listCommand = defineCommand({
   options: {

@@ -1,18 +1,14 @@
 /** `sluice schema register` and `sluice schema check`. */
 
-import { isFields } from "../../core/text/exact_json.ts";
+import { planRegistration } from "../../admin/schemas/change.ts";
+import { incompatibilitiesOf } from "../../admin/schemas/registry_api.ts";
 import { defineCommand } from "../command.ts";
 import { print, tell } from "../context.ts";
 import { CommandError } from "../exit.ts";
+import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
-import { RegistryRefusal } from "../shared/schemas/registry_client.ts";
-import { bodyOf, schemaFlags, versionsPath } from "../shared/schemas/schemas.ts";
-
-/**
- * The registry's error code for an unknown subject. Such a subject has no versions, so any schema counts as compatible.
- */
-const NO_SUBJECT = 40401;
+import { bodyOf, schemaFlags } from "../shared/schemas/schemas.ts";
 
 export const registerCommand = defineCommand({
   options: {
@@ -21,6 +17,7 @@ export const registerCommand = defineCommand({
       "--normalize",
       message`Normalize the schema before it is stored, so that equivalent schemas get the same id.`,
     ),
+    dryRun: dryRunFlag,
   },
   sharedOptions: registryFlags,
   description:
@@ -34,10 +31,9 @@ export const registerCommand = defineCommand({
   ],
   async run(options, context) {
     const body = await bodyOf(options, context);
-    const registry = await openRegistry(options, context);
-    const path = `${versionsPath(options.subject)}?normalize=${options.normalize}`;
-    const { id } = await registry.ask("POST", path, body) as { readonly id: number };
-    await print(context, `${id}\n`);
+    const plan = await planRegistration(await openRegistry(options, context), { ...options, body });
+    const show = (id: number) => print(context, `${id}\n`);
+    return await runPlan(plan, { cluster: null, context, dryRun: options.dryRun, show });
   },
 });
 
@@ -52,17 +48,9 @@ export const checkCommand = defineCommand({
   ]],
   async run(options, context) {
     const body = await bodyOf(options, context);
-    const registry = await openRegistry(options, context);
-    const path = `/compatibility${versionsPath(options.subject)}?verbose=true`;
-    const answer = await registry.ask("POST", path, body).catch((error) => {
-      if (error instanceof RegistryRefusal && error.code === NO_SUBJECT) return { is_compatible: true };
-      throw error;
-    });
-    const { is_compatible: isCompatible, messages } = isFields(answer) ? answer : {};
-    if (isCompatible === true) return await tell(context, `the schema is compatible with ${options.subject}`);
-    throw new CommandError([
-      `the schema is not compatible with ${options.subject}`,
-      ...(Array.isArray(messages) ? messages.map(String) : []),
-    ]);
+    const { subject } = options;
+    const reasons = await incompatibilitiesOf(await openRegistry(options, context), { subject, body });
+    if (reasons === null) return await tell(context, `the schema is compatible with ${subject}`);
+    throw new CommandError([`the schema is not compatible with ${subject}`, ...reasons]);
   },
 });

@@ -3,18 +3,18 @@
  * registry.
  */
 
+import type { Plan } from "../../admin/plan.ts";
+import { planLevel, planMode } from "../../admin/schemas/change.ts";
+import { type RegistryApi, settingPath } from "../../admin/schemas/registry_api.ts";
 import { COMPATIBILITY_LEVELS } from "../../config/table/schema_registry.ts";
 import { UsageError } from "../../core/errors.ts";
 import { MODES } from "../../registry/records.ts";
 import { defineCommand } from "../command.ts";
-import { type CliContext, print, tell } from "../context.ts";
+import { type CliContext, ExitCode, print, tell } from "../context.ts";
+import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { argument, choice, message, option, optional, string, toggle } from "../shared/values/options.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
 import { openRegistry, registryFlags, type RegistryOptions } from "../shared/schemas/registry.ts";
-import { RegistryRefusal } from "../shared/schemas/registry_client.ts";
-
-/** The registry's error code when the setting to remove does not exist. */
-const NOT_SET = 40401;
 
 const subject = optional(argument(string({ metavar: "SUBJECT" })));
 const unset = toggle(
@@ -31,6 +31,7 @@ export const compatibilityCommand = defineCommand({
       }),
     ),
     unset,
+    dryRun: dryRunFlag,
   },
   sharedOptions: { ...registryFlags, ...outputFlags },
   description:
@@ -43,10 +44,12 @@ export const compatibilityCommand = defineCommand({
     ],
     ["sluice schema compatibility --to BACKWARD_TRANSITIVE", "For all subjects without a level of their own"],
   ],
-  async run({ to, ...options }, context) {
-    const body = to === undefined ? null : { compatibility: to };
-    await showOrChange("config", "compatibilityLevel", { ...options, body }, context);
-  },
+  run: (options, context) =>
+    showOrChange(
+      { route: "config", field: "compatibilityLevel", ...options },
+      context,
+      (registry, subject) => planLevel(registry, { subject, level: options.to ?? null }),
+    ),
 });
 
 export const modeCommand = defineCommand({
@@ -57,6 +60,7 @@ export const modeCommand = defineCommand({
     })),
     unset,
     force: toggle("--force", message`Allow IMPORT even if schemas already exist.`),
+    dryRun: dryRunFlag,
   },
   sharedOptions: { ...registryFlags, ...outputFlags },
   description:
@@ -66,43 +70,42 @@ export const modeCommand = defineCommand({
     ["sluice schema mode orders-value --to READONLY", "Make a subject read-only"],
     ["sluice schema mode orders-value --unset", "Return to the global mode"],
   ],
-  async run({ to, force, ...options }, context) {
-    if (force && to === undefined) throw new UsageError("--force requires --to");
-    const body = to === undefined ? null : { mode: to };
-    await showOrChange("mode", "mode", { ...options, body, query: force ? "?force=true" : "" }, context);
+  async run({ force, ...options }, context) {
+    if (force && options.to === undefined) throw new UsageError("--force requires --to");
+    return await showOrChange(
+      { route: "mode", field: "mode", ...options },
+      context,
+      (registry, subject) => planMode(registry, { subject, mode: options.to ?? null, force }),
+    );
   },
 });
 
 interface Setting extends RegistryOptions {
+  readonly route: "config" | "mode";
+  /** The response field that contains the value. */
+  readonly field: string;
   readonly subject: string | undefined;
+  readonly to: string | undefined;
   readonly unset: boolean;
-  /** The request body with the new value; null when there is no new value. */
-  readonly body: object | null;
-  readonly query?: string;
+  readonly dryRun: boolean;
 }
 
-/** Prints, sets or removes a compatibility level or a mode. `field` is the response field that contains the value. */
+/** Prints a compatibility level or a mode, or runs the plan that sets or removes it. Resolves with the exit code. */
 async function showOrChange(
-  route: "config" | "mode",
-  field: string,
-  { subject, unset, body, query = "", ...options }: Setting,
+  { route, field, subject, to, unset, dryRun, ...options }: Setting,
   context: CliContext,
-): Promise<void> {
-  if (unset && body !== null) throw new UsageError("--to and --unset cannot be used together");
+  plan: (registry: RegistryApi, subject: string | null) => Promise<Plan>,
+): Promise<number> {
+  const changes = unset || to !== undefined;
+  if (unset && to !== undefined) throw new UsageError("--to and --unset cannot be used together");
+  if (dryRun && !changes) throw new UsageError("--dry-run requires --to or --unset");
   const registry = await openRegistry(options, context);
-  const path = `/${route}${subject === undefined ? "" : `/${encodeURIComponent(subject)}`}`;
-  const of = subject ?? "the registry";
-  if (body !== null) {
-    await registry.ask("PUT", path + query, body);
-    return await tell(context, `changed ${of}`);
+  if (changes) {
+    const show = () => tell(context, `changed ${subject ?? "the registry"}`);
+    return await runPlan(await plan(registry, subject ?? null), { cluster: null, context, dryRun, show });
   }
-  if (unset) {
-    await registry.ask("DELETE", path).catch((error) => {
-      if (!(error instanceof RegistryRefusal && error.code === NOT_SET)) throw error;
-    });
-    return await tell(context, `changed ${of}`);
-  }
-  const found = await registry.ask("GET", `${path}?defaultToGlobal=true`) as Record<string, string>;
-  if (context.isJson) await printJson(context, found);
-  else await print(context, `${found[field]}\n`);
+  const path = `${settingPath(route, subject ?? null)}?defaultToGlobal=true`;
+  const found = await registry.ask("GET", path) as Record<string, string>;
+  await (context.isJson ? printJson(context, found) : print(context, `${found[field]}\n`));
+  return ExitCode.DONE;
 }

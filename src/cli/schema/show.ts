@@ -1,5 +1,6 @@
 /** `sluice schema show`. */
 
+import { type SchemaEntry, versionsPath } from "../../admin/schemas/registry_api.ts";
 import { UsageError } from "../../core/errors.ts";
 import { parseExact, printExact } from "../../core/text/exact_json.ts";
 import { defineCommand } from "../command.ts";
@@ -7,8 +8,7 @@ import { print } from "../context.ts";
 import { argument, integer, message, option, optional, string } from "../shared/values/options.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
 import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
-import type { SchemaEntry } from "../shared/schemas/registry_client.ts";
-import { versionFlag, versionsPath } from "../shared/schemas/schemas.ts";
+import { versionFlag } from "../shared/schemas/schemas.ts";
 
 export const showCommand = defineCommand({
   options: {

@@ -1,13 +1,14 @@
 /** `sluice schema export` and `sluice schema import`: the schemas of a registry as lines of JSON. */
 
+import { type ExportedSchema, exportSchemas } from "../../admin/schemas/export.ts";
+import { planImport } from "../../admin/schemas/import.ts";
 import { isFields, printExact } from "../../core/text/exact_json.ts";
 import { defineCommand } from "../command.ts";
 import { print, sayLine, tell } from "../context.ts";
+import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { fileFlag, readImport } from "../shared/terminal/input.ts";
 import { argument, message, optional, string } from "../shared/values/options.ts";
 import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
-import { type ExportedSchema, exportSchemas } from "./exported.ts";
-import { importSchemas } from "./import.ts";
 
 export const exportCommand = defineCommand({
   options: { prefix: optional(argument(string({ metavar: "PREFIX" }))) },
@@ -29,7 +30,7 @@ export const exportCommand = defineCommand({
 });
 
 export const importCommand = defineCommand({
-  options: { file: fileFlag },
+  options: { file: fileFlag, dryRun: dryRunFlag },
   sharedOptions: registryFlags,
   description:
     message`Registers schemas from the output of export, with the same subjects, versions and ids, so that existing records stay readable. Each subject must be empty or have the same schemas, and keeps its compatibility level. An empty registry also takes over the global level.`,
@@ -40,9 +41,20 @@ export const importCommand = defineCommand({
       fields: "subject, version, id and schema",
       parse: parseEntry,
     });
-    const registry = await openRegistry(options, context);
-    await importSchemas(registry, entries, (line) => sayLine(context, line));
-    await tell(context, `${entries.length} schemas`);
+    const plan = await planImport(await openRegistry(options, context), entries);
+    const show = async (globalLevel: string | null) => {
+      if (globalLevel !== null) {
+        await sayLine(context, `the global compatibility level is now ${globalLevel}`);
+      }
+      await tell(context, `${entries.length} schemas`);
+    };
+    return await runPlan(plan, {
+      cluster: null,
+      context,
+      dryRun: options.dryRun,
+      show,
+      warnsOfRefusals: true,
+    });
   },
 });
 

@@ -15,7 +15,7 @@ import {
 import type { Shape } from "../../admin/schema.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { confirm } from "../confirm.ts";
-import { type CliContext, complain, sayLine, tell } from "../context.ts";
+import { type CliContext, complain, ExitCode, sayLine, tell } from "../context.ts";
 import { type ConnectionOptions, withCluster } from "./connection/connect.ts";
 import { printResult } from "./terminal/output.ts";
 import { message, toggle } from "./values/options.ts";
@@ -38,6 +38,8 @@ export interface Showing<Output> {
   said?(change: Change): string;
   /** The error code of a refusal that is no failure, as with --if-exists. */
   readonly ignoredCode?: number | false;
+  /** Whether a refused change of an independent step is only a warning. */
+  readonly warnsOfRefusals?: boolean;
 }
 
 /** Connects, plans an operation and carries out the plan. Resolves with the exit code. */
@@ -69,7 +71,7 @@ export function runChange<Fields extends Shape, Output>(
 export async function runPlan<Output>(
   plan: Plan<Output>,
   { cluster, context, dryRun = false, ...showing }: Showing<Output> & {
-    readonly cluster: Cluster;
+    readonly cluster: Cluster | null;
     readonly context: CliContext;
   },
 ): Promise<number> {
@@ -82,7 +84,16 @@ export async function runPlan<Output>(
   if (!dryRun && showing.said) await tell(context, ...accepted.map(({ change }) => showing.said!(change)));
   const errors = results.flatMap(({ error }) => error ?? [])
     .filter((error) => !("code" in error) || error.code !== showing.ignoredCode);
-  return await complain(context, ...new Set(errors.map(({ message }) => message)));
+  const messages = new Set(errors.map(({ message }) => message));
+  if (showing.warnsOfRefusals) {
+    for (const text of messages) await sayLine(context, `warning: ${text}`);
+    return ExitCode.DONE;
+  }
+  // A terminal has been told what was done. Without these lines, a script's log would show only the failure.
+  if (!dryRun && errors.length > 0 && !context.process.stderr.isTerminal) {
+    for (const { change } of accepted) await sayLine(context, `done: ${changeText(change)}`);
+  }
+  return await complain(context, ...messages);
 }
 
 /** Throws the error that has stopped a plan. If the cluster has changed or may have, first says how. */

@@ -7,7 +7,13 @@ import { configUseProblems } from "../../../scripts/checks/config_use.ts";
 import { unusedExports } from "../../../scripts/checks/exports.ts";
 import { isFloating, isMisplaced } from "../../../scripts/checks/floating_promises.ts";
 import { layerOf, layers } from "../../../scripts/checks/layer_table.ts";
-import { circlesOf, findCycle, importProblem, importsOf } from "../../../scripts/checks/layers.ts";
+import {
+  circlesOf,
+  findCycle,
+  importProblem,
+  importsOf,
+  registryChangesIn,
+} from "../../../scripts/checks/layers.ts";
 import { additionsIn, laterMember, laterSyntax } from "../../../scripts/checks/oldest_runtime.ts";
 import { walk } from "../../../scripts/checks/program.ts";
 import { boolean } from "../../../src/config/definition.ts";
@@ -247,6 +253,21 @@ Deno.test("commands, HTTP and the package reach administrative requests only thr
     assert.equal(importProblem(imported("src/admin/topics/delete.ts", to)), null);
   }
   assert.equal(importProblem(imported("src/http/app.ts", "src/protocol/messages/01_fetch.ts")), null);
+});
+
+Deno.test("commands change a schema registry only through plans", () => {
+  const count = (path: string, method: string) => {
+    const text = `registry.ask("${method}", "/config");`;
+    return registryChangesIn(path, ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true)).length;
+  };
+  assert.deepEqual(
+    [
+      count("src/cli/schema/a.ts", "PUT"),
+      count("src/cli/schema/a.ts", "GET"),
+      count("src/admin/a.ts", "PUT"),
+    ],
+    [1, 0, 0],
+  );
 });
 
 Deno.test("the layer table itself has no cycle, and broker and controller do not know each other", () => {

@@ -27,17 +27,6 @@ export class RegistryRefusal extends CommandError {
   }
 }
 
-/** A schema in a registry's response. */
-export interface SchemaEntry {
-  readonly subject: string;
-  readonly version: number;
-  readonly id: number;
-  /** The schema type. The registry omits it for Avro. */
-  readonly schemaType?: string;
-  readonly schema: string;
-  readonly references?: readonly { readonly subject: string; readonly version: number }[];
-}
-
 type Login = { readonly user: string; readonly password: string };
 
 export interface RegistryAccess {

@@ -1,4 +1,4 @@
-/** Helpers with which the schema commands identify schemas in a registry and read them. */
+/** The flags with which the schema commands name a subject, a version and the file of a schema. */
 
 import { messageOf, UsageError } from "../../../core/errors.ts";
 import { savedText } from "../../../core/text/text_file.ts";
@@ -18,7 +18,6 @@ import {
   string,
   valueOf,
 } from "../values/options.ts";
-import type { RegistryClient, SchemaEntry } from "./registry_client.ts";
 
 /** Upper limit for the size of a schema that is read from standard input. */
 const MAX_BYTES = 16 * 1024 * 1024;
@@ -44,26 +43,6 @@ export function versionFlag(fallback: string) {
   return optional(option("--version", integer({ min: 1, metavar: "NUMBER" }), {
     description: [{ type: "text", text: `The version (default: ${fallback}).` }],
   }));
-}
-
-/** The path of a subject's versions. */
-export function versionsPath(name: string): string {
-  return `/subjects/${encodeURIComponent(name)}/versions`;
-}
-
-/** Fetches the schemas of the subjects that start with `prefix`, sorted by subject and version. */
-export async function schemasOf(
-  registry: RegistryClient,
-  prefix: string,
-  { newestOnly, withDeleted }: { readonly newestOnly: boolean; readonly withDeleted?: boolean },
-): Promise<SchemaEntry[]> {
-  // Always sends a prefix. Without it, a registry would return only the schemas of the default context.
-  const query = new URLSearchParams({ subjectPrefix: prefix || ":*:", latestOnly: String(newestOnly) });
-  if (withDeleted) query.set("deleted", "true");
-  const found = await registry.ask("GET", `/schemas?${query}`) as SchemaEntry[];
-  return found.sort((a, b) =>
-    a.subject === b.subject ? a.version - b.version : a.subject < b.subject ? -1 : 1
-  );
 }
 
 /** The flags of commands that send a schema. */

@@ -3,6 +3,8 @@
  * user names.
  */
 
+import { registerSchema } from "../../../admin/schemas/change.ts";
+import { type SchemaEntry, unlessMissing, versionsPath } from "../../../admin/schemas/registry_api.ts";
 import { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import { lazily } from "../../../core/work/lazily.ts";
@@ -20,8 +22,7 @@ import type { SchemaType } from "../../../schemas/schema.ts";
 import type { CliContext } from "../../context.ts";
 import { clusterSchemas } from "./cluster_source.ts";
 import { hasNamedRegistry, openRegistry, type RegistryOptions } from "./registry.ts";
-import { type RegistryClient, RegistryRefusal, type SchemaEntry } from "./registry_client.ts";
-import { versionsPath } from "./schemas.ts";
+import type { RegistryClient } from "./registry_client.ts";
 
 /** Opens the schemas of the registry that the user has named, or else the schemas of the cluster. */
 export async function openSchemas(
@@ -88,11 +89,7 @@ function topicSchemas(
 
 /** Reads schemas from a registry over HTTP. */
 function registrySchemas(registry: RegistryClient, schemas: ParsedSchemas): SchemaFinder {
-  const get = <T>(path: string) =>
-    (registry.ask("GET", path) as Promise<T>).catch((error) => {
-      if (error instanceof RegistryRefusal && String(error.code).startsWith("404")) return null;
-      throw error;
-    });
+  const get = async <T>(path: string) => await unlessMissing<T>(registry.ask("GET", path)) ?? null;
   const found = async (entry: SchemaEntry, id: number, subjects: readonly string[]): Promise<FoundSchema> => {
     const state = new RegistryState();
     const text = textOf(entry);
@@ -117,8 +114,7 @@ function registrySchemas(registry: RegistryClient, schemas: ParsedSchemas): Sche
       const entry = await get<SchemaEntry>(`${versionsPath(subject)}/latest`);
       return entry && await found(entry, entry.id, [subject]);
     },
-    register: async (subject, body) =>
-      (await registry.ask("POST", versionsPath(subject), body) as SchemaEntry).id,
+    register: (subject, body) => registerSchema(registry, { subject, body }),
     close: () => {},
   };
 }

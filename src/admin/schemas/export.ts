@@ -4,8 +4,14 @@
  */
 
 import { contextOf, contextPrefix, DEFAULT_CONTEXT } from "../../registry/subjects.ts";
-import { type RegistryClient, RegistryRefusal, type SchemaEntry } from "../shared/schemas/registry_client.ts";
-import { schemasOf } from "../shared/schemas/schemas.ts";
+import {
+  levelOf,
+  type RegistryApi,
+  type SchemaEntry,
+  schemasOf,
+  settingPath,
+  unlessMissing,
+} from "./registry_api.ts";
 
 /**
  * One line of a schema export. Each line repeats the settings of its subject and registry context, so that any subset
@@ -29,14 +35,14 @@ interface Config {
 }
 
 /** Returns the versions of the subjects that start with `prefix`, sorted by id. */
-export async function exportSchemas(registry: RegistryClient, prefix: string): Promise<ExportedSchema[]> {
+export async function exportSchemas(registry: RegistryApi, prefix: string): Promise<ExportedSchema[]> {
   const versions = await versionsOf(registry, prefix);
   const exported: ExportedSchema[] = [];
   for (const [context, inContext] of Map.groupBy(versions, ({ subject }) => contextOf(subject))) {
     const defaultLevel = await levelOf(registry, context === DEFAULT_CONTEXT ? null : contextPrefix(context));
     const maxId = await maxIdOf(registry, inContext[0]!);
     for (const [subject, ofSubject] of Map.groupBy(inContext, ({ subject }) => subject)) {
-      const config = await unlessMissing<Config>(registry.ask("GET", configPath(subject)));
+      const config = await unlessMissing<Config>(registry.ask("GET", settingPath("config", subject)));
       for (const one of ofSubject) exported.push({ ...one, config, defaultLevel, maxId });
     }
   }
@@ -47,17 +53,11 @@ export async function exportSchemas(registry: RegistryClient, prefix: string): P
  * Lists schema versions, including soft-deleted versions. Registries do not mark a version as deleted, so this function
  * compares the lists with and without deleted versions.
  */
-export async function versionsOf(registry: RegistryClient, prefix: string): Promise<ExportedSchema[]> {
+export async function versionsOf(registry: RegistryApi, prefix: string): Promise<ExportedSchema[]> {
   const nameOf = ({ subject, version }: SchemaEntry) => `${version} ${subject}`;
   const all = await schemasOf(registry, prefix, { newestOnly: false, withDeleted: true });
   const live = new Set((await schemasOf(registry, prefix, { newestOnly: false })).map(nameOf));
   return all.map((one) => ({ ...one, deleted: live.has(nameOf(one)) ? undefined : true }));
-}
-
-/** Returns the effective compatibility level of a subject or context, or the global level for null. */
-export async function levelOf(registry: RegistryClient, subject: string | null): Promise<string | undefined> {
-  const config = await registry.ask("GET", `${configPath(subject)}?defaultToGlobal=true`) as Config;
-  return config.compatibilityLevel;
 }
 
 /**
@@ -65,23 +65,9 @@ export async function levelOf(registry: RegistryClient, subject: string | null):
  * does not report it.
  */
 export async function maxIdOf(
-  registry: RegistryClient,
+  registry: RegistryApi,
   { id, subject }: SchemaEntry,
 ): Promise<number | undefined> {
   const path = `/schemas/ids/${id}?${new URLSearchParams({ subject, fetchMaxId: "true" })}`;
   return (await unlessMissing<{ readonly maxId?: number }>(registry.ask("GET", path)))?.maxId;
-}
-
-export function configPath(subject: string | null): string {
-  return subject === null ? "/config" : `/config/${encodeURIComponent(subject)}`;
-}
-
-/** Resolves to a registry's response, or to undefined if its status is 404. */
-export async function unlessMissing<T>(response: Promise<unknown>): Promise<T | undefined> {
-  try {
-    return await response as T;
-  } catch (error) {
-    if (error instanceof RegistryRefusal && String(error.code).startsWith("404")) return undefined;
-    throw error;
-  }
 }

@@ -1,0 +1,243 @@
+/** The plans that register a schema, delete versions, and set the compatibility level or the mode of a subject. */
+
+import type { SchemaBody } from "../../registry/schema_finder.ts";
+import { parseSubject, subjectText } from "../../registry/subjects.ts";
+import type { Change } from "../change.ts";
+import { OperationError } from "../errors.ts";
+import { type Plan, planOf, type Step, step } from "../plan.ts";
+import {
+  codeOf,
+  incompatibilitiesOf,
+  modeOf,
+  type RegistryApi,
+  type SchemaEntry,
+  settingPath,
+  subjectPath,
+  unlessMissing,
+  versionsPath,
+} from "./registry_api.ts";
+
+/** The name of the whole registry in a plan, as in a cluster file. */
+export const WHOLE_REGISTRY = "*";
+/** The registry's error codes for a subject or version that is already soft-deleted. */
+const DELETED_ALREADY: readonly unknown[] = [40404, 40406];
+/** What a plan shows in place of something that the registry does not tell. */
+const UNKNOWN = "unknown";
+
+/** Like `unlessMissing`, with {@link UNKNOWN} for any other error response: reading must not stop a change. */
+function seen<T>(response: Promise<unknown>): Promise<T | undefined | typeof UNKNOWN> {
+  return unlessMissing<T>(response).catch((error) => {
+    if (codeOf(error) !== null) return UNKNOWN;
+    throw error;
+  });
+}
+
+/** Throws if `mode` is one in which the registry refuses this change of a subject. */
+export function mustBeWritable(subject: string, mode: string | null, { registers = false } = {}): void {
+  if (mode?.startsWith("READONLY") || (registers && (mode ?? "READWRITE") !== "READWRITE")) {
+    throw new OperationError("conflict", `cannot change subject "${subject}": its mode is ${mode}`);
+  }
+}
+
+interface Registration {
+  readonly subject: string;
+  readonly body: object;
+  readonly query?: string;
+}
+
+/** Registers a schema without a plan, as a producer does. Returns its id. */
+export async function registerSchema(
+  registry: RegistryApi,
+  { subject, body, query = "" }: Registration,
+): Promise<number> {
+  return (await registry.ask("POST", versionsPath(subject) + query, body) as SchemaEntry).id;
+}
+
+/** Plans the next version of a subject. The plan is empty if the subject has the schema. Its output is the id. */
+export async function planRegistration(
+  registry: RegistryApi,
+  { subject, body, normalize }: {
+    readonly subject: string;
+    readonly body: SchemaBody;
+    readonly normalize: boolean;
+  },
+): Promise<Plan<number>> {
+  const query = `?normalize=${normalize}`;
+  const versions = await seen<number[]>(registry.ask("GET", versionsPath(subject)));
+  const found = Array.isArray(versions) ? await sameVersion(registry, { subject, body, query }) : null;
+  if (found !== null) return { steps: [], output: () => found.id };
+  let id = -1;
+  const change: Change = {
+    ...{ action: versions === undefined ? "create" : "change", kind: "schema", name: subject },
+    details: [`new ${body.schemaType} version`],
+  };
+  const check = async () => {
+    mustBeWritable(subject, await modeOf(registry, subject), { registers: true });
+    const reasons = await incompatibilitiesOf(registry, { subject, body });
+    if (reasons === null) return;
+    throw new OperationError("conflict", `subject "${subject}" refuses the schema: ${reasons.join("; ")}`);
+  };
+  const run = async () => id = await registerSchema(registry, { subject, body, query });
+  return { steps: [step(change, run, check)], output: () => id };
+}
+
+/** Returns the version of a subject that a registration of `body` would answer with; null if it may add one. */
+async function sameVersion(
+  registry: RegistryApi,
+  { subject, body, query = "" }: Registration,
+): Promise<SchemaEntry | null> {
+  const found = await seen<SchemaEntry>(registry.ask("POST", subjectPath(subject) + query, body));
+  // A look-up also searches the subjects of this name in other contexts.
+  if (typeof found !== "object" || found.subject !== subjectText(parseSubject(subject))) return null;
+  // A new version inherits the metadata and rules of the latest version and of the config, and may differ by them.
+  for (
+    const path of [
+      `${versionsPath(subject)}/latest`,
+      `${settingPath("config", subject)}?defaultToGlobal=true`,
+    ]
+  ) {
+    const source = await seen<object>(registry.ask("GET", path));
+    if (typeof source !== "object") return null;
+    if (Object.entries(source).some(([name, value]) => value && /(metadata|ruleSet)$/i.test(name))) {
+      return null;
+    }
+  }
+  return found;
+}
+
+/** Plans the deletion of a subject, or of one version. A permanent deletion follows a soft one. */
+export async function planDeletion(
+  registry: RegistryApi,
+  { subject, version, permanent }: {
+    readonly subject: string;
+    readonly version: number | undefined;
+    readonly permanent: boolean;
+  },
+): Promise<Plan> {
+  const path = version === undefined ? subjectPath(subject) : `${versionsPath(subject)}/${version}`;
+  const chosen = async (query: string) => {
+    const all = await seen<number[]>(registry.ask("GET", versionsPath(subject) + query)) ?? [];
+    return all === UNKNOWN ? all : all.filter((one) => version === undefined || one === version);
+  };
+  const deletion = (versions: number[] | typeof UNKNOWN, how: string, run: () => Promise<unknown>): Step => {
+    const numbers = versions === UNKNOWN || versions.length === 0 ? version ?? UNKNOWN : versions.join(" ");
+    const details = [`${String(numbers).includes(" ") ? "versions" : "version"} ${numbers}`, how];
+    return step({ action: "delete", kind: "schema", name: subject, details, risk: "data" }, run, async () => {
+      if (versions.length === 0) {
+        throw new OperationError("missing", `subject "${subject}" has no version ${version ?? "to delete"}`);
+      }
+      mustBeWritable(subject, await modeOf(registry, subject));
+      for (const one of versions === UNKNOWN ? [] : versions) await mustBeUnused(registry, subject, one);
+    });
+  };
+  const live = await chosen("");
+  const soft = deletion(live, "soft", () =>
+    registry.ask("DELETE", path).catch((error) => {
+      if (!permanent || !DELETED_ALREADY.includes(codeOf(error))) throw error;
+    }));
+  if (!permanent) return planOf(soft);
+  const forGood = () => registry.ask("DELETE", `${path}?permanent=true`);
+  return planOf(
+    ...live.length > 0 ? [soft] : [],
+    deletion(await chosen("?deleted=true"), "permanent", forGood),
+  );
+}
+
+async function mustBeUnused(registry: RegistryApi, subject: string, version: number): Promise<void> {
+  const path = `${versionsPath(subject)}/${version}/referencedby`;
+  const [id] = await unlessMissing<number[]>(registry.ask("GET", path)) ?? [];
+  if (id === undefined) return;
+  throw new OperationError("conflict", `schema ${id} refers to version ${version} of subject "${subject}"`);
+}
+
+/** Plans a new compatibility level. A null `subject` is the whole registry; a null `level` removes the config. */
+export async function planLevel(
+  registry: RegistryApi,
+  { subject, level }: { readonly subject: string | null; readonly level: string | null },
+): Promise<Plan> {
+  const path = settingPath("config", subject);
+  const own = await seen<Readonly<Record<string, unknown>>>(registry.ask("GET", path));
+  if (level === null && own === undefined) return planOf();
+  const { compatibilityLevel: before, ...others } = own === UNKNOWN ? { compatibilityLevel: own } : own ?? {};
+  const details = [
+    `compatibility: ${before ?? "default"} -> ${level ?? "default"}`,
+    ...level === null ? Object.keys(others).map((name) => `${name}: default`) : [],
+  ];
+  return planOf(step(
+    { action: "change", kind: "schema", name: subject ?? WHOLE_REGISTRY, details },
+    () => setLevel(registry, subject, level),
+    async () => subject !== null && mustBeWritable(subject, await modeOf(registry, subject)),
+  ));
+}
+
+/** Sets the compatibility level of a subject, or with null removes its config. */
+export function setLevel(
+  registry: RegistryApi,
+  subject: string | null,
+  level: string | null,
+): Promise<unknown> {
+  const path = settingPath("config", subject);
+  return level === null
+    ? unlessMissing(registry.ask("DELETE", path))
+    : registry.ask("PUT", path, { compatibility: level });
+}
+
+interface ModeChange {
+  /** Null for the whole registry. */
+  readonly subject: string | null;
+  /** Null removes the mode. */
+  readonly mode: string | null;
+  /** Whether IMPORT is allowed although there are schemas. */
+  readonly force: boolean;
+}
+
+/** Plans a new mode. */
+export async function planMode(registry: RegistryApi, wanted: ModeChange): Promise<Plan> {
+  const { subject, mode, force } = wanted;
+  const own = await seen<{ readonly mode: string }>(registry.ask("GET", settingPath("mode", subject)));
+  if (mode === null && own === undefined) return planOf();
+  const before = own === UNKNOWN ? own : own?.mode;
+  if (mode !== "IMPORT" || force || own === UNKNOWN || await modeOf(registry, subject) === mode) {
+    return planOf(modeStep(registry, { ...wanted, before }));
+  }
+  const has = async (query: string) => {
+    const path = subject === null ? "/subjects" : versionsPath(subject);
+    return (await unlessMissing<unknown[]>(registry.ask("GET", path + query)) ?? []).length > 0;
+  };
+  const hasLive = await has("");
+  const made = modeStep(registry, { ...wanted, before, clears: !hasLive && await has("?deleted=true") });
+  return planOf({ ...made, check: hasLive ? () => Promise.reject(notEmpty(subject)) : undefined });
+}
+
+/** The refusal of IMPORT. It has the words of Confluent's registry, which people search for. */
+export function notEmpty(subject: string | null): OperationError {
+  const name = subject === null ? "the registry" : `subject "${subject}"`;
+  return new OperationError(
+    "conflict",
+    `Cannot import since found existing subjects: ${name} has other schemas`,
+  );
+}
+
+/** `clears` is true if the registry removes soft-deleted versions, as it does when IMPORT begins without force. */
+export function modeStep(
+  registry: RegistryApi,
+  { before, clears, ...wanted }: ModeChange & {
+    readonly before: string | undefined;
+    readonly clears?: boolean;
+  },
+): Step {
+  const change: Change = {
+    ...{ action: "change", kind: "schema", name: wanted.subject ?? WHOLE_REGISTRY },
+    details: [`mode: ${before ?? "default"} -> ${wanted.mode ?? "default"}`],
+    ...clears && { risk: "data", warning: "IMPORT removes its soft-deleted versions permanently" },
+  };
+  return step(change, () => setMode(registry, wanted));
+}
+
+export function setMode(registry: RegistryApi, { subject, mode, force }: ModeChange): Promise<unknown> {
+  const path = settingPath("mode", subject);
+  // The mode may be gone already: deleting the last version of a subject removes it.
+  return mode === null
+    ? unlessMissing(registry.ask("DELETE", path))
+    : registry.ask("PUT", force ? `${path}?force=true` : path, { mode });
+}

@@ -1,0 +1,255 @@
+/** Plans the import of the lines of `sluice schema export`. After an interrupted import, the plan has only the rest. */
+
+import { messageOf } from "../../core/errors.ts";
+import { printExact } from "../../core/text/exact_json.ts";
+import {
+  contextOf,
+  DEFAULT_CONTEXT,
+  parseSubject,
+  subjectSeenFrom,
+  subjectText,
+} from "../../registry/subjects.ts";
+import type { Change } from "../change.ts";
+import { OperationError } from "../errors.ts";
+import { type Plan, type Step, step } from "../plan.ts";
+import { modeStep, notEmpty, setLevel, setMode, WHOLE_REGISTRY } from "./change.ts";
+import { type ExportedSchema, maxIdOf, versionsOf } from "./export.ts";
+import {
+  codeOf,
+  levelOf,
+  modeOf,
+  type RegistryApi,
+  settingPath,
+  unlessMissing,
+  versionsPath,
+} from "./registry_api.ts";
+
+/**
+ * The name of a temporary subject. The import registers a dummy schema under this subject to mark a schema id as used.
+ */
+const PLACEHOLDER = "sluice-import-placeholder";
+
+/**
+ * Plans an import. Its independent steps need more permissions than those on the imported subjects, and the import is
+ * useful without them. The output is the new global compatibility level, if the import has set one.
+ */
+export async function planImport(
+  registry: RegistryApi,
+  entries: readonly ExportedSchema[],
+): Promise<Plan<string | null>> {
+  const existing = await versionsOf(registry, "");
+  const before = Map.groupBy(existing, ({ subject }) => subject);
+  const bySubject = Map.groupBy(entries, ({ subject }) => subject);
+  const resumed = new Set(
+    [...bySubject].flatMap(([subject, wanted]) =>
+      isResumed(before.get(subject) ?? [], wanted) ? subject : []
+    ),
+  );
+  const present = new Map(
+    existing.filter(({ subject }) => resumed.has(subject)).map((one) => [identityOf(one), one]),
+  );
+  const ordered = referencesFirst(entries);
+  const missing = ordered.filter((entry) => {
+    const found = present.get(identityOf(entry));
+    return found === undefined || (found.deleted && !entry.deleted);
+  });
+  // Deletes in reverse order, because a version cannot be deleted while another one refers to it.
+  const deleted = ordered.filter((one) => one.deleted && !present.get(identityOf(one))?.deleted).reverse();
+
+  const exportedLevel = entries.find(({ subject }) => contextOf(subject) === DEFAULT_CONTEXT)?.defaultLevel;
+  const globalLevel = existing.length === 0 ? exportedLevel : undefined;
+  const global = globalLevel === undefined ? [] : await globalLevelSteps(registry, globalLevel);
+  const configs: Step[] = [];
+  for (const wanted of bySubject.values()) {
+    configs.push(...await configSteps(registry, wanted.at(-1)!, global.length > 0 ? globalLevel : undefined));
+  }
+  const reservations: Step[] = [];
+  for (const [context, inContext] of Map.groupBy(entries, ({ subject }) => contextOf(subject))) {
+    const known = existing.find(({ subject }) => contextOf(subject) === context);
+    reservations.push(...await reservationSteps(registry, inContext, known));
+  }
+  const [opening, closing]: [Step[], Step[]] = [[], []];
+  const changed = [...missing, ...deleted].map(({ subject }) => subject);
+  for (const subject of new Set([...changed, ...configs.map(({ changes }) => changes[0]!.name)])) {
+    const [open, close] = await modeSteps(registry, subject, {
+      versions: before.get(subject) ?? [],
+      force: resumed.has(subject),
+    });
+    opening.push(open);
+    closing.push(close);
+  }
+  const owners = new Map(existing.map((one) => [idOf(one), one]));
+  return {
+    output: ([first]) => global.length > 0 && first!.error === null ? globalLevel! : null,
+    // Configs follow the schemas, because a config such as `normalize` would change the schema texts.
+    steps: [
+      global,
+      opening,
+      missing.map((entry) => versionStep(registry, entry, owners.get(idOf(entry)))),
+      configs,
+      reservations,
+      deleted.map((entry) => deletionStep(registry, entry)),
+      closing,
+    ].flat(),
+  };
+}
+
+/** Whether an interrupted import has begun a subject: it has a wanted version, and all its others are deleted. */
+function isResumed(existing: readonly ExportedSchema[], wanted: readonly ExportedSchema[]): boolean {
+  const identities = new Set(wanted.map(identityOf));
+  const isWanted = (one: ExportedSchema) => identities.has(identityOf(one));
+  return existing.some(isWanted) && existing.every((one) => one.deleted || isWanted(one));
+}
+
+/** The step that sets a subject to IMPORT, and the step that restores its mode. `versions` are those that it has. */
+async function modeSteps(
+  registry: RegistryApi,
+  subject: string,
+  { versions, force }: { readonly versions: readonly ExportedSchema[]; readonly force: boolean },
+): Promise<[Step, Step]> {
+  const own = await unlessMissing<{ readonly mode: string }>(
+    registry.ask("GET", settingPath("mode", subject)),
+  );
+  const clears = !force && versions.length > 0 && await modeOf(registry, subject) !== "IMPORT";
+  if (clears && versions.some(({ deleted }) => !deleted)) throw notEmpty(subject);
+  const open = modeStep(registry, { subject, mode: "IMPORT", force, before: own?.mode, clears });
+  const close = modeStep(registry, { subject, mode: own?.mode ?? null, force: true, before: "IMPORT" });
+  return [open, { ...close, undoes: open }];
+}
+
+/** `owner` is a version that already has the id of `entry`. */
+function versionStep(registry: RegistryApi, entry: ExportedSchema, owner: ExportedSchema | undefined): Step {
+  const { subject, deleted: _deleted, config: _config, defaultLevel: _level, maxId: _maxId, ...schema } =
+    entry;
+  const change: Change = {
+    ...{
+      action: "create",
+      kind: "schema",
+      name: subject,
+      details: [`version ${entry.version}`, `id ${entry.id}`],
+    },
+    ...owner !== undefined && owner.schema !== entry.schema &&
+      { warning: `subject "${owner.subject}" has another text with the id ${entry.id}` },
+  };
+  return step(change, () => registry.ask("POST", versionsPath(subject), schema));
+}
+
+function deletionStep(registry: RegistryApi, { subject, version }: ExportedSchema): Step {
+  return step(
+    { action: "delete", kind: "schema", name: subject, details: [`version ${version}`, "soft"] },
+    () => unlessMissing(registry.ask("DELETE", `${versionsPath(subject)}/${version}`)),
+  );
+}
+
+async function globalLevelSteps(registry: RegistryApi, level: string): Promise<Step[]> {
+  const before = await levelOf(registry, null);
+  if (level === before) return [];
+  return [optionalStep(
+    {
+      action: "change",
+      kind: "schema",
+      name: WHOLE_REGISTRY,
+      details: [`compatibility: ${before} -> ${level}`],
+    },
+    `cannot set the global compatibility level to ${level}`,
+    () => setLevel(registry, null, level),
+  )];
+}
+
+/**
+ * Restores a subject's config. A subject without its own compatibility level must keep the level that it inherited in
+ * the source registry. So if it would inherit another one, the level is set on the subject. `newGlobal` is the global
+ * level that an earlier step tries to set.
+ */
+async function configSteps(
+  registry: RegistryApi,
+  { subject, config, defaultLevel }: ExportedSchema,
+  newGlobal: string | undefined,
+): Promise<Step[]> {
+  const { compatibilityLevel: compatibility = defaultLevel, ...others } = config ?? {};
+  const path = settingPath("config", subject);
+  const inherits = async () =>
+    config === undefined &&
+    (compatibility === undefined || compatibility === await levelOf(registry, subject));
+  const isThere = config === undefined
+    ? await inherits() && [undefined, compatibility].includes(compatibility && newGlobal)
+    : printExact(config) === printExact(await unlessMissing(registry.ask("GET", path)) ?? null);
+  if (isThere) return [];
+  const details = [`compatibility: ${compatibility}`, ...Object.keys(others)];
+  return [step({ action: "change", kind: "schema", name: subject, details }, async () => {
+    if (!await inherits()) await registry.ask("PUT", path, { compatibility, ...others });
+  })];
+}
+
+/**
+ * Makes the registry assign only ids above the highest `maxId` of one context's `entries`. Lower ids must not be
+ * reused, even if their schemas were permanently deleted, because records may still refer to them. `known` is any
+ * version that the registry has in this context.
+ *
+ * Registries have no API for this, so the step imports a dummy schema with that id and deletes it again.
+ */
+async function reservationSteps(
+  registry: RegistryApi,
+  entries: readonly ExportedSchema[],
+  known: ExportedSchema | undefined,
+): Promise<Step[]> {
+  const entry = entries.reduce((a, b) => (b.maxId ?? 0) > (a.maxId ?? 0) ? b : a);
+  const id = entry.maxId ?? 0;
+  const isUsed = async (by: ExportedSchema | undefined) =>
+    by !== undefined && id <= (await maxIdOf(registry, by) ?? 0);
+  if (entries.some((one) => id <= one.id) || await isUsed(known)) return [];
+  const subject = subjectSeenFrom(contextOf(entry.subject), PLACEHOLDER);
+  const reserve = async () => {
+    if (await isUsed(entry)) return;
+    await setMode(registry, { subject, mode: "IMPORT", force: false });
+    try {
+      await registry.ask("POST", versionsPath(subject), { id, version: 1, schema: `"null"` });
+      await registry.ask("DELETE", `${versionsPath(subject)}/1`);
+      await registry.ask("DELETE", `${versionsPath(subject)}/1?permanent=true`);
+    } finally {
+      await setMode(registry, { subject, mode: null, force: false });
+    }
+  };
+  return [optionalStep(
+    { action: "change", kind: "schema", name: subject, details: [`reserves the ids up to ${id}`] },
+    `cannot reserve the schema ids up to ${id}, which the source registry has used; new schemas may reuse them`,
+    reserve,
+  )];
+}
+
+/** An independent step. `failure` begins the message if the registry refuses it. */
+function optionalStep(change: Change, failure: string, run: () => Promise<unknown>): Step {
+  const refused = (error: unknown) => {
+    throw codeOf(error) === null ? error : new OperationError("conflict", `${failure}: ${messageOf(error)}`);
+  };
+  return { ...step(change, () => run().catch(refused)), isIndependent: true };
+}
+
+/** Each context has its own ids. */
+const idOf = ({ subject, id }: ExportedSchema) => `${id} ${contextOf(subject)}`;
+
+function identityOf({ subject, version, id, schema }: ExportedSchema): string {
+  return JSON.stringify([subject, version, id, schema]);
+}
+
+/**
+ * Puts each schema after the schemas that it references. The input may have any order, because exports of several
+ * subjects may be concatenated.
+ */
+function referencesFirst(entries: readonly ExportedSchema[]): ExportedSchema[] {
+  const nameOf = (subject: string, version: number) => `${version} ${subjectText(parseSubject(subject))}`;
+  const byName = new Map(entries.map((one) => [nameOf(one.subject, one.version), one]));
+  const met = new Set<ExportedSchema>();
+  const ordered = new Set<ExportedSchema>();
+  const add = (entry: ExportedSchema) => {
+    if (met.has(entry)) return;
+    met.add(entry);
+    for (const { subject, version } of entry.references ?? []) {
+      const referred = byName.get(nameOf(subjectSeenFrom(contextOf(entry.subject), subject), version));
+      if (referred !== undefined) add(referred);
+    }
+    ordered.add(entry);
+  };
+  entries.forEach(add);
+  return [...ordered];
+}

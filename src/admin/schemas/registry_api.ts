@@ -1,0 +1,90 @@
+/** The paths of Confluent's REST API for schema registries, and the requests that only read. */
+
+import { isFields } from "../../core/text/exact_json.ts";
+
+/** A schema registry over HTTP: Sluice's, or any other with Confluent's routes. */
+export interface RegistryApi {
+  /** Returns the JSON of the response. For an error response, throws an error with the registry's numeric `code`. */
+  ask(method: string, path: string, body?: unknown): Promise<unknown>;
+}
+
+/** A schema in a registry's response. */
+export interface SchemaEntry {
+  readonly subject: string;
+  readonly version: number;
+  readonly id: number;
+  /** The schema type. The registry omits it for Avro. */
+  readonly schemaType?: string;
+  readonly schema: string;
+  readonly references?: readonly { readonly subject: string; readonly version: number }[];
+}
+
+export const subjectPath = (subject: string): string => `/subjects/${encodeURIComponent(subject)}`;
+export const versionsPath = (subject: string): string => `${subjectPath(subject)}/versions`;
+
+/** The path of a subject's config or mode; for null, that of the whole registry. */
+export function settingPath(setting: "config" | "mode", subject: string | null): string {
+  return subject === null ? `/${setting}` : `/${setting}/${encodeURIComponent(subject)}`;
+}
+
+/** The code of a registry's error response, such as 40401; null for any other error. It begins with the HTTP status. */
+export function codeOf(error: unknown): number | null {
+  return error instanceof Error && "code" in error && typeof error.code === "number" ? error.code : null;
+}
+
+/** Resolves to a registry's response, or to undefined if its status is 404. */
+export async function unlessMissing<T>(response: Promise<unknown>): Promise<T | undefined> {
+  try {
+    return await response as T;
+  } catch (error) {
+    if (String(codeOf(error)).startsWith("404")) return undefined;
+    throw error;
+  }
+}
+
+/** Fetches the schemas of the subjects that start with `prefix`, sorted by subject and version. */
+export async function schemasOf(
+  registry: RegistryApi,
+  prefix: string,
+  { newestOnly, withDeleted }: { readonly newestOnly: boolean; readonly withDeleted?: boolean },
+): Promise<SchemaEntry[]> {
+  // Always sends a prefix. Without it, a registry would return only the schemas of the default context.
+  const query = new URLSearchParams({ subjectPrefix: prefix || ":*:", latestOnly: String(newestOnly) });
+  if (withDeleted) query.set("deleted", "true");
+  const found = await registry.ask("GET", `/schemas?${query}`) as SchemaEntry[];
+  return found.sort((a, b) =>
+    a.subject === b.subject ? a.version - b.version : a.subject < b.subject ? -1 : 1
+  );
+}
+
+/** Returns the effective compatibility level of a subject or context, or the global level for null. */
+export async function levelOf(registry: RegistryApi, subject: string | null): Promise<string | undefined> {
+  const config = await registry.ask("GET", `${settingPath("config", subject)}?defaultToGlobal=true`);
+  return (config as { readonly compatibilityLevel?: string }).compatibilityLevel;
+}
+
+/** Returns the effective mode of a subject; null if the registry does not tell, because not all have modes. */
+export async function modeOf(registry: RegistryApi, subject: string | null): Promise<string | null> {
+  try {
+    const found = await registry.ask("GET", `${settingPath("mode", subject)}?defaultToGlobal=true`);
+    return (found as { readonly mode?: string }).mode ?? null;
+  } catch (error) {
+    if (codeOf(error) === null) throw error;
+    return null;
+  }
+}
+
+/** Returns why a schema cannot be the next version of a subject; null if it can. Changes nothing. */
+export async function incompatibilitiesOf(
+  registry: RegistryApi,
+  { subject, body }: { readonly subject: string; readonly body: object },
+): Promise<string[] | null> {
+  const path = `/compatibility${versionsPath(subject)}?verbose=true`;
+  const answer = await registry.ask("POST", path, body).catch((error) => {
+    // An unknown subject has no versions, so any schema is compatible.
+    if (codeOf(error) === 40401) return { is_compatible: true };
+    throw error;
+  });
+  const { is_compatible: isCompatible, messages } = isFields(answer) ? answer : {};
+  return isCompatible === true ? null : Array.isArray(messages) ? messages.map(String) : [];
+}

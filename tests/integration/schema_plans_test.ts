@@ -1,0 +1,124 @@
+/** The seeded properties of the plans that change a schema registry. */
+
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import { carryOut, changesIn, type Plan, type Result } from "../../src/admin/plan.ts";
+import { planDeletion, planLevel, planMode, planRegistration } from "../../src/admin/schemas/change.ts";
+import { type ExportedSchema, versionsOf } from "../../src/admin/schemas/export.ts";
+import { planImport } from "../../src/admin/schemas/import.ts";
+import { type RegistryApi, settingPath, unlessMissing } from "../../src/admin/schemas/registry_api.ts";
+import { RegistryClient } from "../../src/cli/shared/schemas/registry_client.ts";
+import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
+import { holds } from "../harness/plan_properties.ts";
+import { type RestNode, startRestNode } from "../harness/rest.ts";
+
+let node: RestNode;
+let registry: RegistryApi;
+let subjects = 0;
+Deno.test.beforeAll(async () => {
+  node = await startRestNode();
+  const url = `http://127.0.0.1:${node.node.httpAddress!.port}`;
+  registry = new RegistryClient({ url, login: null, credentials: null }, denoPlatform());
+});
+Deno.test.afterAll(async () => await node[Symbol.asyncDispose]());
+
+/** All that the registry knows about a subject. */
+async function stateOf(subject: string) {
+  const own = <T>(setting: "config" | "mode") =>
+    unlessMissing<T>(registry.ask("GET", settingPath(setting, subject)));
+  const all = await versionsOf(registry, subject);
+  return {
+    versions: all.map(({ version, deleted }) => `${version}${deleted ? " deleted" : ""}`),
+    ids: all.map(({ id }) => id),
+    liveIds: all.flatMap(({ id, deleted }) => deleted ? [] : id),
+    level: (await own<{ compatibilityLevel: string }>("config"))?.compatibilityLevel,
+    mode: (await own<{ mode: string }>("mode"))?.mode,
+  };
+}
+
+const TYPES = ["int", "long", "string", "unknown"] as const;
+const actions = fc.oneof(
+  { weight: 4, arbitrary: fc.record({ type: fc.constantFrom(...TYPES) }) },
+  { weight: 2, arbitrary: fc.record({ version: fc.constantFrom(undefined, 1, 2), permanent: fc.boolean() }) },
+  fc.record({ level: fc.constantFrom(null, "NONE", "FULL") }),
+  fc.record({ mode: fc.constantFrom(null, "READWRITE", "READONLY", "IMPORT"), force: fc.boolean() }),
+);
+
+function planAction(
+  subject: string,
+  action: typeof actions extends fc.Arbitrary<infer A> ? A : never,
+): Promise<Plan<unknown>> {
+  if ("level" in action) return planLevel(registry, { subject, ...action });
+  if ("mode" in action) return planMode(registry, { subject, ...action });
+  if ("permanent" in action) return planDeletion(registry, { subject, ...action });
+  const body = { schema: `"${action.type}"`, schemaType: "AVRO", references: [] } as const;
+  return planRegistration(registry, { subject, body, normalize: false });
+}
+
+Deno.test("the preview of a random change of a subject says what its run does", () =>
+  holds(fc.array(actions, { minLength: 8, maxLength: 8 }), { runs: 8 }, async (all) => {
+    const subject = `changed-${++subjects}.`;
+    for (const action of all) {
+      const before = await stateOf(subject);
+      const plan = await planAction(subject, action);
+      const preview = await carryOut(null, plan, { isPreview: true });
+      assert.deepEqual(await stateOf(subject), before, "a preview changes nothing");
+      const results = await carryOut(null, plan);
+      const outcomes = (all: readonly Result[]) =>
+        all.map(({ outcome }) => outcome.replace("planned", "done"));
+      assert.deepEqual(outcomes(preview), outcomes(results));
+      const made = results.filter(({ outcome }) => outcome === "done").map(({ change }) => change);
+      const after = await stateOf(subject);
+      if (made.length === 0) assert.deepEqual(after, before);
+      const loses = (ids: "ids" | "liveIds") => before[ids].some((id) => !after[ids].includes(id));
+      assert.equal(made.some(({ risk }) => risk === "data"), loses("ids") || loses("liveIds"));
+      const added = after.liveIds.length > before.liveIds.length;
+      assert.equal(made.some(({ details }) => details[0]!.startsWith("new")), added);
+    }
+  }));
+
+const imports = fc.record({
+  /** For each subject, whether each of its versions is deleted. */
+  histories: fc.array(fc.array(fc.boolean(), { minLength: 1, maxLength: 3 }), { minLength: 1, maxLength: 2 }),
+  at: fc.nat(100),
+  isMade: fc.boolean(),
+});
+
+Deno.test("an import that fails at any request has true results, restores the modes, and then does the rest", () =>
+  holds(imports, { runs: 10 }, async ({ histories, at, isMade }) => {
+    const entries = histories.flatMap((history) => {
+      const subject = `imported-${++subjects}.`;
+      return history.map((deleted, index): ExportedSchema => ({
+        ...{ subject, version: index + 1, id: 1_000 + subjects * 10 + index, deleted },
+        schema: JSON.stringify({ type: "fixed", name: `F${subjects}`, size: index + 1 }),
+      }));
+    });
+    let left = Infinity;
+    const failing: RegistryApi = {
+      async ask(method, path, body) {
+        if (left-- !== 0) return await registry.ask(method, path, body);
+        if (isMade) await unlessMissing(registry.ask(method, path, body));
+        throw new Error("the test has cut the connection");
+      },
+    };
+    const plan = await planImport(failing, entries);
+    left = at % plan.steps.length;
+    const results = await carryOut(null, plan);
+    assert.equal(results.filter(({ outcome }) => outcome === "unknown").length, 1);
+    for (const { change: { action, name, details: [detail] }, outcome } of results) {
+      if (outcome === "unknown") continue;
+      const { versions, mode } = await stateOf(name);
+      const version = detail!.replace("version ", "");
+      const isDeleted = versions.includes(`${version} deleted`);
+      if (action === "create") assert.equal(isDeleted || versions.includes(version), outcome === "done");
+      else if (action === "delete") assert.equal(isDeleted, outcome === "done");
+      else if (detail === "mode: IMPORT -> default") assert.equal(mode, undefined);
+    }
+    const rest = await carryOut(null, await planImport(registry, entries));
+    assert.deepEqual(rest.filter(({ outcome }) => outcome !== "done"), []);
+    for (const [subject, wanted] of Map.groupBy(entries, ({ subject }) => subject)) {
+      const versions = wanted.map(({ version, deleted }) => `${version}${deleted ? " deleted" : ""}`);
+      assert.deepEqual((await stateOf(subject)).versions, versions);
+    }
+    assert.deepEqual(changesIn(await planImport(registry, entries)), []);
+  }));
