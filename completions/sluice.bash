@@ -663,7 +663,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--type --reference --normalize --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--type --reference --normalize --dry-run --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -701,7 +701,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--to --unset --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--to --unset --dry-run --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names schema) ;;
         esac ;;
       esac ;;
@@ -720,7 +720,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--to --unset --force --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--to --unset --force --dry-run --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names schema) ;;
         esac ;;
       esac ;;
@@ -738,7 +738,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--version --permanent --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--version --permanent --dry-run --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names schema) ;;
         esac ;;
       esac ;;
@@ -773,7 +773,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="-f --file --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="-f --file --dry-run --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
         esac ;;
       esac ;;
     "config list")
@@ -1453,7 +1453,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--name --guarantee --dead-letter-topic --late-topic --idle-timeout --accept-state-changes --commit-interval --session-timeout --standby-replicas --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--name --guarantee --dead-letter-topic --late-topic --idle-timeout --accept-state-changes --commit-interval --session-timeout --standby-replicas --registry --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;

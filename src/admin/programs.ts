@@ -2,11 +2,20 @@
 
 import type { Cluster } from "../client/cluster.ts";
 import { fetchOnce } from "../client/consumer/fetch_once.ts";
+import { BrokerError } from "../client/errors.ts";
 import { EARLIEST, findOffsets } from "../client/offsets.ts";
 import { textOf } from "../core/bytes/bytes.ts";
+import { ErrorCode } from "../protocol/error_codes.ts";
 import { PROGRAM_LOGS_TOPIC, PROGRAMS_TOPIC } from "../protocol/records/stream_programs.ts";
 import { ClusterRight, TopicRight } from "../security/acl/rights.ts";
-import { pause, type Program, type ProgramRecord, removal } from "../stream/deploy/programs.ts";
+import {
+  deployment,
+  pause,
+  type Program,
+  type ProgramFlags,
+  type ProgramRecord,
+  removal,
+} from "../stream/deploy/programs.ts";
 import { ProgramsReader, storePrograms } from "../stream/deploy/topic.ts";
 import { changeOperation, type Declaration, operation } from "./operation.ts";
 import { OperationError } from "./errors.ts";
@@ -24,7 +33,7 @@ import {
 } from "./schema.ts";
 import { mustSeeTopic } from "./topics/partitions.ts";
 import { type Change } from "./change.ts";
-import { planOf, step } from "./plan.ts";
+import { type Plan, planOf, step } from "./plan.ts";
 
 const LOGS = { topic: PROGRAM_LOGS_TOPIC, partition: 0 } as const;
 const FETCH_BYTES = 262_144;
@@ -155,6 +164,46 @@ export const programLogs = operation({
     }
   },
 });
+
+/**
+ * Plans the deployment of a program's JavaScript. The output is its new version. This is no operation of REST, because
+ * a program runs with the rights of the user who wrote its record.
+ */
+export async function planDeployment(
+  cluster: Cluster,
+  wanted: Pick<Program, "name" | "text" | "flags">,
+): Promise<Plan<number>> {
+  const { name, text, flags } = wanted;
+  // A deployment needs only WRITE on the topic, so the user may be unable to see what it replaces.
+  const found = await deployed(cluster).then((all) => all?.find((one) => one.name === name), (error) => {
+    if (error instanceof BrokerError && error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED) return null;
+    throw error;
+  });
+  const details = found === null ? ["replaces a program of this name, if there is one"] : [
+    ...found === undefined ? [] : [found.text === text ? "the same code" : "new code"],
+    ...changedFlags(found?.flags ?? {}, flags),
+    ...found?.isPaused ? ["resume"] : [],
+  ];
+  let version = -1;
+  const change: Change = {
+    action: found === undefined ? "create" : "change",
+    kind: "program",
+    name,
+    details,
+  };
+  const run = async () => version = await storePrograms(cluster, deployment(name, text, flags));
+  return { steps: [step(change, run)], output: () => version };
+}
+
+/** Names the flags that differ. The values of `--set` stay out, because they may be secrets. */
+function changedFlags(before: ProgramFlags, after: ProgramFlags): string[] {
+  const shown = (value: string | undefined) => value === undefined ? "default" : value || "on";
+  return Object.keys({ ...before, ...after }).filter((flag) => before[flag] !== after[flag]).map((flag) =>
+    flag.startsWith("set=")
+      ? `${flag.slice("set=".length)}: ${after[flag] === undefined ? "default" : "set"}`
+      : `${flag}: ${shown(before[flag])} -> ${shown(after[flag])}`
+  );
+}
 
 function programChange(
   declaration: Pick<Declaration<never, void>, "name" | "route" | "summary">,

@@ -8,7 +8,7 @@ import type { Parser } from "@optique/core/parser";
 import { type AnyOperation, pathFields } from "../admin/operation.ts";
 import { InvalidValue, isOptional, type Schema, type Shape } from "../admin/schema.ts";
 import { UsageError } from "../core/errors.ts";
-import { printExact } from "../core/text/exact_json.ts";
+import { isFields, printExact } from "../core/text/exact_json.ts";
 import { type Command, defineCommand } from "./command.ts";
 import { connectionFlags, resultFlags, withCluster } from "./shared/connection/connect.ts";
 import { type CliContext, sayLine } from "./context.ts";
@@ -19,7 +19,12 @@ import { dryRunFlag, runChange } from "./shared/change.ts";
 type Row = Readonly<Record<string, unknown>>;
 
 export function commandOf(operation: AnyOperation, examples: Command["examples"]): Command {
-  const fields: Shape = operation.input;
+  // A list of objects has no flag: it is the pinned input of a plan, which only programs send.
+  const fields: Shape = Object.fromEntries(
+    Object.entries(operation.input as Shape).filter(([, { json }]) =>
+      !isFields(json["items"]) || json["items"]["type"] !== "object"
+    ),
+  );
   const inPath = pathFields(operation);
   const { summary, description = "", output } = operation;
   // The prefix `input.` prevents name clashes between the operation's fields and the connection options. For example,
@@ -38,8 +43,10 @@ export function commandOf(operation: AnyOperation, examples: Command["examples"]
         Object.keys(fields).map((name) => [name, (options as Row)[`input.${name}`]]),
       );
       const show = (result: Row) => output === undefined ? Promise.resolve() : printOutput(result, context);
-      if ("plan" in operation && !("dryRun" in fields)) {
-        return await runChange(operation, input, { options, context, show });
+      if ("plan" in operation) {
+        // An operation with a field `dryRun` has an output for it.
+        const ownDryRun = "dryRun" in fields && { dryRun: input["dryRun"] === true, showsDryRun: true };
+        return await runChange(operation, input, { options, context, show, ...ownDryRun });
       }
       return await show(await withCluster(options, context, (cluster) => operation.run(cluster, input)));
     },

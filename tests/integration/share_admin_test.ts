@@ -1,6 +1,8 @@
 /** Share groups in `sluice group`, and the redrive of their dead letters. */
 
 import assert from "node:assert/strict";
+import { toBase64 } from "../../src/core/bytes/base64.ts";
+import { connect } from "../../src/package/client/client.ts";
 import { bootstrapOf, sharedBroker } from "../harness/broker.ts";
 import { runCommand } from "../harness/command.ts";
 import { becomes } from "../harness/eventually.ts";
@@ -130,6 +132,41 @@ test("a redrive stops at a letter whose topic is missing, and sends it later, co
   await createTopic(client, topic, { configs: { "max.message.bytes": "5000" } });
   assert.equal(JSON.parse(await group(`redrive ${groupId} -o json`)).sent, 1);
   assert.equal((await readAll(client, { topic }))[0]!.value!.length, 50_000);
+});
+
+test("a redrive sends the letters of its plan, and says which it has sent before an obstacle", async (client) => {
+  const [letters, topic] = [`dlq.${freshTopic()}`, freshTopic()];
+  await createTopic(client, letters);
+  await createTopic(client, topic, { configs: { "max.message.bytes": "5000" } });
+  const { groupId } = await newQueue(client, { "errors.deadletterqueue.topic.name": letters });
+  const letter = (offset: number, value = "v") => {
+    const facts = Object.entries({ topic, partition: "0", offset: `${offset}`, group: groupId });
+    const headers = facts.map(([name, value]): [string, string] => [`__dlq.errors.${name}`, value]);
+    return { value, headers: [...headers, ["own", "x"] as [string, string]] };
+  };
+  await send(client, { topic: letters }, [letter(0), letter(1)]);
+  await using kafka = await connect(bootstrapOf(shared.address));
+  const { id, input, changes } = await kafka.admin.plan("redriveGroup", { group: groupId });
+  assert.deepEqual(changes.map(({ details }) => details), [["offsets 0 to 1", "2 letters sent back"]]);
+  assert.match(
+    (await run(`redrive ${groupId} --dry-run --limit 1`)).stderr,
+    /limit of 1 letter leaves the rest/,
+  );
+  // Only the broker knows that the second of these is too large.
+  const large = toBase64(crypto.getRandomValues(new Uint8Array(60_000)));
+  await send(client, { topic: letters }, [letter(2), letter(3, large), letter(4)]);
+  await assert.rejects(kafka.admin.redriveGroup({ group: groupId }, { ifPlan: id }), /has changed since/);
+  const { sent, left } = await kafka.admin.redriveGroup({ ...input as object, group: groupId }, {
+    ifPlan: id,
+  });
+  assert.deepEqual([sent, left], [2, 3]);
+  const { code, stderr } = await run(`redrive ${groupId}`);
+  assert.deepEqual([code, ...stderr.split("\n").slice(0, 2)], [
+    1,
+    `done: create records from ${letters}-0 offset 2, 1 letter sent back`,
+    `refused: create records from ${letters}-0 offsets 3 to 4`,
+  ]);
+  assert.equal((await readAll(client, { topic })).length, 3);
 });
 
 test("jobs are listed with their states, and one that does not run can be cancelled or run now", async (client) => {

@@ -61,6 +61,10 @@ Deno.test("a deployed program works until it is paused, goes on when it is resum
     console.log("it begins");
     stream<number>("numbers").mapValues((value: number): number => value * Factor.Two).to("doubled");`;
   const file = fileWith("double.ts", text, folder);
+  const planned = (...flags: string[]) =>
+    done(sluice(broker, ["stream", "deploy", file, "--dry-run", ...flags]));
+  assert.match(await planned(), /^create\tprogram\tdouble\t/);
+  assert.equal((await listed(broker)).size, 0);
   await deploy(broker, file);
   const becomes = (...values: string[]) =>
     eventually(async () => {
@@ -72,6 +76,10 @@ Deno.test("a deployed program works until it is paused, goes on when it is resum
   assert.deepEqual([state, deployedBy], ["running", "User:ANONYMOUS"]);
 
   await done(sluice(broker, ["stream", "pause", "double"]));
+  assert.equal(
+    await planned("--late-topic", "late"),
+    "change\tprogram\tdouble\tthe same code, late-topic: default -> late, resume\n",
+  );
   await until(async () => (await groupState(broker)) === "Empty", "the program to leave its group");
   assert.equal((await listed(broker)).get("double")!.state, "paused");
   await store(cluster, "numbers", [["a", "2"]]);

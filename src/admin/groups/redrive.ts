@@ -11,15 +11,18 @@ import { recordBytes } from "../../client/producer/batch.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { storeRecords } from "../../client/producer/store_records.ts";
 import { isSameList } from "../../core/collections/lists.ts";
+import { counted } from "../../core/text/amounts.ts";
 import { messageOf } from "../../core/errors.ts";
 import { DeadLetterConfig } from "../../core/dead_letters.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { DELIVER_AT_HEADER, dueTimeOf } from "../../protocol/records/queue_headers.ts";
 import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
-import { groupId, position } from "../fields.ts";
-import { type Caller, operation } from "../operation.ts";
+import { type Change, offsetsText } from "../change.ts";
+import { groupId, partitionIndex, position } from "../fields.ts";
+import { type Caller, changeOperation } from "../operation.ts";
+import { type Attempt, type Step, step } from "../plan.ts";
 import { OperationError } from "../errors.ts";
-import { boolean, integer, optional, string, struct, withDefault } from "../schema.ts";
+import { boolean, integer, list, optional, string, struct, withDefault } from "../schema.ts";
 import { partitionsOf } from "../topics/partitions.ts";
 import {
   type Content,
@@ -50,7 +53,7 @@ const POSITION_MS = 100 * 365 * 86_400_000;
 /** How far a producer's clock may be ahead of a broker's clock. */
 const CLOCK_SKEW_MS = 1_000;
 
-export const redriveGroup = operation({
+export const redriveGroup = changeOperation({
   name: "redriveGroup",
   route: "POST /consumer-groups/{group}/redrive",
   tag: "Consumer groups",
@@ -73,6 +76,10 @@ export const redriveGroup = operation({
       }),
       false,
     ),
+    ends: optional(list(struct({ partition: partitionIndex, offset: integer({ minimum: 0 }) }), {
+      description: "Leaves the letters from these offsets on for a later redrive. A plan's `input` has them.",
+      maxItems: 10_000,
+    })),
     dryRun: withDefault(boolean({ description: "Only count the dead letters." }), false),
   },
   output: struct({
@@ -88,25 +95,104 @@ export const redriveGroup = operation({
   }),
   isDryRun: ({ dryRun }) => dryRun,
   waitsFor: "coordinator",
-  async run(cluster, { group, from, limit, skipUnsendable, dryRun }, caller) {
+  async plan(cluster, { group, from, limit, skipUnsendable, ends, dryRun }, caller) {
     const topic = await letterTopicOf(cluster, group);
     if (topic === "") {
       throw new OperationError("conflict", `group "${group}" has no ${DeadLetterConfig.topic}`);
     }
     caller.demand(TopicRight.READ, topic);
     caller.demand(GroupRight.READ, redriveGroupOf(group));
-    const ranges = await letterRanges(cluster, { group, topic, from });
-    const producer = dryRun ? null : new Producer(cluster, PRODUCER);
-    const redrive = new Redrive(cluster, { group, limit, skipUnsendable, caller, producer });
+    const all = await letterRanges(cluster, { group, topic, from });
+    const ranges = all.map((range) => {
+      const wanted = ends?.find(({ partition }) => partition === range.partition)?.offset ?? range.end;
+      return { ...range, end: Math.min(range.end, wanted) };
+    });
+    const options = { group, limit, skipUnsendable, caller };
+    const [trial, real] = [new Redrive(cluster, options), new Redrive(cluster, options)];
+    const steps: Step[] = [];
     let left = 0;
-    try {
-      for (const range of ranges) left += Math.max(0, range.end - await redrive.run(range));
-    } finally {
-      producer?.abort();
+    for (const [index, range] of ranges.entries()) {
+      const obstacle = await trial.run(range, null).then(() => null, (error) => {
+        if (error instanceof Obstacle) return error;
+        throw error;
+      });
+      const { next } = trial.progress;
+      left += Math.max(0, all[index]!.end - next);
+      // The step that reaches the limit says so, because a plan has no other place for it.
+      const isCut = obstacle === null && trial.isAtLimit &&
+        (next < range.end || ranges.slice(index + 1).some(({ begin, end }) => begin < end));
+      const note = isCut
+        ? { warning: `the limit of ${counted(limit, "letter")} leaves the rest for another redrive` }
+        : {};
+      if (next > range.begin) {
+        steps.push({
+          changes: [{ ...changeSoFar(trial.progress), ...note }],
+          run: () => send(cluster, real, { ...range, end: next }),
+        });
+      }
+      if (obstacle === null) continue;
+      const refuse = () => Promise.reject(obstacle);
+      steps.push(step(changeOf(range, next, range.end), refuse, refuse));
+      break;
     }
-    return { topic, sent: redrive.sent, gone: redrive.gone, left };
+    const pinned = ranges.map(({ partition, end }) => ({ partition, offset: end }));
+    return {
+      steps,
+      // With `from`, a second try would begin there again, so only the stored position is repeatable.
+      ...from === undefined && { pinnedInput: { limit, skipUnsendable, ends: pinned } },
+      output() {
+        const { sent, gone } = dryRun ? trial : real;
+        return { topic, sent, gone, left };
+      },
+    };
   },
 });
+
+/** A letter that cannot be sent. Nothing from it on has been stored. */
+class Obstacle extends OperationError {}
+
+/** How far a redrive has come in one range. */
+interface Progress {
+  readonly range: LetterRange;
+  /** The letters before this offset are handled. */
+  next: number;
+  sent: number;
+  /** The offsets of the letters that were passed over. */
+  readonly goneAt: number[];
+}
+
+function changeOf(range: LetterRange, begin: number, end: number): Change {
+  return {
+    action: "create",
+    kind: "records",
+    name: `from ${keyOf(range)}`,
+    details: [offsetsText(begin, end)],
+  };
+}
+
+function changeSoFar({ range, next, sent, goneAt }: Progress): Change {
+  const { details, ...change } = changeOf(range, range.begin, next);
+  const gone = goneAt.filter((at) => at < next).length;
+  return {
+    ...change,
+    details: [...details, `${counted(sent, "letter")} sent back`, ...gone > 0 ? [`${gone} passed over`] : []],
+  };
+}
+
+/** Sends the letters of a range. After a failure, it reports the sent letters and the rest apart. */
+async function send(cluster: Cluster, redrive: Redrive, range: LetterRange): Promise<Attempt[]> {
+  const producer = new Producer(cluster, PRODUCER);
+  const error = await redrive.run(range, producer).then(() => null, (error: Error) => error);
+  producer.abort();
+  const { next } = redrive.progress;
+  const done = next > range.begin ? [{ change: changeSoFar(redrive.progress), error: null }] : [];
+  if (error === null) return done;
+  return [...done, {
+    change: changeOf(range, next, range.end),
+    error,
+    hasBegun: !(error instanceof Obstacle),
+  }];
+}
 
 interface Original {
   readonly content: Content;
@@ -125,13 +211,13 @@ interface RedriveOptions {
   readonly limit: number;
   readonly skipUnsendable: boolean;
   readonly caller: Caller;
-  /** Null in a dry run. */
-  readonly producer: Producer | null;
 }
 
 class Redrive {
   sent = 0;
   gone = 0;
+  /** The progress in the range of the last run. */
+  progress!: Progress;
   readonly #cluster: Cluster;
   readonly #options: RedriveOptions;
   #lettersRead = 0;
@@ -151,30 +237,42 @@ class Redrive {
     this.#options = options;
   }
 
-  /** Sends the dead letters of one range back, until the limit is reached. Returns the first unread offset. */
-  async run(range: LetterRange): Promise<number> {
+  get isAtLimit(): boolean {
+    return this.#lettersRead >= this.#options.limit;
+  }
+
+  /** Sends the dead letters of one range back, until the limit is reached. Without a producer, only counts them. */
+  async run(range: LetterRange, producer: Producer | null): Promise<void> {
     const { group, limit } = this.#options;
-    let { begin } = range;
-    while (begin < range.end && this.#lettersRead < limit) {
+    const progress = this.progress = { range, next: range.begin, sent: 0, goneAt: [] };
+    const sentBefore = this.sent;
+    const advance = async (next: number) => {
+      if (producer !== null) await this.#commit(range, next);
+      Object.assign(progress, { next, sent: this.sent - sentBefore });
+    };
+    while (progress.next < range.end && !this.isAtLimit) {
       const wanted = { group, limit: limit - this.#lettersRead };
-      const { letters, next } = await readLetters(this.#cluster, { ...range, begin }, wanted);
+      const { letters, next } = await readLetters(this.#cluster, { ...range, begin: progress.next }, wanted);
       this.#lettersRead += letters.length;
       for (const parcel of await this.#parcelsOf(letters)) {
         try {
-          await this.#send(parcel);
+          await this.#send(parcel, producer);
         } catch (error) {
-          await this.#commit(range, parcel.first.at);
+          await advance(parcel.first.at);
           throw error;
         }
       }
-      await this.#commit(range, begin = next);
+      await advance(next);
     }
-    return begin;
+  }
+
+  #passOver({ at }: Letter): void {
+    this.gone++;
+    this.progress.goneAt.push(at);
   }
 
   async #commit({ topic, partition }: LetterRange, offset: number): Promise<void> {
-    const { group, producer } = this.#options;
-    if (producer === null) return;
+    const { group } = this.#options;
     const progress = new GroupAdmin(this.#cluster, redriveGroupOf(group));
     const [result] = await progress.commit([{ topic, partition, offset }], CONSUMER_PROTOCOL, {
       retentionMs: POSITION_MS,
@@ -197,7 +295,7 @@ class Redrive {
       if (this.#seen.has(id)) continue;
       this.#seen.add(id);
       if (content === null) {
-        this.gone++;
+        this.#passOver(letter);
         continue;
       }
       // A job that was run before its due time must not wait for that time again.
@@ -213,23 +311,22 @@ class Redrive {
     return parcels;
   }
 
-  async #send({ first: { topic, at }, records }: Parcel): Promise<void> {
-    const { caller, producer, skipUnsendable } = this.#options;
+  async #send({ first, records }: Parcel, producer: Producer | null): Promise<void> {
+    const { topic, at } = first;
     let obstacle = await this.#partitionCount(topic) === 0 ? `topic "${topic}" does not exist` : null;
     if (obstacle === null && producer !== null) {
-      caller.noteChange();
       obstacle = await storeRecords(producer, topic, records).then(() => null, (error) => {
         if (records.length === 1 && error?.code === ErrorCode.MESSAGE_TOO_LARGE) return messageOf(error);
         throw error;
       });
     }
     if (obstacle === null) this.sent += records.length;
-    else if (skipUnsendable) this.gone += records.length;
+    else if (this.#options.skipUnsendable) records.forEach(() => this.#passOver(first));
     else {
       const message =
         `cannot send back the dead letter at offset ${at}, after ${this.sent} others: ${obstacle}; ` +
         "the next redrive begins with it, unless it is told to skip unsendable letters";
-      throw new OperationError("conflict", message);
+      throw new Obstacle("conflict", message);
     }
   }
 

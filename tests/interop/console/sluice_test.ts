@@ -197,12 +197,9 @@ Deno.test(
     await becomes(async () => (await progressOf(client, queue))[1], 0);
     const { page, complaints } = await browser.show();
     await page.goto(`${broker.httpUrl}/#/groups/${queue.groupId}`);
-    for (const name of ["Redrive dead letters", "Count", "Send back"]) {
-      await page.getByRole("button", {
-        name,
-      }).click();
-    }
-    await page.getByText("3 letters of dlq.jobs sent.").waitFor();
+    await page.getByRole("button", { name: "Redrive dead letters" }).click();
+    await page.getByText("offsets 0 to 2, 3 letters sent back").waitFor();
+    await page.getByRole("button", { name: "Send back" }).click();
     await page.locator(".figures dd").first().filter({ hasText: /^3/ }).waitFor();
     await page.reload();
     await page.getByRole("button", { name: /^Cancel job: .*@3$/ }).click();

@@ -1,12 +1,14 @@
 /** Deploys a program to the cluster, and waits until a broker runs it. */
 
 import { join } from "node:path";
+import { planDeployment } from "../../../admin/programs.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { PROGRAMS_TOPIC } from "../../../protocol/records/stream_programs.ts";
-import { deployment, type ProgramFlags } from "../../../stream/deploy/programs.ts";
-import { MAX_PROGRAM_BYTES, ProgramsReader, storePrograms } from "../../../stream/deploy/topic.ts";
+import type { ProgramFlags } from "../../../stream/deploy/programs.ts";
+import { MAX_PROGRAM_BYTES, ProgramsReader } from "../../../stream/deploy/topic.ts";
 import { topologyOf } from "../../../stream/graph/subtopologies.ts";
+import { runPlan } from "../../shared/change.ts";
 import { withCluster } from "../../shared/connection/connect.ts";
 import { type CliContext, tell } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
@@ -22,7 +24,7 @@ const FOLLOW_MS = 500;
 const TOPIC_TIMEOUT_MS = 2_000;
 const TOPIC_INTERVAL_MS = 100;
 
-export async function deployProgram(given: DeployOptions, context: CliContext): Promise<void> {
+export async function deployProgram(given: DeployOptions, context: CliContext): Promise<number> {
   const { options, settings } = await withStreamConfig(given, context);
   const { file } = options;
   const name = applicationIdOf(options.name, file, "--name");
@@ -35,9 +37,10 @@ export async function deployProgram(given: DeployOptions, context: CliContext): 
     );
   }
   await check(text, { file, name }, context);
-  await withDeployments(options, context, async (cluster) => {
-    const version = await storePrograms(cluster, deployment(name, text, flagsOf(options, settings)));
-    await untilStarted(cluster, { name, version }, context);
+  return await withDeployments(options, context, async (cluster) => {
+    const plan = await planDeployment(cluster, { name, text, flags: flagsOf(options, settings) });
+    const show = (version: number) => untilStarted(cluster, { name, version }, context);
+    return await runPlan(plan, { cluster, context, dryRun: given.dryRun, show });
   });
 }
 

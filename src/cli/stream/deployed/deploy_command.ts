@@ -1,6 +1,7 @@
 /** The flags of `sluice stream deploy`. */
 
 import { defineCommand, type ValuesOf } from "../../command.ts";
+import { dryRunFlag } from "../../shared/change.ts";
 import { connectionFlags, type ConnectionOptions } from "../../shared/connection/connect.ts";
 import { argument, message, option, optional, string } from "../../shared/values/options.ts";
 import { programFlags } from "../run_command.ts";
@@ -12,6 +13,7 @@ const flags = {
       message`The name of the program in the cluster, which is also its application id. Default: the file name without its extension.`,
   })),
   ...programFlags,
+  dryRun: dryRunFlag,
 };
 
 export type DeployOptions = ValuesOf<typeof flags> & ConnectionOptions;

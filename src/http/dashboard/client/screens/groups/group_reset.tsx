@@ -2,12 +2,9 @@
 /** Dialogs that reset or delete the offsets of a group, delete a group, or send a group's dead letters back. */
 
 import { useSignal } from "@preact/signals";
-import type { redriveGroup } from "../../../../../admin/groups/redrive.ts";
-import type { OutputOf } from "../../../../../admin/operation.ts";
-import { path, request } from "../../api.ts";
-import { count, plural } from "../../format.ts";
-import { Note } from "../../parts/basics.tsx";
-import { ChangeDialog, DeleteDialog, FormDialog } from "../../parts/dialog.tsx";
+import { path } from "../../api.ts";
+import { plural } from "../../format.ts";
+import { ChangeDialog, DeleteDialog } from "../../parts/dialog.tsx";
 import { Choice, TextField, TimeField } from "../../parts/fields.tsx";
 import type { GroupView } from "../../state/view.ts";
 
@@ -133,39 +130,19 @@ export function DeleteGroup({ group: { groupId }, onClose }: { group: GroupView;
   );
 }
 
-/**
- * The dialog that sends a share group's dead letters back to their topics. The first submit is a dry run that only
- * counts them.
- */
 export function RedriveGroup({ group: { groupId }, onClose }: { group: GroupView; onClose: () => void }) {
-  type Result = OutputOf<typeof redriveGroup>;
-  const last = useSignal<Result & { readonly dryRun: boolean } | null>(null);
-  const result = last.value;
-  const dryRun = result?.dryRun !== true || result.sent + result.gone === 0;
-  const submit = async () => {
-    const address = `${path("consumer-groups", groupId)}/redrive`;
-    last.value = { ...await request<Result>("POST", address, { dryRun }), dryRun };
-    return "stay" as const;
-  };
   return (
-    <FormDialog
+    <ChangeDialog
       title={`Redrive the dead letters of ${groupId}`}
-      action={dryRun ? "Count" : "Send back"}
-      closing="Close"
-      onSubmit={submit}
+      action="Send back"
+      showsPlan
+      change={{ method: "POST", address: path("consumer-groups", groupId, "redrive"), body: {} }}
       onClose={onClose}
     >
       <p>
         Each dead letter is appended to its original topic as a new record. All consumers of that topic see
         it.
       </p>
-      {result !== null && (
-        <Note>
-          {plural(result.sent, "letter")} of {result.topic} {result.dryRun ? "to send" : "sent"}.
-          {result.gone > 0 && ` Records that no longer exist: ${count(result.gone)}.`}
-          {result.left > 0 && ` Left for another redrive: up to ${count(result.left)}.`}
-        </Note>
-      )}
-    </FormDialog>
+    </ChangeDialog>
   );
 }
