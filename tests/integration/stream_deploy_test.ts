@@ -63,7 +63,7 @@ Deno.test("a deployed program works until it is paused, goes on when it is resum
   const file = fileWith("double.ts", text, folder);
   const planned = (...flags: string[]) =>
     done(sluice(broker, ["stream", "deploy", file, "--dry-run", ...flags]));
-  assert.match(await planned(), /^create\tprogram\tdouble\t/);
+  assert.equal(await planned(), "it begins\ncreate\tprogram\tdouble\t\n");
   assert.equal((await listed(broker)).size, 0);
   await deploy(broker, file);
   const becomes = (...values: string[]) =>
@@ -78,7 +78,7 @@ Deno.test("a deployed program works until it is paused, goes on when it is resum
   await done(sluice(broker, ["stream", "pause", "double"]));
   assert.equal(
     await planned("--late-topic", "late"),
-    "change\tprogram\tdouble\tthe same code, late-topic: default -> late, resume\n",
+    "it begins\nchange\tprogram\tdouble\tthe same code, late-topic: default -> late, resume\n",
   );
   await until(async () => (await groupState(broker)) === "Empty", "the program to leave its group");
   assert.equal((await listed(broker)).get("double")!.state, "paused");
