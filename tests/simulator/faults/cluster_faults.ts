@@ -190,7 +190,13 @@ export class ClusterFaults {
    */
   plannedMove(node: SimNode, prng: Prng): void {
     const { links, mayLack, areUp, isWhole, observers } = this.#cluster;
-    this.#injector.slowLinks(links, { ...soundLink, latencyUs: [10_000, 40_000] }, 2000);
+    if (prng.chance(0.5)) {
+      this.#injector.slowLinks(links, { ...soundLink, latencyUs: [10_000, 40_000] }, 2000);
+    } else {
+      // The news of a move then reaches a successor before the last records of this node.
+      const outgoing = links.filter(({ from }) => from === node.machine.host);
+      this.#injector.slowLinks(outgoing, { ...soundLink, latencyUs: [80_000, 160_000] }, 4000);
+    }
     const isSafe = mayLack && areUp && isWhole && observers.length === 0 && this.#cluster.voters.length > 2;
     if (isSafe && prng.chance(0.5)) this.#injector.restart(node);
   }

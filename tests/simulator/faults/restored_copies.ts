@@ -36,16 +36,24 @@ export class RestoredCopies {
     });
   }
 
-  /** Like {@link restoreNode}, but the node is stopped cleanly for the backup, and again for the restore. */
+  /**
+   * Like {@link restoreNode}, but the node is stopped cleanly for the backup, and again for the restore. Sometimes the
+   * others stop before it, so that the old copy is that of the last leader.
+   */
   restoreBackup(node: SimNode, prng: Prng): void {
     if (this.#cluster.loses.together) return;
     const { root } = node.machine.medium;
     this.#injector.whileStopped(node, () => {
       const backup = copyOf(node.machine.medium.root);
-      this.#injector.later(prng.pick([1500, 4000]), () =>
-        this.#injector.whileStopped(node, () => {
-          if (node.machine.medium.root === root) this.#restore(node, backup, prng);
-        }));
+      this.#injector.later(prng.pick([1500, 4000]), () => {
+        const isLast = this.#cluster.areUp && this.#cluster.plan.minInSync > 1 && prng.chance(0.5);
+        const others = isLast ? this.#cluster.staying.filter((one) => one !== node) : [];
+        for (const other of others) this.#injector.whileStopped(other, () => {}, prng.pick([3000, 6000]));
+        this.#injector.later(isLast ? 1000 : 1, () =>
+          this.#injector.whileStopped(node, () => {
+            if (node.machine.medium.root === root) this.#restore(node, backup, prng);
+          }));
+      });
     });
   }
 

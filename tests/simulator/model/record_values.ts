@@ -37,11 +37,16 @@ export function isTombstone(name: string): boolean {
 }
 
 /**
- * The key of the record with this name. It is either one of a few keys, so that compaction has work to do, or a
- * short-lived key, so that there are last records that compaction must keep.
+ * The key of the record with this name. There are three kinds:
+ * - a few keys that are written all the time, so that compaction has work to do
+ * - short-lived keys, so that there are last records that compaction must keep
+ * - keys that are written once and deleted later, so that a missed tombstone shows for good
  */
 export function keyOfName(name: string): string {
-  const number = Number(name.split("/")[1]);
+  const [producer, digits] = name.split("/");
+  const number = Number(digits);
+  if (number % 16 === 9) return `deleted-${producer}-${number + 28}`;
+  if (number % 16 === 5) return `deleted-${producer}-${number}`;
   return number % 6 === 1 ? `passing-${Math.floor(number / 30)}` : `key-${number % 13}`;
 }
 
