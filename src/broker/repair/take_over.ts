@@ -21,10 +21,12 @@ export async function takeOver(
   const endBefore = log.logEndOffset;
   // Asks the whole ISR, because the predecessor may have been replaced before it had the records of the leader before.
   const ids = [...new Set([id, ...state.isr])].filter((one) => one !== localId);
+  // A stopping leader is fenced during the handover, which closes the connections to it. It is then asked once more.
+  const wasAlive = isAlive(id);
   const { compared } = await copyEnds(others, partition, ids);
   if (partition.role.predecessor !== predecessor) return;
   if (!compared.includes(id)) {
-    if (isAlive(id) && clock.monotonicMs() < untilMs) return;
+    if (wasAlive && clock.monotonicMs() < untilMs) return;
     logger.warn("began to lead without the last records of the previous leader, if it had any", {
       partition: log.name,
       previous: id,
