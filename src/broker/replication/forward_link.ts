@@ -57,6 +57,7 @@ export class ForwardLink {
   #ping: Timer | null = null;
   /** For how long the leader has sent nothing, counted in pings. */
   #silentMs = 0;
+  #isFailing = false;
   #closed = false;
 
   constructor(parts: ForwardLinkParts) {
@@ -149,16 +150,22 @@ export class ForwardLink {
     this.#pingLater();
   }
 
-  /** The fetcher warns if the leader is really out of reach. */
+  /** Reports the first of a row of failures. The fetcher warns if the leader is really out of reach. */
   #onLost(reason: unknown): void {
     const { logger, leaderId: leader } = this.#parts;
-    logger.debug("forwarding from a leader has ended", { leader, reason: messageOf(reason) });
+    const level = this.#isFailing ? "debug" : "info";
+    logger[level]("forwarding from a leader has ended; fetching instead", {
+      leader,
+      reason: messageOf(reason),
+    });
+    this.#isFailing = true;
     this.#fetchesToWait = FETCHES_BETWEEN;
     this.disconnect();
   }
 
   #onResponse({ flows, ended }: Decoded<typeof forward.response>): void {
     this.#silentMs = 0;
+    this.#isFailing = false;
     for (const news of flows) {
       const flow = this.#flows.get(news.id);
       if (flow === undefined) continue;
