@@ -41,6 +41,7 @@ const sending: readonly Mutation[] = [
     find: "this.inFlight.find((batch) => !batch.isDone)",
     replace: "undefined",
     exactly: ["partition", "pause"],
+    seeds: 200,
   },
 ];
 
