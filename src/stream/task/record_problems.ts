@@ -22,7 +22,7 @@ export const OUT_OF_ORDER =
   "and may give other results, so sort the test's input by time";
 export const TIED =
   "several records with the same key and time have reached an operator by two ways from the same input, so " +
-  "their order may differ from that of a test; give them their new key before the ways part";
+  "their order may differ from that of a test; set their key and call repartition() before the ways part";
 export const SORT_FULL =
   "records of a repartition topic were processed out of the order of their times, because the buffer that " +
   "sorts them was full; raise repartition.sort.max.bytes";
