@@ -115,5 +115,5 @@ const results: readonly Mutation[] = [
 
 export const streamMutations: readonly Mutation[] = [
   ...runtime.map((mutation): Mutation => ({ clients: "streams", nodes: "1..3", ...mutation })),
-  ...results.map((mutation) => ({ generated: true, seeds: 500, ...mutation })),
+  ...results.map((mutation) => ({ generated: true, seeds: 1_000, ...mutation })),
 ];
