@@ -241,6 +241,7 @@ const replication: readonly Mutation[] = [
     exactly: ["planned-move"],
     seconds: 20,
     seeds: 100,
+    nodes: "5",
     in: "ReplicaManager.#moveAway",
     find: "partition?.role.handedOver ?? null",
     replace: "null as Promise<void> | null",

@@ -78,7 +78,7 @@ export class PlainProducer extends SessionClient {
       data.push({ index: partition, records: batchOfValues(values, wallMs) });
     }
     for (const { names, history } of sent) history.onSent(names, wallMs);
-    const acks = prng.pick([-1, -1, -1, 1, 1, 0]);
+    const acks = prng.pick(context.movesByPlan ? [-1, 1, 1, 1, 1, 0] : [-1, -1, -1, 1, 1, 0]);
     const since = context.now();
     const { name, id } = topic;
     this.#underWay++;

@@ -22,9 +22,10 @@ export class Balancer extends SessionClient {
   }
 
   protected async act(): Promise<number> {
-    const { prng } = this.options;
+    const { context, prng } = this.options;
     await this.#change();
-    return 200 + prng.below(prng.pick([500, 3000]));
+    // If planned moves are all that happens, there must be many of them.
+    return context.movesByPlan ? prng.below(300) : 200 + prng.below(prng.pick([500, 3000]));
   }
 
   async #change(): Promise<void> {
