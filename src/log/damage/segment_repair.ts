@@ -131,7 +131,10 @@ class SegmentRepair {
       for (const gap of await runSteps(this.#check(), work)) {
         if (!await this.#staysInPlace(gap)) gaps.push(gap);
       }
-      const hasWork = gaps.some(({ fault }) => fault !== null && fault !== WRONG_OFFSET) ||
+      // Batches with wrong offsets wait for a copy, unless their records are deleted and need none.
+      const mayGo = ({ fault, to }: Gap) =>
+        fault !== null && (fault !== WRONG_OFFSET || to <= this.#log.logStartOffset);
+      const hasWork = gaps.some(mayGo) ||
         await hasNews(this.#source, missingIn(this.#log, this.#span));
       if (!hasWork || !this.#isWanted) return;
       const { context, directory } = this.#log;

@@ -1,6 +1,8 @@
 /** A log notices what it lacks, and a repair puts copies in its place. */
 
 import assert from "node:assert/strict";
+import { runSteps } from "../../../../src/core/work/runner.ts";
+import { checkSegment, firstDamage } from "../../../../src/log/damage/segment_check.ts";
 import type { Copy, CopySource } from "../../../../src/log/damage/segment_repair.ts";
 import { repairSegments } from "../../../../src/log/damage/segment_repair.ts";
 import { INVENTORY, offsetPath, SEGMENT_FILE_SUFFIXES } from "../../../../src/log/files/file_names.ts";
@@ -114,6 +116,19 @@ Deno.test("a flipped producer id that a replay meets is repaired, and leaves no 
   await repairSegments(log, source);
   await log.finishRepair();
   assert.equal(log.lastStableOffset, log.highWatermark);
+});
+
+Deno.test("a flipped offset among deleted records is repaired without a copy, and not found again", async () => {
+  const { disk, all, reopen } = await closedLog();
+  disk.open(offsetPath(DIRECTORY, 0, ".log")).write(Uint8Array.of(2), all[0]!.view.length);
+  const { log } = await reopen();
+  log.highWatermark = log.logEndOffset;
+  log.raiseLogStartOffset(all[3]!.baseOffset);
+  const damage = async () =>
+    firstDamage(await runSteps(checkSegment(log, log.segments.first), { loop: log.context, what: "check" }));
+  log.noteDamage((await damage())!, 0);
+  await repairSegments(log, answer("unknown"));
+  assert.equal(await damage(), null);
 });
 
 Deno.test("a time index that is too old does not make its records expire", async () => {
