@@ -167,6 +167,13 @@ test("a redrive sends the letters of its plan, and says which it has sent before
     `refused: create records from ${letters}-0 offsets 3 to 4`,
   ]);
   assert.equal((await readAll(client, { topic })).length, 3);
+
+  const jump = { group: groupId, from: "4" };
+  const shown = await kafka.admin.plan("redriveGroup", jump);
+  assert.equal(shown.changes[0]!.warning, "this redrive and later ones skip offset 3");
+  assert.equal((await kafka.admin.redriveGroup(jump, { ifPlan: shown.id })).sent, 1);
+  await assert.rejects(kafka.admin.redriveGroup(jump, { ifPlan: shown.id }), /has changed since/);
+  assert.match((await run(`redrive ${groupId} --from 0 --dry-run`)).stderr, /has passed offsets 0 to 4/);
 });
 
 test("jobs are listed with their states, and one that does not run can be cancelled or run now", async (client) => {

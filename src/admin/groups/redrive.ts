@@ -103,6 +103,7 @@ export const redriveGroup = changeOperation({
     caller.demand(TopicRight.READ, topic);
     caller.demand(GroupRight.READ, redriveGroupOf(group));
     const all = await letterRanges(cluster, { group, topic, from });
+    const unsent = from === undefined ? all : await letterRanges(cluster, { group, topic });
     const ranges = all.map((range) => {
       const wanted = ends?.find(({ partition }) => partition === range.partition)?.offset ?? range.end;
       return { ...range, end: Math.min(range.end, wanted) };
@@ -121,12 +122,14 @@ export const redriveGroup = changeOperation({
       // The step that reaches the limit says so, because a plan has no other place for it.
       const isCut = obstacle === null && trial.isAtLimit &&
         (next < range.end || ranges.slice(index + 1).some(({ begin, end }) => begin < end));
-      const note = isCut
-        ? { warning: `the limit of ${counted(limit, "letter")} leaves the rest for another redrive` }
-        : {};
+      const position = unsent.find(({ partition }) => partition === range.partition)?.begin ?? range.begin;
+      const warning = [
+        ...jumpWarning(range, position),
+        ...isCut ? [`the limit of ${counted(limit, "letter")} leaves the rest for another redrive`] : [],
+      ].join("; ");
       if (next > range.begin) {
         steps.push({
-          changes: [{ ...changeSoFar(trial.progress), ...note }],
+          changes: [{ ...changeSoFar(trial.progress), ...warning !== "" && { warning } }],
           run: () => send(cluster, real, { ...range, end: next }),
         });
       }
@@ -147,6 +150,21 @@ export const redriveGroup = changeOperation({
     };
   },
 });
+
+/**
+ * Warns of a range that does not begin at the stored position. The warning is part of the plan's id, so a plan that has
+ * moved the position cannot run twice.
+ */
+function jumpWarning({ begin, end }: LetterRange, position: number): string[] {
+  if (begin === position) return [];
+  return begin < position
+    ? [
+      `an earlier redrive has passed ${
+        offsetsText(begin, Math.min(position, end))
+      }, so records may arrive twice`,
+    ]
+    : [`this redrive and later ones skip ${offsetsText(position, begin)}`];
+}
 
 /** A letter that cannot be sent. Nothing from it on has been stored. */
 class Obstacle extends OperationError {}
