@@ -122,3 +122,41 @@ Deno.test("an import that fails at any request has true results, restores the mo
     }
     assert.deepEqual(changesIn(await planImport(registry, entries)), []);
   }));
+
+const register = (subject: string, schema: string, references: object[] = []) =>
+  registry.ask("POST", `/subjects/${subject}/versions`, { schema, references });
+
+Deno.test("a plan for an alias names the subject that it changes", async () => {
+  await register("behind", '"int"');
+  await registry.ask("PUT", "/config/front", { alias: "behind" });
+  assert.deepEqual(changesIn(await planAction("front", { type: "int" })), []);
+  for (const action of [{ type: "long" }, { version: undefined, permanent: false }] as const) {
+    const [{ name, warning } = {}] = changesIn(await planAction("front", action));
+    assert.deepEqual([name, warning], ["behind", '"front" is an alias of it']);
+  }
+});
+
+Deno.test("the preview of a permanent deletion knows that a soft-deleted schema refers to the version", async () => {
+  await register("referred", '{"type":"fixed","name":"Referred","size":1}');
+  await register("referrer", '["Referred"]', [{ name: "Referred", subject: "referred", version: 1 }]);
+  await registry.ask("DELETE", "/subjects/referrer");
+  const plan = await planAction("referred", { version: undefined, permanent: true });
+  const outcomes = async (isPreview: boolean) =>
+    (await carryOut(null, plan, { isPreview })).map(({ outcome }) => outcome);
+  assert.deepEqual([await outcomes(true), await outcomes(false)], [["planned", "refused"], [
+    "done",
+    "refused",
+  ]]);
+});
+
+Deno.test("the plan of an import warns of an id or a version that its input has twice", async () => {
+  const plan = await planImport(registry, [
+    { subject: "twice-a", version: 1, id: 900, schema: '"int"' },
+    { subject: "twice-b", version: 1, id: 900, schema: '"long"' },
+    { subject: "twice-a", version: 1, id: 901, schema: '"string"' },
+  ]);
+  assert.deepEqual(changesIn(plan).flatMap(({ warning }) => warning ?? []), [
+    'subject "twice-a" has another schema with the id 900',
+    "the input has version 1 twice; id 901 replaces id 900",
+  ]);
+});

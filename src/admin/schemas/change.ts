@@ -1,10 +1,11 @@
 /** The plans that register a schema, delete versions, and set the compatibility level or the mode of a subject. */
 
 import type { SchemaBody } from "../../registry/schema_finder.ts";
-import { parseSubject, subjectText } from "../../registry/subjects.ts";
+import { contextOf, parseSubject, subjectSeenFrom, subjectText } from "../../registry/subjects.ts";
 import type { Change } from "../change.ts";
 import { OperationError } from "../errors.ts";
 import { type Plan, planOf, type Step, step } from "../plan.ts";
+import { type ExportedSchema, versionsOf } from "./export.ts";
 import {
   codeOf,
   incompatibilitiesOf,
@@ -39,6 +40,13 @@ export function mustBeWritable(subject: string, mode: string | null, { registers
   }
 }
 
+/** Names the subject that a request for versions changes. For an alias, that is the subject behind it. */
+async function targetOf(registry: RegistryApi, subject: string): Promise<Pick<Change, "name" | "warning">> {
+  const own = await seen<{ readonly alias?: string }>(registry.ask("GET", settingPath("config", subject)));
+  if (typeof own !== "object" || !own.alias) return { name: subject };
+  return { name: subjectSeenFrom(contextOf(subject), own.alias), warning: `"${subject}" is an alias of it` };
+}
+
 interface Registration {
   readonly subject: string;
   readonly body: object;
@@ -64,15 +72,18 @@ export async function planRegistration(
 ): Promise<Plan<number>> {
   const query = `?normalize=${normalize}`;
   const versions = await seen<number[]>(registry.ask("GET", versionsPath(subject)));
-  const found = Array.isArray(versions) ? await sameVersion(registry, { subject, body, query }) : null;
+  const target = await targetOf(registry, subject);
+  const found = Array.isArray(versions)
+    ? await sameVersion(registry, { subject: target.name, body, query })
+    : null;
   if (found !== null) return { steps: [], output: () => found.id };
   let id = -1;
   const change: Change = {
-    ...{ action: versions === undefined ? "create" : "change", kind: "schema", name: subject },
+    ...{ action: versions === undefined ? "create" : "change", kind: "schema", ...target },
     details: [`new ${body.schemaType} version`],
   };
   const check = async () => {
-    mustBeWritable(subject, await modeOf(registry, subject), { registers: true });
+    mustBeWritable(target.name, await modeOf(registry, target.name), { registers: true });
     const reasons = await incompatibilitiesOf(registry, { subject, body });
     if (reasons === null) return;
     throw new OperationError("conflict", `subject "${subject}" refuses the schema: ${reasons.join("; ")}`);
@@ -115,6 +126,7 @@ export async function planDeletion(
   },
 ): Promise<Plan> {
   const path = version === undefined ? subjectPath(subject) : `${versionsPath(subject)}/${version}`;
+  const target = await targetOf(registry, subject);
   const chosen = async (query: string) => {
     const all = await seen<number[]>(registry.ask("GET", versionsPath(subject) + query)) ?? [];
     return all === UNKNOWN ? all : all.filter((one) => version === undefined || one === version);
@@ -122,12 +134,14 @@ export async function planDeletion(
   const deletion = (versions: number[] | typeof UNKNOWN, how: string, run: () => Promise<unknown>): Step => {
     const numbers = versions === UNKNOWN || versions.length === 0 ? version ?? UNKNOWN : versions.join(" ");
     const details = [`${String(numbers).includes(" ") ? "versions" : "version"} ${numbers}`, how];
-    return step({ action: "delete", kind: "schema", name: subject, details, risk: "data" }, run, async () => {
+    return step({ action: "delete", kind: "schema", ...target, details, risk: "data" }, run, async () => {
       if (versions.length === 0) {
         throw new OperationError("missing", `subject "${subject}" has no version ${version ?? "to delete"}`);
       }
-      mustBeWritable(subject, await modeOf(registry, subject));
-      for (const one of versions === UNKNOWN ? [] : versions) await mustBeUnused(registry, subject, one);
+      mustBeWritable(target.name, await modeOf(registry, target.name));
+      if (versions === UNKNOWN) return;
+      for (const one of versions) await mustBeUnused(registry, subject, one);
+      if (how === "permanent") await mustBeUnusedByDeleted(registry, target.name, versions);
     });
   };
   const live = await chosen("");
@@ -148,6 +162,28 @@ async function mustBeUnused(registry: RegistryApi, subject: string, version: num
   const [id] = await unlessMissing<number[]>(registry.ask("GET", path)) ?? [];
   if (id === undefined) return;
   throw new OperationError("conflict", `schema ${id} refers to version ${version} of subject "${subject}"`);
+}
+
+/** Throws if a soft-deleted schema refers to one of `versions`. The route `referencedby` leaves such schemas out. */
+async function mustBeUnusedByDeleted(
+  registry: RegistryApi,
+  subject: string,
+  versions: readonly number[],
+): Promise<void> {
+  const name = subjectText(parseSubject(subject));
+  const all = await seen<ExportedSchema[]>(versionsOf(registry, ""));
+  for (const one of Array.isArray(all) ? all : []) {
+    if (!one.deleted || (one.subject === name && versions.includes(one.version))) continue;
+    const used = one.references?.find((to) =>
+      subjectSeenFrom(contextOf(one.subject), to.subject) === name && versions.includes(to.version)
+    );
+    if (used === undefined) continue;
+    throw new OperationError(
+      "conflict",
+      `the soft-deleted version ${one.version} of subject "${one.subject}" refers to version ${used.version} ` +
+        `of subject "${subject}"; delete it permanently first`,
+    );
+  }
 }
 
 /** Plans a new compatibility level. A null `subject` is the whole registry; a null `level` removes the config. */

@@ -78,14 +78,13 @@ export async function planImport(
     opening.push(open);
     closing.push(close);
   }
-  const owners = new Map(existing.map((one) => [idOf(one), one]));
   return {
     output: ([first]) => global.length > 0 && first!.error === null ? globalLevel! : null,
     // Configs follow the schemas, because a config such as `normalize` would change the schema texts.
     steps: [
       global,
       opening,
-      missing.map((entry) => versionStep(registry, entry, owners.get(idOf(entry)))),
+      versionSteps(registry, missing, existing),
       configs,
       reservations,
       deleted.map((entry) => deletionStep(registry, entry)),
@@ -117,8 +116,41 @@ async function modeSteps(
   return [open, { ...close, undoes: open }];
 }
 
-/** `owner` is a version that already has the id of `entry`. */
-function versionStep(registry: RegistryApi, entry: ExportedSchema, owner: ExportedSchema | undefined): Step {
+/** Registers `entries`. A step warns if the registry or an earlier entry has its id, or an earlier entry its version. */
+function versionSteps(
+  registry: RegistryApi,
+  entries: readonly ExportedSchema[],
+  existing: readonly ExportedSchema[],
+): Step[] {
+  const owners = new Map(existing.map((one) => [idOf(one), one]));
+  const earlier = new Map<string, ExportedSchema>();
+  const contentOf = ({ schema, references = [] }: ExportedSchema) =>
+    JSON.stringify([schema, references.map(({ subject, version }) => [subject, version])]);
+  return entries.map((entry) => {
+    const { subject, version, id } = entry;
+    const [owner = entry, replaced = entry] = [owners.get(idOf(entry)), earlier.get(`${version} ${subject}`)];
+    owners.set(idOf(entry), owner);
+    earlier.set(`${version} ${subject}`, entry);
+    return versionStep(
+      registry,
+      entry,
+      contentOf(owner) !== contentOf(entry)
+        ? { warning: `subject "${owner.subject}" has another schema with the id ${id}` }
+        : replaced.id !== id
+        ? {
+          risk: "data",
+          warning: `the input has version ${version} twice; id ${id} replaces id ${replaced.id}`,
+        }
+        : {},
+    );
+  });
+}
+
+function versionStep(
+  registry: RegistryApi,
+  entry: ExportedSchema,
+  note: Pick<Change, "risk" | "warning">,
+): Step {
   const { subject, deleted: _deleted, config: _config, defaultLevel: _level, maxId: _maxId, ...schema } =
     entry;
   const change: Change = {
@@ -128,8 +160,7 @@ function versionStep(registry: RegistryApi, entry: ExportedSchema, owner: Export
       name: subject,
       details: [`version ${entry.version}`, `id ${entry.id}`],
     },
-    ...owner !== undefined && owner.schema !== entry.schema &&
-      { warning: `subject "${owner.subject}" has another text with the id ${entry.id}` },
+    ...note,
   };
   return step(change, () => registry.ask("POST", versionsPath(subject), schema));
 }
