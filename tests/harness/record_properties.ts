@@ -72,7 +72,9 @@ const bytes = fc.oneof(
   fc.constant(null),
   fc.uint8Array({ maxLength: 12 }),
   fc.string({ unit: "binary", maxLength: 8 }).map(encodeUtf8),
-  fc.constantFrom('"q"', '{"a":1,"a":2}', " 1", "1e999", "[1.0]").map(encodeUtf8),
+  fc.constantFrom('"q"', '{"a":1,"a":2}', " 1", "1e999", "[1.0]", '{"id":1712238412889623553}').map(
+    encodeUtf8,
+  ),
   fc.constantFrom("", "a\r\nb\r", "\uFEFFx", '{ "n": 1.10, "id": 12345678901234567891 }', "null", "\u001b[1m")
     .map(encodeUtf8),
 );
@@ -120,9 +122,15 @@ export async function checkExports(address: Address, rest: Rest, runs: number): 
       await sluice(["produce", copy], file);
       assert.deepEqual(await stored(copy), await stored(topic));
     }
+    const bodies = [];
     for (const format of valueFormats) {
+      bodies.push([format, printExact({ records: await read(format) })] as const);
+    }
+    bodies.push(
+      ["json with doubles", JSON.stringify(JSON.parse(printExact({ records: await read("json") })))] as const,
+    );
+    for (const [format, text] of bodies) {
       const copy = await newTopic();
-      const text = printExact({ records: await read(format) });
       assert.equal((await rest.ask("POST", `/topics/${copy}/produce`, { text })).status, 200);
       assert.deepEqual(await stored(copy), await stored(topic), format);
     }

@@ -236,6 +236,20 @@ Deno.test("a parsed value that was edited is stored in place of its old text", a
   assert.equal((await done("consume edited --exit")).stdout, '{"a":2}\n{ "a": 1.0 }\n');
 });
 
+Deno.test("a copy keeps the digits that a JSON library has rounded, also when another field is edited", async () => {
+  const value = '{"id":1712238412889623553,"prices":[10.50],"note":"a"}';
+  for (const [topic, field] of [["rounded", "value"], ["rounded-typed", "decodedValue"]] as const) {
+    const schema = field === "value" ? "" : ',"valueSchema":{"type":"JSON","schema":"{}"}';
+    await node.rest.ask("POST", `/topics/${topic}/produce`, { text: `{"value":${value}${schema}}` });
+    const response = await node.rest.request("GET", `/topics/${topic}/records?format=json`);
+    const [record] = JSON.parse(await response.text()).records;
+    const records = [record, { ...record, [field]: { ...record[field], note: "b" } }];
+    await node.rest.done("POST", `/topics/${topic}/produce`, { records });
+    const { stdout } = await done(`consume ${topic} --exit`);
+    assert.deepEqual(stdout.trimEnd().split("\n"), [value, value, value.replace('"a"', '"b"')]);
+  }
+});
+
 Deno.test("a group loses its offsets of one topic, and shows its lag as a time", async () => {
   const timestamp = Date.now() - 7_200_000;
   for (const topic of ["first", "second"]) {

@@ -1,21 +1,37 @@
 /** Tells whether the JSON of a record that was read and is sent again has been edited. */
 
-import { parseDigits, plainNumber, printExact } from "../../core/text/exact_json.ts";
+import { isFields, parseDigits, plainNumber, printExact } from "../../core/text/exact_json.ts";
 import { printTree } from "../../schemas/json/text.ts";
 
 /**
  * Returns the stored text that came with a parsed key or value, if `value` still means the same. Otherwise returns
- * `value`, which was then edited.
+ * `value`, which was then edited, with the digits of the numbers that were not.
  */
 export function unlessEdited<Value>(text: unknown, value: Value): Value | string {
   if (typeof text !== "string" || value === undefined || value instanceof Uint8Array) return value;
   try {
-    return isSameJson(text, printExact(value)) ? text : value;
+    return isSameJson(text, printExact(value)) ? text : unrounded(parseDigits(text), value) as Value;
   } catch (error) {
     // A text that is no JSON, or is nested too deeply, has not come from a response.
     if (error instanceof SyntaxError || error instanceof RangeError) return value;
     throw error;
   }
+}
+
+/** Returns `sent` with each number as `original` has it at the same place, if the two differ only by rounding. */
+export function unrounded(original: unknown, sent: unknown): unknown {
+  if (Array.isArray(original) && Array.isArray(sent)) {
+    return sent.map((one, at) => unrounded(original[at], one));
+  }
+  if (isFields(original) && isFields(sent)) {
+    return Object.fromEntries(
+      Object.entries(sent).map(([name, one]) => [name, unrounded(original[name], one)]),
+    );
+  }
+  const number = plainNumber(sent);
+  return typeof number === "number" && number === plainNumber(original) && isDouble(printExact(sent))
+    ? original
+    : sent;
 }
 
 /** Ignores the order of fields and the rounding of numbers to doubles, because many JSON libraries change both. */

@@ -5,11 +5,12 @@
  */
 
 import { decodeUtf8 } from "../../../../core/bytes/utf8.ts";
+import { parseDigits, printExact } from "../../../../core/text/exact_json.ts";
 import type { Writer } from "../../../../registry/fence/record_encoder.ts";
 import { outcomesOf } from "../../../../registry/fence/record_jobs.ts";
 import { MAX_JSON_BYTES } from "../../../../schemas/schema.ts";
 import { type RecordPart, SCHEMA_HEADERS, schemaDataOf } from "../../../../schemas/wire_format.ts";
-import { isSameJson, unlessEdited } from "../../../../admin/records/same_json.ts";
+import { isSameJson, unlessEdited, unrounded } from "../../../../admin/records/same_json.ts";
 import { InvalidValue } from "../../../../admin/schema.ts";
 import type { NewRecord, ReadyRecord } from "../record_json.ts";
 import { bytesOf, headersOf } from "./json_values.ts";
@@ -44,24 +45,28 @@ export function originalOf(record: NewRecord, part: RecordPart): Uint8Array | nu
 
 /**
  * Returns the keys and values that must be encoded from JSON. A key or value is left out if its original bytes decode
- * to the JSON that the client sent, because the client has then not edited it.
+ * to the JSON that the client sent, because the client has then not edited it. In an edited one, the numbers that the
+ * client has only rounded get their digits back.
  */
 export async function withoutUnchanged<
   Part extends { readonly writer: Writer; readonly json: string; readonly original: Uint8Array | null },
 >(parts: readonly Part[], party: string): Promise<Part[]> {
   const copies = parts.filter(({ original }) => original !== null);
   const items = copies.map(({ writer, original }) => ({ schema: writer.schema, bytes: original! }));
-  const unchanged = new Set<Part>();
+  const replaced = new Map<Part, Part[]>();
   let done = 0;
   for await (
     const some of outcomesOf(items, { task: { kind: "decode", maxJsonBytes: MAX_JSON_BYTES }, party })
   ) {
     for (const { bytes } of some) {
       const copy = copies[done++]!;
-      if (bytes !== null && isSameJson(decodeUtf8(bytes, 0, bytes.length), copy.json)) unchanged.add(copy);
+      if (bytes === null) continue;
+      const stored = decodeUtf8(bytes, 0, bytes.length);
+      const edited = () => printExact(unrounded(parseDigits(stored), parseDigits(copy.json)));
+      replaced.set(copy, isSameJson(stored, copy.json) ? [] : [{ ...copy, json: edited() }]);
     }
   }
-  return parts.filter((one) => !unchanged.has(one));
+  return parts.flatMap((one) => replaced.get(one) ?? [one]);
 }
 
 /** Replaces a key or value with newly encoded bytes, and removes the header that names its previous schema. */

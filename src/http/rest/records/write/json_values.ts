@@ -78,13 +78,16 @@ export function shownBytes(
   return format === "json" && typeof text === "string" ? parsedFields(name, text) : shown;
 }
 
-/** Shows a text parsed if it is JSON. Adds the text itself where the parsed value would be stored as other bytes. */
+/**
+ * Shows a text parsed if it is JSON. Adds the text itself where the parsed value would be stored as other bytes, also
+ * if only a JSON library that reads numbers as doubles would change them.
+ */
 function parsedFields(name: string, text: string): { readonly [field: string]: Json } {
   // A quick check before parsing: most texts are not JSON, and throwing a parse error is slow.
   if (!/^\s*[[{"\d\-tfn]/.test(text)) return { [name]: text };
   try {
     const value = parseExact(text) as Json;
-    const isExact = value !== null && typeof value !== "string" && printExact(value) === text;
+    const isExact = value !== null && typeof value !== "string" && JSON.stringify(JSON.parse(text)) === text;
     return isExact ? { [name]: value } : { [name]: value, [`${name}Text`]: text };
   } catch {
     return { [name]: text };
