@@ -127,6 +127,10 @@ export const frontEnds: readonly string[] = ["cli", "http", "package"];
 export const adminRequests =
   /^src\/(client\/admin\/|client\/group\/group_admin\.ts|protocol\/messages\/(?!(0\d|1[0-4]|18)_)\d+_)/;
 
+/** The client's ways to read a partition and to store records, which HTTP reaches through `admin/records`. */
+export const recordRequests =
+  /^src\/client\/(consumer\/fetch_once|producer\/store_records|transactions\/transaction)\.ts$/;
+
 /** The layer of a path inside src, such as `broker/handlers/00_produce.ts`; null when there is none. */
 export function layerOf(path: string): string | null {
   const folders = path.split("/").slice(0, -1);

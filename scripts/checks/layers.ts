@@ -3,7 +3,7 @@
 import { dirname, join } from "node:path";
 import ts from "typescript";
 import type { Check, Outcome, Problem } from "./check.ts";
-import { adminRequests, frontEnds, layerOf, layers } from "./layer_table.ts";
+import { adminRequests, frontEnds, layerOf, layers, recordRequests } from "./layer_table.ts";
 import { ownFiles, placeOf, walk } from "./program.ts";
 
 /** One import of one file by another, both as paths from the root. */
@@ -82,6 +82,9 @@ export function importProblem({ from, to }: Import): string | null {
   const toLayer = layer(to);
   if (frontEnds.includes(fromLayer ?? "") && adminRequests.test(to)) {
     return `builds an administrative request itself (${to}); use an operation of src/admin`;
+  }
+  if (fromLayer === "http" && recordRequests.test(to)) {
+    return `reads or stores records itself (${to}); use src/admin/records`;
   }
   if (fromLayer === null || toLayer === null || fromLayer === toLayer) return null;
   if (layers[fromLayer]?.includes(toLayer)) return null;

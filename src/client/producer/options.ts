@@ -104,6 +104,8 @@ export interface RecordResult {
   readonly logAppendTimeMs: number;
   /** Why the record was not stored, or null. */
   readonly error: Error | null;
+  /** Set with an error if an earlier attempt may have stored the record. */
+  readonly mayBeStored?: true;
 }
 
 /** Called once with the result of a record. */

@@ -321,7 +321,8 @@ export class Producer {
       const own = recordErrors.get(index);
       const why = error !== null && own ? withDetail(error, `${topic}-${partition}`, own) : error;
       const offset = why === null && baseOffset >= 0 ? baseOffset + index : -1;
-      ticket?.callback({ partition, offset, logAppendTimeMs, error: why });
+      const result = { partition, offset, logAppendTimeMs, error: why };
+      ticket?.callback(why !== null && batch.mayBeStored ? { ...result, mayBeStored: true } : result);
     });
     this.#wakeWaiting();
   }

@@ -147,6 +147,29 @@ Deno.test("a batch that may be stored is not stored twice when the one before it
   });
 });
 
+Deno.test("a refusal says whether an earlier attempt may have stored the record", async () => {
+  await withProducer({ clock: slowClock }, async ({ fake, producer }) => {
+    fake.createTopic("t");
+    const marks: unknown[] = [];
+    const send = (value: string) =>
+      producer.send(
+        "t",
+        { key: null, value: new TextEncoder().encode(value) },
+        (result) => marks.push(result.mayBeStored),
+      );
+    fake.onRequest = (api) => api === produce ? "store and never answer" : undefined;
+    await send("a");
+    await until(() => fake.values("t").includes("a"), '"a" is stored');
+    fake.onRequest = () => undefined;
+    fake.onProduce = () => ErrorCode.INVALID_RECORD;
+    fake.breakConnections();
+    await producer.flush();
+    await send("b");
+    await producer.flush();
+    assert.deepEqual(marks, [true, undefined]);
+  });
+});
+
 Deno.test("no more batches are in flight to two leaders than the second one recognises", async () => {
   await withProducer({ clock: slowClock }, async ({ fake, producer, send }) => {
     fake.createTopic("t", [1, 0]);

@@ -255,6 +255,13 @@ Deno.test("commands, HTTP and the package reach administrative requests only thr
   assert.equal(importProblem(imported("src/http/app.ts", "src/protocol/messages/01_fetch.ts")), null);
 });
 
+Deno.test("HTTP reads a partition and runs a transaction only through src/admin", () => {
+  for (const to of ["src/client/consumer/fetch_once.ts", "src/client/transactions/transaction.ts"]) {
+    assert.match(importProblem(imported("src/http/app.ts", to)) ?? "", /use src\/admin\/records/);
+    assert.equal(importProblem(imported("src/admin/records/send.ts", to)), null);
+  }
+});
+
 Deno.test("commands change a schema registry only through plans", () => {
   const count = (path: string, method: string) => {
     const text = `registry.ask("${method}", "/config");`;

@@ -2,7 +2,7 @@
 
 import { runSteps } from "../../../core/work/runner.ts";
 import { mapSteps } from "../../../core/work/steps.ts";
-import { PROGRAMS_TOPIC } from "../../../protocol/records/stream_programs.ts";
+import { mustBeSendable } from "../../../admin/records/send.ts";
 import { parseJson } from "../body/body.ts";
 import { MAX_BATCH_RECORDS } from "../context.ts";
 import { Problem } from "../../../admin/problem.ts";
@@ -27,12 +27,15 @@ export const newRecords = named(
 /** The encoder for records without a schema. It returns each record unchanged. */
 const AS_SENT: Write = (record) => record;
 
-/** Reads the records of a JSON body. The body is either one record or an object with the field `records`. */
+/**
+ * Reads the records of a JSON body. The body is either one record or an object with the field `records`. The topic is
+ * checked first, because reading may register a schema.
+ */
 export function recordsOf(
   body: unknown,
   to: Destination,
 ): SentRecord | SentRecord[] | Promise<SentRecord | SentRecord[]> {
-  refusePrograms(to);
+  mustBeSendable(to.topic);
   const nowMs = to.rest.http.clock.wallMs();
   if (typeof body !== "object" || body === null || !("records" in body)) {
     const given = readValue(newRecord, body);
@@ -53,17 +56,6 @@ export function recordsOf(
   return writerFor(given, to)?.then(make) ?? make(AS_SENT);
 }
 
-/**
- * Rejects writes to the topic that stores stream programs, to prevent privilege escalation.
- *
- * A stream program runs with the permissions of the principal that wrote it to that topic. For an HTTP request, that
- * principal is the node itself. So a program sent over HTTP would get all of the node's permissions.
- */
-function refusePrograms({ topic }: Destination): void {
-  if (topic !== PROGRAMS_TOPIC) return;
-  throw new Problem(403, `topic "${topic}" cannot be written over HTTP; use "sluice stream deploy"`);
-}
-
 /** Calls `make`, and converts an `InvalidValue` that it throws to a {@link Problem}. */
 function checked<T>(make: () => T): T {
   return readValue({ json: {}, read: make }, undefined);
@@ -79,7 +71,7 @@ function sent(write: Write, given: NewRecord, nowMs: number, index: number): Sen
 
 /** Parses a text with one JSON record per line (NDJSON). */
 export async function recordsOfLines(text: string, to: Destination): Promise<SentRecord[]> {
-  refusePrograms(to);
+  mustBeSendable(to.topic);
   const { http } = to.rest;
   const lines = text.split("\n").map((line, index) => ({ text: line.trim(), number: index + 1 }))
     .filter((line) => line.text !== "");

@@ -1,7 +1,6 @@
 /** `POST /topics/{topic}/produce`: stores one record, or many. */
 
-import type { Producer } from "../../../../client/producer/producer.ts";
-import type { RecordResult } from "../../../../client/producer/options.ts";
+import { sendRecords, type SendResult } from "../../../../admin/records/send.ts";
 import { TopicRight } from "../../../../security/acl/rights.ts";
 import { contentTypeOf, parseLargeJson } from "../../body/body.ts";
 import { partitionIndex, topicName } from "../../../../admin/fields.ts";
@@ -108,24 +107,30 @@ export async function produceAll(
   records: SentRecord | readonly SentRecord[],
 ) {
   const { topic } = target;
-  if (isList(records)) return await producers.use(target, records, (one) => produceMany(one, topic, records));
-  const result = await producers.use(target, [records], (one) => store(one, topic, records));
-  if (result.error !== null) throw result.error;
-  return { status: 200, body: { topic, ...placeOf(result, records) } };
+  const all = isList(records) ? records : [records];
+  const results = await producers.use(target, all, (producer) => sendRecords(producer, topic, all));
+  if (!isList(records)) return { status: 200, body: { topic, ...placeOf(results[0]!, records) } };
+  const failed = results.filter(({ outcome }) => outcome !== "done").length;
+  return {
+    status: failed === 0 ? 200 : 207,
+    body: {
+      topic,
+      stored: results.length - failed,
+      failed,
+      records: results.map((result, index) =>
+        result.outcome === "done"
+          ? placeOf(result, records[index]!)
+          : { problem: problemBody(problemOf(result.error)) }
+      ),
+    },
+  };
 }
 
 function isList(records: SentRecord | readonly SentRecord[]): records is readonly SentRecord[] {
   return Array.isArray(records);
 }
 
-/** Resolves when the record is stored or has failed. Rejects when the topic is unavailable. */
-export function store(producer: Producer, topic: string, record: SentRecord): Promise<RecordResult> {
-  return new Promise((resolve, reject) => {
-    producer.send(topic, record, resolve)?.catch(reject);
-  });
-}
-
-function placeOf({ partition, offset, logAppendTimeMs }: RecordResult, { timestamp, copies }: SentRecord) {
+function placeOf({ partition, offset, logAppendTimeMs }: SendResult, { timestamp, copies }: SentRecord) {
   const place = {
     partition,
     offset: offset < 0 ? null : offset,
@@ -133,23 +138,4 @@ function placeOf({ partition, offset, logAppendTimeMs }: RecordResult, { timesta
   };
   if (copies !== "aborted" && copies !== "pending") return place;
   return { ...place, warning: `the original is ${copies}, but readers of committed records see this copy` };
-}
-
-async function produceMany(producer: Producer, topic: string, records: readonly SentRecord[]) {
-  const results = await Promise.all(records.map((one) => store(producer, topic, one)));
-  const failures = results.filter((one) => one.error !== null);
-  if (failures.length === results.length) throw failures[0]!.error;
-  return {
-    status: failures.length === 0 ? 200 : 207,
-    body: {
-      topic,
-      stored: results.length - failures.length,
-      failed: failures.length,
-      records: results.map((result, index) =>
-        result.error === null
-          ? placeOf(result, records[index]!)
-          : { problem: problemBody(problemOf(result.error)) }
-      ),
-    },
-  };
 }

@@ -1,9 +1,6 @@
 /** `POST /transactions`: stores records of several topics, all or none. */
 
-import type { Cluster } from "../../../../client/cluster.ts";
-import type { RecordResult } from "../../../../client/producer/options.ts";
-import { Producer } from "../../../../client/producer/producer.ts";
-import { Transaction } from "../../../../client/transactions/transaction.ts";
+import { sendAtomically } from "../../../../admin/records/send.ts";
 import { addTo, sum } from "../../../../core/collections/lists.ts";
 import { ClusterRight } from "../../../../security/acl/rights.ts";
 import type { Sender } from "../../../sender.ts";
@@ -23,14 +20,11 @@ import {
   struct,
 } from "../../../../admin/schema.ts";
 import { readValue } from "../../serve.ts";
-import { store } from "./produce.ts";
 import { MAX_RECORD_BYTES } from "./producers.ts";
 import { newRecord, recordOf, type SentRecord } from "../record_json.ts";
 import { writerFor } from "./schema_writer.ts";
 
 const JSON_TYPE = "application/json";
-/** The transaction timeout in milliseconds, after which the brokers abort a transaction. */
-const TIMEOUT_MS = 30_000;
 const MAX_TOPICS = 1_000;
 
 const newTransaction = named(
@@ -76,7 +70,16 @@ export const transactionRoute = route({
   async handle({ request, sender }, rest) {
     const text = await rest.bodies.read(request, rest.http.config.get("http.max.body.bytes"));
     const records = await addressedIn(await parseLargeJson(text, rest.http), rest, sender);
-    const results = await rest.alone((cluster) => storeAll(cluster, records, rest), rest.waiting);
+    const results = await rest.alone((cluster) => {
+      const transactionalId = rest.transactionalIds.take();
+      const createsTopics = rest.http.config.get("auto.create.topics.enable");
+      return sendAtomically(cluster, records, {
+        transactionalId,
+        createsTopics,
+        maxRequestBytes: MAX_RECORD_BYTES,
+      })
+        .finally(() => rest.transactionalIds.giveBack(transactionalId));
+    }, rest.waiting);
     const topics = new Map<string, Infer<typeof place>[]>();
     results.forEach(({ partition, offset, logAppendTimeMs }, index) => {
       const { topic, record } = records[index]!;
@@ -108,39 +111,4 @@ async function addressedIn(body: unknown, rest: RestContext, sender: Sender): Pr
     }
   }
   return records;
-}
-
-/** Writes all records in one transaction and commits it. On an error, aborts the transaction and rethrows the error. */
-async function storeAll(
-  cluster: Cluster,
-  records: readonly Addressed[],
-  rest: RestContext,
-): Promise<RecordResult[]> {
-  const transactionalId = rest.transactionalIds.take();
-  const transaction = await Transaction.begin(cluster, { transactionalId, timeoutMs: TIMEOUT_MS }).catch(
-    (error) => {
-      rest.transactionalIds.giveBack(transactionalId);
-      throw error;
-    },
-  );
-  const producer = new Producer(cluster, {
-    transaction,
-    lingerMs: 0,
-    maxRequestBytes: MAX_RECORD_BYTES,
-    deliveryTimeoutMs: transaction.timeoutMs / 2,
-    createsTopics: rest.http.config.get("auto.create.topics.enable"),
-  });
-  try {
-    const results = await Promise.all(records.map(({ topic, record }) => store(producer, topic, record)));
-    const failed = results.find(({ error }) => error !== null);
-    if (failed?.error) throw failed.error;
-    await transaction.commit();
-    return results;
-  } catch (error) {
-    await transaction.abort().catch(() => {});
-    throw error;
-  } finally {
-    producer.abort();
-    rest.transactionalIds.giveBack(transactionalId);
-  }
 }

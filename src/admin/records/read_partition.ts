@@ -1,0 +1,94 @@
+/** Reads records of one partition from an offset, and can wait for new ones. */
+
+import type { Cluster } from "../../client/cluster.ts";
+import { fetchOnce } from "../../client/consumer/fetch_once.ts";
+import type { FetchedRecords } from "../../client/consumer/fetched.ts";
+import { type Position, type StartingPoint, startingPoints } from "../../client/consumer/positions.ts";
+import { BrokerError } from "../../client/errors.ts";
+import type { TopicPartition } from "../../client/leaders.ts";
+import type { Isolation } from "../../client/offsets.ts";
+import { nearestLong } from "../../core/bytes/long.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { ReadableRecord } from "../../registry/reading/readable_records.ts";
+import { FETCH_BYTES, type SearchOptions } from "./search.ts";
+
+/** The maximum bytes of records that one read fetches. */
+const MAX_READ_BYTES = 4_194_304;
+
+/** Resolves `position` to the offset where reading begins. Throws `BrokerError` if that offset is out of range. */
+export async function startingPoint(
+  cluster: Cluster,
+  place: TopicPartition,
+  position: Position,
+  isolation: Isolation,
+): Promise<StartingPoint> {
+  const [point] = await startingPoints(cluster, [place], position, isolation);
+  const { offset, startOffset, endOffset } = point!;
+  if (offset >= startOffset && offset <= endOffset) return point!;
+  throw new BrokerError(
+    `cannot read ${place.topic}-${place.partition} at offset ${nearestLong(offset)}`,
+    ErrorCode.OFFSET_OUT_OF_RANGE,
+    `the partition's log start offset is ${startOffset}, and its end offset is ${endOffset}`,
+  );
+}
+
+interface ReadOptions extends Pick<SearchOptions, "forEach"> {
+  readonly offset: number;
+  readonly isolation: Isolation;
+  onRecord(record: ReadableRecord): void;
+  /** Whether the caller takes no more records. */
+  isFull(): boolean;
+}
+
+export class PartitionRead {
+  /** The offset at which the next read continues. */
+  nextOffset: number;
+  readonly #place: TopicPartition;
+  readonly #options: ReadOptions;
+  #hasRecords = false;
+
+  constructor(place: TopicPartition, options: ReadOptions) {
+    this.#place = place;
+    this.#options = options;
+    this.nextOffset = options.offset;
+  }
+
+  /** Reads the records that already exist. `onFetched` gets the bytes so far, and may throw to end the read. */
+  async takeUpTo(cluster: Cluster, endOffset: number, onFetched: (bytes: number) => void): Promise<void> {
+    for (let bytes = 0; this.nextOffset < endOffset && bytes < MAX_READ_BYTES && !this.#options.isFull();) {
+      // Yields to the event loop before each fetch. A fetch from this node's own broker needs no network I/O, so without
+      // this yield the request would block other work until it ends.
+      await cluster.options.timers.yield();
+      const { sizeBytes, isEmpty } = await this.#fetch(cluster, 0);
+      if (isEmpty) break;
+      bytes += sizeBytes;
+      onFetched(bytes);
+    }
+  }
+
+  /** Waits until at least one record arrives or the timeout expires. */
+  async waitForRecords(cluster: Cluster, timeoutMs: number): Promise<void> {
+    const { clock } = cluster.options;
+    const endMs = clock.monotonicMs() + timeoutMs;
+    for (let leftMs = timeoutMs; leftMs > 0 && !this.#hasRecords; leftMs = endMs - clock.monotonicMs()) {
+      await this.#fetch(cluster, Math.ceil(leftMs));
+    }
+  }
+
+  async #fetch(cluster: Cluster, maxWaitMs: number): Promise<FetchedRecords> {
+    const { isolation, forEach, onRecord, isFull } = this.#options;
+    const wanted = { offset: this.nextOffset, maxBytes: FETCH_BYTES, maxWaitMs, isolation };
+    const fetched = await fetchOnce(cluster, this.#place, wanted);
+    this.nextOffset = fetched.nextOffset;
+    await forEach(fetched, (record) => {
+      if (isFull()) {
+        this.nextOffset = record.offset;
+        return false;
+      }
+      this.#hasRecords = true;
+      onRecord(record);
+      return true;
+    });
+    return fetched;
+  }
+}

@@ -1,0 +1,95 @@
+/** Stores records for a caller, and says for each whether it is done, refused or unknown. */
+
+import type { Cluster } from "../../client/cluster.ts";
+import type { ProducerOptions, ProducerRecord, RecordResult } from "../../client/producer/options.ts";
+import { Producer } from "../../client/producer/producer.ts";
+import { Transaction } from "../../client/transactions/transaction.ts";
+import { asError } from "../../core/errors.ts";
+import { PROGRAMS_TOPIC } from "../../protocol/records/stream_programs.ts";
+import { Problem, problemOf } from "../problem.ts";
+
+/** The transaction timeout in milliseconds, after which the brokers abort a transaction. */
+const TRANSACTION_TIMEOUT_MS = 30_000;
+
+/** The result of one record. As a problem, a refusal has a status below 500, and an unknown outcome 500 or more. */
+export type SendResult = RecordResult & { readonly outcome: "done" | "refused" | "unknown" };
+
+/** A record and the topic that it is for. */
+export interface Addressed {
+  readonly topic: string;
+  readonly record: ProducerRecord;
+}
+
+/**
+ * Rejects writes to the topic that stores stream programs, to prevent privilege escalation.
+ *
+ * A stream program runs with the permissions of the principal that wrote it to that topic. For an HTTP request, that
+ * principal is the node itself. So a program sent over HTTP would get all of the node's permissions.
+ */
+export function mustBeSendable(topic: string): void {
+  if (topic !== PROGRAMS_TOPIC) return;
+  throw new Problem(403, `topic "${topic}" cannot be written over HTTP; use "sluice stream deploy"`);
+}
+
+/**
+ * Stores records, and returns the result of each. Throws if none is done. The error is then a refusal only if all
+ * records were refused, because a caller may send refused records again.
+ */
+export async function sendRecords(
+  producer: Pick<Producer, "send">,
+  topic: string,
+  records: readonly ProducerRecord[],
+): Promise<SendResult[]> {
+  mustBeSendable(topic);
+  const results = await Promise.all(records.map((record) => send(producer, { topic, record })));
+  if (results.some(({ outcome }) => outcome === "done")) return results;
+  throw (results.find(({ outcome }) => outcome === "unknown") ?? results[0]!).error;
+}
+
+/** Stores all records in one transaction and commits it. On an error, aborts the transaction and rethrows the error. */
+export async function sendAtomically(
+  cluster: Cluster,
+  records: readonly Addressed[],
+  { transactionalId, ...options }: Pick<ProducerOptions, "createsTopics" | "maxRequestBytes"> & {
+    readonly transactionalId: string;
+  },
+): Promise<SendResult[]> {
+  for (const { topic } of records) mustBeSendable(topic);
+  const transaction = await Transaction.begin(cluster, {
+    transactionalId,
+    timeoutMs: TRANSACTION_TIMEOUT_MS,
+  });
+  const deliveryTimeoutMs = transaction.timeoutMs / 2;
+  const producer = new Producer(cluster, { ...options, transaction, lingerMs: 0, deliveryTimeoutMs });
+  try {
+    const results = await Promise.all(records.map((one) => send(producer, one)));
+    const failed = results.find(({ error }) => error !== null);
+    if (failed?.error) throw failed.error;
+    await transaction.commit();
+    return results;
+  } catch (error) {
+    await transaction.abort().catch(() => {});
+    throw error;
+  } finally {
+    producer.abort();
+  }
+}
+
+function send(producer: Pick<Producer, "send">, { topic, record }: Addressed): Promise<SendResult> {
+  return new Promise((resolve) => {
+    // `send` rejects when the topic is unavailable. That is the result of this record; earlier ones may be stored.
+    producer.send(topic, record, (result) => resolve(withOutcome(result)))?.catch((error) =>
+      resolve(withOutcome({ partition: -1, offset: -1, logAppendTimeMs: -1, error: asError(error) }))
+    );
+  });
+}
+
+function withOutcome({ partition, offset, logAppendTimeMs, error, mayBeStored }: RecordResult): SendResult {
+  if (error === null) return { partition, offset, logAppendTimeMs, error, outcome: "done" };
+  const place = { partition, offset, logAppendTimeMs };
+  const { status, message, facts } = problemOf(error);
+  if (status >= 500) return { ...place, error, outcome: "unknown" };
+  if (!mayBeStored) return { ...place, error, outcome: "refused" };
+  const unknown = new Problem(503, `${message}; an earlier attempt may have stored the record`, facts);
+  return { ...place, error: unknown, outcome: "unknown" };
+}
