@@ -148,6 +148,27 @@ Deno.test("a leader that is moved away keeps its log until its successor has the
   assert.deepEqual(tableOf(await staged.read("moved")), ["last=v"]);
 });
 
+Deno.test("records that a leader gets back are committed only when its new followers have them", async () => {
+  const staged = new StagedCluster([["broker"], ["broker"], ["broker"], ["controller"]]);
+  await staged.start();
+  await staged.createTopic("t", [1, 2, 3]);
+  await fill(staged, 2);
+  await staged.stop(3);
+  const flushed = staged.backUp(1);
+  await fill(staged, 5);
+  await staged.stop(2);
+  staged.node(1).crash("power");
+  staged.restore(1, flushed);
+  await staged.start(1, 3);
+  const leader = await staged.leaderOf("t");
+  await staged.reach(() => leader.state.isr.length === 2);
+  for (const link of staged.world.fabric.linksBetween("10.0.0.1", "10.0.0.3")) link.cut = true;
+  staged.node(2).start();
+  await staged.reach(() => leader.isLeader && leader.log.logEndOffset === 7);
+  assert.equal(leader.highWatermark, 2);
+  await staged.reach(() => leader.highWatermark === 7);
+});
+
 Deno.test("a lost segment that is put back on one replica reaches the other", async () => {
   const staged = await twoReplicas();
   await fill(staged, 30);

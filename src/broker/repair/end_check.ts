@@ -123,7 +123,10 @@ async function takeEnd(
       return false;
     }
     if (!await takeAnswer(partition, answer, offset)) return false;
-    log.highWatermark = Math.max(log.highWatermark, answer.highWatermark);
+    // While this replica led without these records, followers may have joined the ISR. They must fetch them first.
+    if (!partition.role.repeatsEndCheck) {
+      log.highWatermark = Math.max(log.highWatermark, answer.highWatermark);
+    }
   }
   if (!isRepair) return true;
   const message = `copied ${rangeText({ from, to: log.logEndOffset })} from broker ${first.id}`;
