@@ -1,6 +1,8 @@
 /** `sluice/client` against Sluice. tests/interop/console/kafka_test.ts runs the common cases against Apache Kafka. */
 
 import assert from "node:assert/strict";
+import { CoordinatorClient } from "../../src/client/group/coordinator_client.ts";
+import { fetchOffsets } from "../../src/client/group/group_offsets.ts";
 import { GroupConsumer } from "../../src/client/group/member/group_consumer.ts";
 import { connect } from "../../src/package/client/client.ts";
 import type { ConnectOptions, Decimal, KafkaError, Worker } from "../../src/package/client/index.d.cts";
@@ -14,6 +16,7 @@ import { checkClient } from "../harness/library/cases.ts";
 import {
   CASE_CONFIGS,
   clientAt,
+  createTopic,
   firstRecords,
   numbers,
   recordsOf,
@@ -53,6 +56,81 @@ Deno.test("client: a member of KIP-848 that stops polling loses its partitions, 
     "a commit",
   );
   assert.equal(lost[0], "stalled");
+});
+
+Deno.test("client: offsets of a deleted topic skip nothing in the topic that gets its name", async (t) => {
+  await using kafka = await clientAt(target());
+  const missing = { code: "UNKNOWN_TOPIC_OR_PARTITION" };
+  const fill = async (topic: string, first: number) => {
+    await createTopic(kafka, topic);
+    await using writer = await clientAt(target());
+    await writer.send(topic, recordsOf(numbers(3, first)));
+  };
+  const replace = (topic: string) =>
+    kafka.admin.deleteTopic({ topic, force: true }).then(() => fill(topic, 10));
+  const committedOf = async (groupId: string, topic: string) => {
+    using cluster = clientOf([shared.address]);
+    const coordinator = new CoordinatorClient(cluster, groupId, { shared: true });
+    return (await fetchOffsets(cluster, coordinator, groupId, [{ topic, partition: 0 }]))[0]?.offset;
+  };
+  for (const ending of ["close", "commit", "transaction"]) {
+    await t.step(`at a ${ending}`, async () => {
+      const topic = `replaced-${ending}`;
+      await fill(topic, 0);
+      const consumer = kafka.consume(topic, { group: topic, autoCommit: ending === "close" });
+      for await (const { offset } of consumer) {
+        if (offset === 0) continue;
+        await replace(topic);
+        if (ending === "commit") await assert.rejects(consumer.commit(), missing);
+        if (ending !== "transaction") break;
+        // A transaction waits for a missing topic until the request times out.
+        await using client = await clientAt({ ...target(), options: { requestTimeout: "2s" } });
+        await assert.rejects(client.transaction(topic, (one) => one.commitOffsets(consumer)));
+        break;
+      }
+      assert.equal(await committedOf(topic, topic), undefined);
+    });
+  }
+  await t.step("after a seek, and the same offset is committed anew", async () => {
+    const topic = "replaced-seek";
+    await fill(topic, 0);
+    using cluster = clientOf([shared.address]);
+    const member = new GroupConsumer(cluster, {
+      groupId: topic,
+      topics: [topic],
+      startAt: { at: "start" },
+      autoCommitIntervalMs: null,
+    });
+    await using _ = { [Symbol.asyncDispose]: () => member.close() };
+    const place = (await member.next())!;
+    await member.commit([{ topic, partition: 0, offset: 3 }]);
+    member.pause(place);
+    await replace(topic);
+    await cluster.refresh([topic]);
+    member.seek(place, 2);
+    member.resume(place);
+    assert.equal((await member.next())!.fromOffset, 0);
+    member.processed(place, 3);
+    await member.commit();
+    assert.equal(await committedOf(topic, topic), 3);
+  });
+});
+
+Deno.test("client: a commit in onRevoked has the offset of a seek, also when the consumer closes", async () => {
+  await using kafka = await clientAt(target());
+  const [topic, group] = ["last-seek", "last-seek"];
+  await kafka.send(topic, recordsOf(numbers(3)));
+  const consumer = kafka.consume(topic, {
+    group,
+    autoCommit: false,
+    async onRevoked([place]) {
+      consumer.seek({ ...place!, offset: "end" });
+      await consumer.commit();
+    },
+  });
+  await firstRecords(consumer, 1);
+  await kafka.send(topic, recordsOf([3]));
+  assert.equal((await firstRecords(kafka.consume(topic, { group }), 1))[0]!.value, 3);
 });
 
 Deno.test("client: a transaction that waits for itself, and a pause of a mistyped topic, are named", async () => {

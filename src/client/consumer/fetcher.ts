@@ -4,6 +4,7 @@
  * nothing about groups: its caller adds and removes partitions.
  */
 
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { asError, DecodeError, messageOf } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { fetch } from "../../protocol/messages/01_fetch.ts";
@@ -58,12 +59,32 @@ export class Fetcher {
    */
   add(place: TopicPartition, start: number | Position, fetchedEpoch = -1): void {
     const reading = new Reading(place, this.#newRetries());
+    reading.fetchedEpoch = fetchedEpoch;
+    this.#begin(reading, start);
+  }
+
+  /**
+   * Like {@link add}, for an offset that the caller has chosen from the records so far. If the topic was created again
+   * meanwhile, the new one is read from its start.
+   */
+  seek(place: TopicPartition, to: number | Position): void {
+    const reading = new Reading(place, this.#newRetries());
+    if (typeof to === "number") reading.topicId = reading.takenTopicId = this.topicIdOf(place);
+    this.#begin(reading, to);
+  }
+
+  /** The id of the topic that the caller's offsets of a partition belong to; {@link ZERO_UUID} if it is unknown. */
+  topicIdOf(place: TopicPartition): string {
+    return this.#readings.get(keyOf(place))?.takenTopicId ?? this.#cluster.known(place.topic)?.topicId ??
+      ZERO_UUID;
+  }
+
+  #begin(reading: Reading, start: number | Position): void {
     if (typeof start === "number") reading.offset = start;
     else reading.wanted = start;
-    reading.fetchedEpoch = fetchedEpoch;
-    reading.follow(this.#cluster.known(place.topic));
-    this.#forget(place);
-    this.#readings.set(keyOf(place), reading);
+    reading.follow(this.#cluster.known(reading.topic));
+    this.#forget(reading);
+    this.#readings.set(keyOf(reading), reading);
     this.#ask(reading);
   }
 
@@ -116,6 +137,7 @@ export class Fetcher {
         this.#room.open();
         return result;
       }
+      reading.takenTopicId = result.topicId;
       this.#options.onReset?.(reading, result.from, result.to);
     }
     if (this.#failure !== null) throw this.#failure;
@@ -363,8 +385,11 @@ export class Fetcher {
     const from = reading.offset;
     reading.offset = to;
     reading.lastFetchedEpoch = reading.fetchedEpoch = -1;
-    if (from === UNKNOWN_OFFSET) return this.#options.onLocated?.(reading, to);
-    this.#buffer.add(reading, { from, to });
+    if (from === UNKNOWN_OFFSET) {
+      reading.takenTopicId = reading.topicId;
+      return this.#options.onLocated?.(reading, to);
+    }
+    this.#buffer.add(reading, { from, to, topicId: reading.topicId });
     this.#tell();
   }
 

@@ -16,6 +16,8 @@ export const UNKNOWN_OFFSET = -1;
 export interface Reset {
   readonly from: number;
   readonly to: number;
+  /** The id of the topic that has the offset `to`. */
+  readonly topicId: string;
 }
 
 export class Reading implements FetchPlace {
@@ -23,6 +25,11 @@ export class Reading implements FetchPlace {
   readonly partition: number;
   readonly retries: Retries;
   topicId: string = ZERO_UUID;
+  /**
+   * The id of the topic that the caller's offsets belong to. After a topic was created again, it is the old id until
+   * the caller has taken the {@link Reset}.
+   */
+  takenTopicId: string = ZERO_UUID;
   /** The offset of the next fetch. */
   offset = UNKNOWN_OFFSET;
   /** The position that the leader must turn into an offset before the next fetch, or null. */
@@ -62,6 +69,7 @@ export class Reading implements FetchPlace {
     if (topic === undefined || found === undefined) return;
     if (this.topicId !== ZERO_UUID && this.topicId !== topic.topicId) this.wanted = { at: "start" };
     this.topicId = topic.topicId;
+    if (this.takenTopicId === ZERO_UUID) this.takenTopicId = topic.topicId;
     this.leaderEpoch = found.leaderEpoch;
     this.lastFetchedEpoch = this.fetchedEpoch;
   }

@@ -93,7 +93,7 @@ export class TopicsReader implements RecordSource {
 
   seek(place: TopicPartition, to: number | Position): void {
     if (this.#given !== null && keyOf(this.#given) === keyOf(place)) this.#given = null;
-    this.#fetcher.add(place, to);
+    this.#fetcher.seek(place, to);
   }
 
   async close(): Promise<void> {

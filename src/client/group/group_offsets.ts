@@ -1,6 +1,7 @@
 /** Reads and commits the offsets of a group at its coordinator. KIP-98, KIP-211, KIP-447. */
 
 import type { Long } from "../../core/bytes/long.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { offsetCommit } from "../../protocol/messages/08_offset_commit.ts";
 import { offsetFetch } from "../../protocol/messages/09_offset_fetch.ts";
@@ -18,6 +19,11 @@ export interface OffsetToCommit extends TopicPartition {
   readonly leaderEpoch?: number;
   /** Any text to store with the offset. */
   readonly metadata?: string | null;
+  /**
+   * The id of the topic that was read. A coordinator that knows topic ids then refuses the offset if the topic was
+   * created again. The same offset in the new topic would skip records.
+   */
+  readonly topicId?: string;
 }
 
 /** A committed offset. */
@@ -53,18 +59,42 @@ export interface CommitResult extends TopicPartition {
  * (KIP-848).
  */
 const COMMIT_VERSION = 9;
+const COMMIT_BY_ID_VERSION = 10;
 /** The last version of OffsetCommit in which a client chooses how long the offsets are kept. */
 const RETENTION_VERSION = 4;
 const FETCH_VERSION = 9;
 
+/** Whether a commit of `offsets` can identify its topics by id. */
+export function hasTopicIds(offsets: readonly OffsetToCommit[]): boolean {
+  return offsets.every(({ topicId = ZERO_UUID }) => topicId !== ZERO_UUID);
+}
+
 /** Groups offsets by topic, in the format of OffsetCommit and TxnOffsetCommit requests. */
 export function topicsOf(offsets: readonly OffsetToCommit[]) {
-  return requestTopics(offsets, ({ partition, offset, leaderEpoch, metadata }) => ({
-    partitionIndex: partition,
-    committedOffset: offset,
-    committedLeaderEpoch: leaderEpoch ?? -1,
-    committedMetadata: metadata ?? "",
-  }));
+  // Some partitions of one name may still be those of a deleted topic.
+  return [...Map.groupBy(offsets, ({ topicId = ZERO_UUID }) => topicId)].flatMap(([topicId, ofId]) =>
+    requestTopics(ofId, ({ partition, offset, leaderEpoch, metadata }) => ({
+      partitionIndex: partition,
+      committedOffset: offset,
+      committedLeaderEpoch: leaderEpoch ?? -1,
+      committedMetadata: metadata ?? "",
+    })).map((topic) => ({ ...topic, topicId }))
+  );
+}
+
+/** Returns the results in the response to a commit of `offsets`. A missing topic has the same code in all versions. */
+export function resultsIn(
+  { topics }: Pick<Decoded<typeof offsetCommit.response>, "topics">,
+  offsets: readonly OffsetToCommit[],
+): CommitResult[] {
+  const names = new Map(offsets.map(({ topicId, topic }) => [topicId, topic]));
+  return topics.flatMap(({ name, topicId, partitions }) =>
+    partitions.map(({ partitionIndex, errorCode }) => ({
+      topic: name || (names.get(topicId) ?? topicId),
+      partition: partitionIndex,
+      errorCode: errorCode === ErrorCode.UNKNOWN_TOPIC_ID ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : errorCode,
+    }))
+  );
 }
 
 /**
@@ -78,6 +108,7 @@ export async function commitOffsets(
   { retentionMs, ...options }: { readonly timeoutMs?: number; readonly retentionMs?: number } = {},
 ): Promise<CommitResult[]> {
   const { groupId, memberId, generationId, groupInstanceId } = committer;
+  const version = hasTopicIds(offsets) ? COMMIT_BY_ID_VERSION : COMMIT_VERSION;
   const response = await coordinator.ask(offsetCommit, {
     groupId,
     memberId,
@@ -88,11 +119,9 @@ export async function commitOffsets(
   }, {
     ...options,
     lane: "offsets",
-    version: retentionMs === undefined ? COMMIT_VERSION : RETENTION_VERSION,
+    version: retentionMs === undefined ? version : RETENTION_VERSION,
   });
-  return response.topics.flatMap(({ name, partitions }) =>
-    partitions.map(({ partitionIndex, errorCode }) => ({ topic: name, partition: partitionIndex, errorCode }))
-  );
+  return resultsIn(response, offsets);
 }
 
 /**

@@ -4,13 +4,17 @@
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import {
-  txnOffsetCommit,
-  type TxnOffsetCommitResponse,
-} from "../../protocol/messages/28_txn_offset_commit.ts";
+import { txnOffsetCommit } from "../../protocol/messages/28_txn_offset_commit.ts";
+import type { Decoded } from "../../protocol/schema.ts";
 import { BrokerError } from "../errors.ts";
 import type { CoordinatorClient } from "../group/coordinator_client.ts";
-import { type Committer, type OffsetToCommit, topicsOf } from "../group/group_offsets.ts";
+import {
+  type Committer,
+  hasTopicIds,
+  type OffsetToCommit,
+  resultsIn,
+  topicsOf,
+} from "../group/group_offsets.ts";
 import type { ProducerIdentity } from "../producer/queue.ts";
 import { askForTransaction } from "./transactional_id.ts";
 
@@ -19,6 +23,13 @@ import { askForTransaction } from "./transactional_id.ts";
  * broker itself adds the group to the transaction (KIP-890).
  */
 const VERSIONS = { 1: 4, 2: 5 } as const;
+/** The version that identifies topics by id (KIP-1319). Like v5, it needs the second protocol. */
+const BY_ID_VERSION = 6;
+/** The errors that only v6 tells apart. Callers get ILLEGAL_GENERATION for them, as from earlier versions. */
+const GENERATION_ERRORS: ReadonlySet<number> = new Set([
+  ErrorCode.STALE_MEMBER_EPOCH,
+  ErrorCode.GROUP_ID_NOT_FOUND,
+]);
 /**
  * The commit is retried after an unknown-topic error. A member may already be reading a new topic before the group's
  * coordinator has learned about that topic.
@@ -53,16 +64,16 @@ export async function commitInTransaction(
     topics: topicsOf(offsets),
   }, {
     lane: "offsets",
-    errorOf: (response) => refusalIn(response)?.errorCode ?? ErrorCode.NONE,
+    errorOf: (response) => refusalIn(response, offsets)?.errorCode ?? ErrorCode.NONE,
     passing: MISSING_TOPIC_ERRORS,
-    version: VERSIONS[protocol],
+    version: protocol === 2 && hasTopicIds(offsets) ? BY_ID_VERSION : VERSIONS[protocol],
   });
-  const refusal = refusalIn(response);
+  const refusal = refusalIn(response, offsets);
   if (refusal === undefined) return;
-  const { name, partitionIndex, errorCode } = refusal;
+  const { topic, partition, errorCode } = refusal;
   throw new BrokerError(
-    `cannot commit the offset of ${name}-${partitionIndex} for group "${groupId}" in transaction "${id}"`,
-    errorCode,
+    `cannot commit the offset of ${topic}-${partition} for group "${groupId}" in transaction "${id}"`,
+    GENERATION_ERRORS.has(errorCode) ? ErrorCode.ILLEGAL_GENERATION : errorCode,
   );
 }
 
@@ -70,8 +81,7 @@ export async function commitInTransaction(
  * Returns the first partition with a permanent error, or else the first with a retriable error; undefined if all
  * succeeded.
  */
-function refusalIn({ topics }: TxnOffsetCommitResponse) {
-  const refused = topics.flatMap(({ name, partitions }) => partitions.map((one) => ({ ...one, name })))
-    .filter(({ errorCode }) => errorCode !== ErrorCode.NONE);
+function refusalIn(response: Decoded<typeof txnOffsetCommit.response>, offsets: readonly OffsetToCommit[]) {
+  const refused = resultsIn(response, offsets).filter(({ errorCode }) => errorCode !== ErrorCode.NONE);
   return refused.find(({ errorCode }) => !MISSING_TOPIC_ERRORS.has(errorCode)) ?? refused[0];
 }

@@ -73,19 +73,11 @@ export class Commits {
   /** Commits all processed offsets one last time, before the member releases partitions. Never rejects. */
   async commitLast(): Promise<void> {
     if (this.#parts.options.autoCommitIntervalMs === null) return;
-    await this.awaitLastSeeks();
+    // If the offset of a seek is not found, the other offsets can still be committed.
+    await this.#parts.awaitSeeks(LAST_COMMIT_TIMEOUT_MS)?.catch((error) => this.#onRefusal(error));
     await this.#commit(undefined, { timeoutMs: LAST_COMMIT_TIMEOUT_MS }).catch((error) =>
       this.#onRefusal(error)
     );
-  }
-
-  /**
-   * Waits for the offsets that the last commit needs; null if they are known. Never rejects, because the other offsets
-   * can be committed.
-   */
-  awaitLastSeeks(): Promise<void> | null {
-    if (this.#parts.options.autoCommitIntervalMs === null) return null;
-    return this.#parts.awaitSeeks(LAST_COMMIT_TIMEOUT_MS)?.catch((error) => this.#onRefusal(error)) ?? null;
   }
 
   /** Resolves when the commits so far have ended. */

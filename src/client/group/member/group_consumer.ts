@@ -241,16 +241,16 @@ export class GroupConsumer implements RecordSource {
 
   /** Drops the connections to the coordinator, so that a {@link close} which waits for it ends at once. */
   disconnect(): void {
+    this.#reader.close();
     this.#coordinator.close();
     void this.#membership.leave("the consumer was closed");
   }
 
   async #close(): Promise<void> {
     this.#closed = true;
-    // Only the reader can look up the offsets of seeks, which the last commit needs.
-    const seeks = this.#commits.awaitLastSeeks();
-    if (seeks !== null) await seeks;
-    this.#reader.close();
+    // The reader stays open for the offsets of seeks, which the last commits need.
+    this.#reader.stop(flatten(this.#owned));
+    this.#wake();
     // Cancels a running JoinGroup, because it may be waiting for other members.
     if (this.#joining !== null) this.#membership.stopJoining();
     await this.#running;
@@ -259,6 +259,7 @@ export class GroupConsumer implements RecordSource {
     try {
       if (this.#isMember) await this.#revoke(this.#owned);
     } finally {
+      this.#reader.close();
       await this.#membership.leave("the consumer was closed");
       this.#coordinator.close();
     }

@@ -6,7 +6,7 @@
 import { asError, messageOf } from "../../../core/errors.ts";
 import { Retries } from "../../../platform/time/retries.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
-import type { Cluster } from "../../cluster.ts";
+import type { Cluster, TopicMetadata } from "../../cluster.ts";
 import type { FetchedRecords } from "../../consumer/fetched.ts";
 import { Fetcher } from "../../consumer/fetcher.ts";
 import type { Position } from "../../consumer/positions.ts";
@@ -36,22 +36,23 @@ const START: Position = { at: "start" };
 const POSITIONS_WAIT_MS = 2_000;
 
 export class MemberReader {
-  readonly positions = new ReadPositions();
+  readonly positions = new ReadPositions((place) => this.#fetcher.topicIdOf(place));
   readonly #parts: MemberReaderParts;
   readonly #fetcher: Fetcher;
   readonly #reminders: Reminders;
   readonly #located = new Gate();
   /**
-   * The partition count of each topic at the member's first join. Partitions that were added later are read from their
+   * The topics at the member's first join. Partitions that were added or created again later are read from their
    * beginning.
    */
-  #firstCounts: ReadonlyMap<string, number> | null = null;
+  #firstTopics: ReadonlyMap<string, TopicMetadata | undefined> | null = null;
   /** How far the member had got in partitions that it lost before it could commit, and the topic's id then. */
-  readonly #lost = new Map<string, Progress & { readonly topicId: string | undefined }>();
+  readonly #lost = new Map<string, Progress & { readonly topicId: string }>();
   /** The partitions that the caller has moved to a position, until its offset is known. */
   readonly #sought = new Set<Progress>();
   #given: FetchedRecords | null = null;
   #failure: Error | null = null;
+  #isStopped = false;
   #isClosed = false;
 
   constructor(parts: MemberReaderParts) {
@@ -107,7 +108,10 @@ export class MemberReader {
   }
 
   seek(place: TopicPartition, to: number | Position): void {
-    this.#moveTo(place, to);
+    this.#forgetGiven(place);
+    this.positions.seek(place, typeof to === "number" ? to : UNKNOWN_OFFSET);
+    this.#fetcher.seek(place, to);
+    this.#located.open();
     this.#sought[typeof to === "number" ? "delete" : "add"](this.positions.of(place)!);
   }
 
@@ -117,7 +121,7 @@ export class MemberReader {
    */
   awaitSeeks(timeoutMs: number): Promise<void> | null {
     if (this.#sought.size === 0) return null;
-    return this.#awaitPositions([...this.#sought], timeoutMs).then((late) => {
+    return this.#awaitPositions([...this.#sought], timeoutMs, () => this.#isClosed).then((late) => {
       if (late === undefined) return;
       const action = `cannot find the offset of the seek in ${keyOf(late)}`;
       throw new BrokerError(action, ErrorCode.LEADER_NOT_AVAILABLE);
@@ -125,7 +129,6 @@ export class MemberReader {
   }
 
   #moveTo(place: TopicPartition, to: number | Position, leaderEpoch = -1): void {
-    this.#forgetGiven(place);
     this.positions.seek(place, typeof to === "number" ? to : UNKNOWN_OFFSET, leaderEpoch);
     this.#fetcher.add(place, to, leaderEpoch);
     this.#located.open();
@@ -137,9 +140,7 @@ export class MemberReader {
    */
   async begin(places: readonly TopicPartition[], topics: readonly string[]): Promise<void> {
     const { cluster, options: { requiresPositions } } = this.#parts;
-    this.#firstCounts ??= new Map(
-      topics.map((topic) => [topic, cluster.known(topic)?.partitions.length ?? 0]),
-    );
+    this.#firstTopics ??= new Map(topics.map((topic) => [topic, cluster.known(topic)]));
     if (places.length === 0) return;
     const begun = places.map((place) => this.positions.start(place));
     this.#findStarts(begun).catch((error) => {
@@ -160,13 +161,13 @@ export class MemberReader {
 
   /** Stops reading partitions. With `isLost`, the member could not commit their offsets. */
   drop(places: readonly TopicPartition[], { isLost }: { readonly isLost: boolean }): void {
-    const { cluster, options } = this.#parts;
+    const { options } = this.#parts;
     for (const place of places) {
       const progress = this.positions.of(place);
       if (
         isLost && options.autoCommitIntervalMs !== null && progress && progress.processed > progress.committed
       ) {
-        this.#lost.set(keyOf(place), { ...progress, topicId: cluster.known(place.topic)?.topicId });
+        this.#lost.set(keyOf(place), { ...progress, topicId: this.#fetcher.topicIdOf(place) });
       }
       if (progress !== undefined) this.#sought.delete(progress);
       this.#forgetGiven(place);
@@ -176,8 +177,15 @@ export class MemberReader {
     this.#located.open();
   }
 
+  /** Stops reading `places`, and ends a waiting {@link begin}. The offsets of seeks are looked up until {@link close}. */
+  stop(places: readonly TopicPartition[]): void {
+    this.#isStopped = true;
+    for (const place of places) this.pause(place);
+    this.#located.open();
+  }
+
   close(): void {
-    this.#isClosed = true;
+    this.#isStopped = this.#isClosed = true;
     this.#fetcher.close();
     this.#located.open();
   }
@@ -187,14 +195,18 @@ export class MemberReader {
   }
 
   /** Waits for the positions of partitions. Resolves with one that still has none after `timeoutMs`. */
-  async #awaitPositions(begun: readonly Progress[], timeoutMs: number): Promise<Progress | undefined> {
+  async #awaitPositions(
+    begun: readonly Progress[],
+    timeoutMs: number,
+    isOver = () => this.#isStopped,
+  ): Promise<Progress | undefined> {
     let isLate = false;
     const timer = this.#parts.cluster.options.timers.after(timeoutMs, () => {
       isLate = true;
       this.#located.open();
     });
     const unknown = () =>
-      this.#isClosed || this.#failure !== null
+      isOver() || this.#failure !== null
         ? undefined
         : begun.find((one) => one.position === UNKNOWN_OFFSET && this.positions.of(one) === one);
     while (!isLate && unknown() !== undefined) await this.#located.wait();
@@ -209,13 +221,13 @@ export class MemberReader {
   async #findStarts(begun: readonly Progress[]): Promise<void> {
     const { cluster, options } = this.#parts;
     const retries = new Retries(cluster.options);
-    const isOpen = (one: Progress) => !this.#isClosed && !one.hasStart && this.positions.of(one) === one;
+    const isOpen = (one: Progress) => !this.#isStopped && !one.hasStart && this.positions.of(one) === one;
     for (let open = begun; open.length > 0; open = open.filter(isOpen)) {
       try {
         return await this.#askForStarts(open, isOpen);
       } catch (error) {
         const isOutage = error instanceof UnreachableError && !retries.isWithin(outageTimeoutOf(options));
-        if (this.#isClosed) return;
+        if (this.#isStopped) return;
         if (!mayPass(error) || isOutage) throw error;
         if (!retries.isWithin(SILENT_MS)) {
           this.#reminders.warn("", "failed to fetch committed offsets; retrying", messageOf(error));
@@ -243,8 +255,9 @@ export class MemberReader {
 
   #start(progress: Progress, committed: CommittedOffset | undefined): void {
     const { cluster, options } = this.#parts;
-    const { topic, partition } = progress;
+    const { topic } = progress;
     progress.committed = Math.max(-1, Number(committed?.offset ?? -1));
+    progress.committedTopicId = this.#fetcher.topicIdOf(progress);
     const lost = this.#lost.get(keyOf(progress));
     this.#lost.delete(keyOf(progress));
     // Nobody has got further meanwhile, so the member continues after its own last record. Otherwise a record that
@@ -253,6 +266,12 @@ export class MemberReader {
       this.#moveTo(progress, lost.processed, lost.leaderEpoch);
       this.#parts.onRegained();
     } else if (progress.committed >= 0) this.#moveTo(progress, progress.committed, committed!.leaderEpoch);
-    else this.#moveTo(progress, partition < (this.#firstCounts!.get(topic) ?? 0) ? options.startAt : START);
+    else this.#moveTo(progress, this.#isFromFirstJoin(progress) ? options.startAt : START);
+  }
+
+  #isFromFirstJoin({ topic, partition }: TopicPartition): boolean {
+    const first = this.#firstTopics!.get(topic);
+    const present = this.#parts.cluster.known(topic) ?? first;
+    return first?.partitions[partition] !== undefined && first.topicId === present?.topicId;
   }
 }

@@ -17,6 +17,8 @@ export interface Progress extends TopicPartition {
   processed: number;
   /** The committed offset; -1 for none. */
   committed: number;
+  /** The id of the topic that `committed` belongs to; null before it is known. */
+  committedTopicId: string | null;
   /** The leader epoch of the last record before the position; -1 when not known. */
   leaderEpoch: number;
   /** The offset after the last record that the caller has confirmed, until a commit covers it; otherwise null. */
@@ -34,6 +36,12 @@ export class ReadPositions {
   readonly #partitions = new Map<string, Progress>();
   /** Partitions that were taken away while records of them were processed but not committed. */
   readonly #abandoned = new Map<string, Progress>();
+  readonly #topicIdOf: (place: TopicPartition) => string;
+
+  /** `topicIdOf` returns the id of the topic that the offsets of a partition belong to. */
+  constructor(topicIdOf: (place: TopicPartition) => string) {
+    this.#topicIdOf = topicIdOf;
+  }
 
   /** Adds a partition whose position is not known yet. */
   start({ topic, partition }: TopicPartition): Progress {
@@ -44,6 +52,7 @@ export class ReadPositions {
       position: UNKNOWN_OFFSET,
       processed: UNKNOWN_OFFSET,
       committed: -1,
+      committedTopicId: null,
       leaderEpoch: -1,
       unsettled: null,
     };
@@ -89,28 +98,34 @@ export class ReadPositions {
     const progress = this.of(place);
     if (progress === undefined || offset > progress.position) return;
     progress.processed = offset;
-    if (offset !== progress.committed) progress.unsettled = offset;
+    if (!this.#isCommitted(progress, offset)) progress.unsettled = offset;
   }
 
   /** Prepares a commit of `chosen`, or else of the processed offsets that are not committed. */
   commitOf(chosen?: readonly OffsetToCommit[]): Commit {
-    const offsets = chosen ?? [...this.#partitions.values()]
-      .filter(({ processed, committed }) => processed !== committed && processed !== UNKNOWN_OFFSET)
+    const wanted = chosen ?? [...this.#partitions.values()]
+      .filter((one) => one.processed !== UNKNOWN_OFFSET && !this.#isCommitted(one, one.processed))
       .map(({ topic, partition, processed, leaderEpoch }) => ({
         topic,
         partition,
         offset: processed,
         leaderEpoch,
       }));
+    const offsets = wanted.map((one) => ({ ...one, topicId: this.#topicIdOf(one) }));
     // A response may come after a partition was revoked and assigned again. It must not touch the new progress.
     const owners = offsets.map((one) => this.of(one));
     const onCommitted = (refused?: ReadonlySet<string>) =>
       owners.forEach((progress, index) => {
         if (progress === undefined || refused?.has(keyOf(progress))) return;
         progress.committed = Number(offsets[index]!.offset);
+        progress.committedTopicId = offsets[index]!.topicId;
         const isCovered = progress.committed >= Math.min(progress.unsettled ?? 0, progress.processed);
         if (isCovered) progress.unsettled = null;
       });
     return { offsets, onCommitted };
+  }
+
+  #isCommitted(progress: Progress, offset: number): boolean {
+    return offset === progress.committed && progress.committedTopicId === this.#topicIdOf(progress);
   }
 }

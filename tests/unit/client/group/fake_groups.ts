@@ -73,7 +73,12 @@ export class FakeGroups {
     });
     cluster.handle(heartbeat, (request, at) => this.#ask({ type: "heartbeat", context, request }, at));
     cluster.handle(leaveGroup, (request, at) => this.#ask({ type: "leaveGroup", context, request }, at));
-    cluster.handle(offsetCommit, (request, at) => this.#ask({ type: "offsetCommit", context, request }, at));
+    cluster.handle(offsetCommit, (request, at) => {
+      // A broker gives its coordinator the names of topics that the request identifies by id.
+      const names = new Map([...cluster.topics].map(([name, { topicId }]) => [topicId, name]));
+      const topics = request.topics.map((one) => ({ ...one, name: names.get(one.topicId) ?? one.name }));
+      return this.#ask({ type: "offsetCommit", context, request: { ...request, topics } }, at);
+    });
     cluster.handle(offsetFetch, async ({ groups, requireStable }, at) => {
       const group = groups[0]!;
       return { groups: [await this.#ask({ type: "offsetFetch", group, requireStable }, at)] };
