@@ -2,7 +2,7 @@
 
 import { DELETED_SUFFIX, LOG_SUFFIX, offsetName, offsetOfName } from "../files/file_names.ts";
 import type { EpochEntry } from "../files/leader_epoch_cache.ts";
-import type { DamagedRange } from "./integrity.ts";
+import type { DamagedRange, OffsetRange } from "./integrity.ts";
 import type { Holdings } from "./inventory.ts";
 
 /** The files and checkpoint values found for a log at startup. */
@@ -69,13 +69,24 @@ function absence(from: number, to: number): InventoryFindings["damage"][number] 
 }
 
 /**
- * Finds the missing first segments of a log without an inventory. Otherwise the log would seem trimmed, and as a leader
- * it would make its followers delete their copies. The log start offset in `found` must be complete.
+ * Finds the missing segments of a log without an inventory: those of the `gaps` between its segments, and the first
+ * ones. Without its first segments the log would seem trimmed, and as a leader it would make its followers delete their
+ * copies. The log start offset in `found` must be complete.
  */
-export function checkStart(found: FoundFiles): InventoryFindings {
-  const [to = 0] = [...sizesOf(found, LOG_SUFFIX).keys()].sort((a, b) => a - b);
+export function checkOffsets(found: FoundFiles, gaps: readonly OffsetRange[]): InventoryFindings {
+  const segments = sizesOf(found, LOG_SUFFIX);
+  const [to = 0] = [...segments.keys()].sort((a, b) => a - b);
   const from = Math.max(found.logStartOffset, found.epochs[0]?.startOffset ?? Infinity);
-  return from >= to ? NO_FINDINGS : { ...NO_FINDINGS, absent: [from], damage: [absence(from, to)] };
+  const missing = from < to ? [{ from, to }, ...gaps] : gaps;
+  return {
+    ...NO_FINDINGS,
+    absent: missing.map(({ from }) => from).filter((from) => !segments.has(from)),
+    damage: missing.map(({ from, to }) =>
+      segments.has(from)
+        ? { ...absence(from, to), reason: `${offsetName(from)}${LOG_SUFFIX} is empty` }
+        : absence(from, to)
+    ),
+  };
 }
 
 export function checkInventory(holdings: Holdings, found: FoundFiles): InventoryFindings {

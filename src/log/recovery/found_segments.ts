@@ -9,7 +9,7 @@ import { readIfPresent } from "../files/checkpoint_file.ts";
 import type { Holdings } from "../damage/inventory.ts";
 import {
   checkInventory,
-  checkStart,
+  checkOffsets,
   type FoundFiles,
   type InventoryFindings,
 } from "../damage/inventory_check.ts";
@@ -31,6 +31,7 @@ import { createSegment } from "../segments/log_segments.ts";
 import { baseName, join } from "../files/paths.ts";
 import { UNREAD } from "../append/roll_policy.ts";
 import { Segment } from "../segments/segment.ts";
+import { gapsBetween } from "./segment_gaps.ts";
 import { scanBatches } from "./segment_scan.ts";
 
 /** What the checkpoint files say about the start offset of a log. */
@@ -128,7 +129,9 @@ export class FoundSegments {
     const sizeOf = (name: string) =>
       sizes.get(name) ?? this.#context.disk.fileSize(join(this.#directory, name));
     const files = { ...facts, names: this.names, sizeOf };
-    let findings = holdings === null ? checkStart(files) : checkInventory(holdings, files);
+    const gapsAbove = Math.max(facts.logStartOffset, facts.firstDirtyOffset ?? 0);
+    const gaps = holdings === null ? yield* gapsBetween(this.#context.disk, this.list, gapsAbove) : [];
+    let findings = holdings === null ? checkOffsets(files, gaps) : checkInventory(holdings, files);
     const mergedTo = holdings === null ? 0 : yield* this.#mergedTo(findings);
     if (mergedTo > 0) findings = checkInventory(holdings!, { ...files, mergedTo });
     if (findings.outdated !== undefined) {

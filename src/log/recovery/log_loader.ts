@@ -25,6 +25,7 @@ import { ProducerState } from "../producers/producer_state.ts";
 import type { Segment } from "../segments/segment.ts";
 import { completeEpochs } from "./epoch_replay.ts";
 import { FoundSegments } from "./found_segments.ts";
+import { correctLastOffset } from "./last_offset.ts";
 import { type OnDamage, rebuildProducers, removeSnapshots, snapshotOffsets } from "./producer_replay.ts";
 import { recoverSegments, type SuspectSegment } from "./recovery.ts";
 import { rebuildIndexes, resumeSegment } from "./segment_rebuild.ts";
@@ -333,7 +334,7 @@ interface OpenedSegments {
 function* openSegments(
   context: LogContext,
   found: Segment[],
-  options: OpenLogOptions & { readonly epochs: LeaderEpochCache },
+  options: OpenLogOptions & { readonly epochs: LeaderEpochCache; readonly holdings: Holdings | null },
 ): Steps<OpenedSegments> {
   const { directory, config, epochs, cleanShutdown, recoveryPoint } = options;
   const active = found.at(-1);
@@ -349,7 +350,13 @@ function* openSegments(
     }
     const message = `${active.path(LOG_SUFFIX)} or ${OFFSET_INDEX_SUFFIX} is not in the state expected ` +
       "after a clean shutdown";
-    context.report({ kind: "rebuilt", log: baseName(directory), message });
+    const log = baseName(directory);
+    context.report({ kind: "rebuilt", log, message });
+    // The topic's config is not known yet. The inventory shows whether compacted batches were copied into the segment.
+    const isDense = options.isStartComplete === true &&
+      (options.holdings?.deletionsEnd ?? 0) <= active.baseOffset;
+    const corrected = isDoubtful && isDense ? yield* correctLastOffset(active, recoveryPoint) : null;
+    if (corrected !== null) context.report({ kind: "repaired", log, message: corrected });
   }
   // Recovery normally starts at the recovery point. After a clean shutdown, recovery runs only because the active
   // segment is inconsistent. It must then start no later than the beginning of that segment.
