@@ -104,8 +104,9 @@ export class PartitionLog {
     this.#topicId = loaded.topicId;
     this.#config = loaded.config;
     const state = this.#state = new LogState(loaded, producers, loaded);
+    // The checkpoint file of the cleaner may be lost, and omits a log whose topic has stopped compacting.
     state.deletionsEnd = Math.min(
-      Math.max(state.deletionsEnd, loaded.holdings?.deletionsEnd ?? 0),
+      Math.max(state.deletionsEnd, loaded.holdings?.deletionsEnd ?? 0, loaded.holdings?.cleanedTo ?? 0),
       state.logEndOffset,
     );
     const tail = new LogTail(context.tailCache, () => state.truncations);
@@ -160,6 +161,10 @@ export class PartitionLog {
    */
   get deletionsEnd(): number {
     return this.#state.deletionsEnd;
+  }
+  /** Whether {@link deletionsEnd} applies. It still does after the topic has changed to another cleanup policy. */
+  get mayLackDeletions(): boolean {
+    return this.config.cleanupCompact || this.deletionsEnd > this.logStartOffset;
   }
   /** Counts truncations, so that a read in progress can detect that the log was truncated. */
   get truncations(): number {

@@ -2,11 +2,13 @@
 
 import assert from "node:assert/strict";
 import { reportedMissing } from "../../src/broker/repair/damaged_replicas.ts";
+import { incrementalAlterConfigs } from "../../src/protocol/messages/44_incremental_alter_configs.ts";
 import { alterPartitionReassignments } from "../../src/protocol/messages/45_alter_partition_reassignments.ts";
 import { batch } from "../harness/batches.ts";
 import { unlikeTables } from "../simulator/checks/table_likeness.ts";
 import { place } from "../simulator/disk/copies.ts";
 import type { Directory } from "../simulator/disk/directory.ts";
+import { FileContent } from "../simulator/disk/file_content.ts";
 import { segmentFiles } from "../simulator/disk/segment_files.ts";
 import { BOTH, SMALL_SEGMENTS, StagedCluster, tableOf } from "./staged_cluster.ts";
 
@@ -55,6 +57,39 @@ Deno.test("a key that was deleted, and a transaction that was aborted, stay so o
   await staged.preferLeaders();
   assert.deepEqual(tableOf(await staged.read("t")), ["fill=x", "kept=v"]);
   assert.deepEqual(unlikeTables(staged.cluster), []);
+});
+
+Deno.test("a deleted key stays deleted on a replica that returns after the topic has stopped compacting", async () => {
+  const staged = await twoReplicas(COMPACTED);
+  await staged.write("t", [{ key: "gone", value: "secret" }]);
+  await staged.stop(1);
+  await compactAway(staged, await staged.write("t", [{ key: "gone", value: null }]));
+  await fill(staged, 9);
+  await staged.wait(2000);
+  const configs = [{ name: "cleanup.policy", configOperation: 0, value: "delete" }];
+  await staged.send(2, incrementalAlterConfigs, {
+    resources: [{ resourceType: 2, resourceName: "t", configs }],
+    validateOnly: false,
+  });
+  await staged.reach(() => !staged.replica(2, "t")!.log.config.cleanupCompact);
+  await staged.stop(2);
+  await staged.start();
+  await staged.preferLeaders();
+  assert.deepEqual(tableOf(await staged.read("t")), ["fill=x"]);
+});
+
+Deno.test("a deleted key stays deleted although the leader has lost the checkpoint of its compaction", async () => {
+  const staged = await twoReplicas(COMPACTED);
+  await staged.write("t", [{ key: "gone", value: "secret" }]);
+  await staged.stop(1);
+  await compactAway(staged, await staged.write("t", [{ key: "gone", value: null }]));
+  await fill(staged, 9);
+  await staged.wait(2000);
+  await staged.stop(2);
+  place(staged.node(2).machine.medium.entryAt("/data") as Directory, "cleaner-offset-checkpoint", null);
+  await staged.start();
+  await staged.preferLeaders();
+  assert.deepEqual(tableOf(await staged.read("t")), ["fill=x"]);
 });
 
 Deno.test("a tombstone that one replica has lost, and the other has dropped, still deletes its key", async () => {
@@ -188,6 +223,34 @@ Deno.test("a lost segment that is put back on one replica reaches the other", as
   await staged.reach(() => [1, 2].every((id) => reportedMissing(staged.replica(id, "t")!).length === 0));
   await staged.preferLeaders();
   assert.equal((await staged.read("t")).size, 30);
+});
+
+for (const isEmptied of [false, true]) {
+  Deno.test(`a segment that is ${isEmptied ? "emptied" : "removed"} is repaired although the inventory is gone too`, async () => {
+    const staged = await twoReplicas();
+    await fill(staged, 30);
+    await staged.stop(1);
+    const log = logOf(staged.node(1).machine.medium.root);
+    place(log, segmentFiles(log)[1]!.name, isEmptied ? new FileContent() : null);
+    place(log, ".sluice_inventory", null);
+    staged.node(1).machine.wasDamaged = true;
+    await staged.start();
+    await staged.preferLeaders();
+    assert.equal((await staged.read("t")).size, 30);
+  });
+}
+
+Deno.test("a last batch whose offset has a flipped bit does not reach the other replica twice", async () => {
+  const staged = await twoReplicas({});
+  await fill(staged, 3);
+  await staged.stop(2, 1);
+  const { content, batches } = segmentFiles(logOf(staged.node(1).machine.medium.root))[0]!;
+  content.view()[batches.at(-1)!.position + 6]! ^= 1;
+  staged.node(1).machine.wasDamaged = true;
+  await staged.start();
+  await staged.preferLeaders();
+  assert.deepEqual([...(await staged.read("t")).keys()], [0, 1, 2]);
+  assert.equal(await staged.write("t", [{ value: "next" }]), 3);
 });
 
 Deno.test("a log that another program has compacted opens whole, although its inventory is stale", async () => {

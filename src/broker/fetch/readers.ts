@@ -243,7 +243,7 @@ class FollowerReader implements FetchReader {
   }
 
   mustCopyAgain({ log, leading }: Partition, { fetchOffset, logStartOffset }: FetchedPartition): boolean {
-    return log.config.cleanupCompact &&
+    return log.mayLackDeletions &&
       leading?.mustCopyAgain({ replicaId: this.#id, fetchOffset, logStartOffset }, log) === true;
   }
 

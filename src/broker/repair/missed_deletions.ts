@@ -21,7 +21,7 @@ export async function hasMissedDeletions(
   const { log, state } = partition;
   const isApplied = range.to <= log.firstDirtyOffset || range.from <= log.logStartOffset;
   const id = others.of(partition).find((one) => state.isr.includes(one));
-  if (!log.config.cleanupCompact || isApplied || id === undefined) return false;
+  if (!log.mayLackDeletions || isApplied || id === undefined) return false;
   const probe = await others.ask(partition, id, { offset: range.from, maxBytes: 0 });
   if (probe === null || (probe.deletionsEnd ?? 0) <= range.from) return false;
   for (let offset = probe.logStartOffset; offset < Math.min(log.logEndOffset, probe.logEndOffset);) {

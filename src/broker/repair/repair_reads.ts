@@ -67,7 +67,7 @@ export async function answerRepair(
       (read === NO_RECORDS && isThere && partitionMaxBytes > 0
         ? log.integrity.unreadableFrom(fetchOffset)?.from ?? logEndOffset
         : -1),
-    deletionsEnd: log.config.cleanupCompact ? log.deletionsEnd : 0,
+    deletionsEnd: log.mayLackDeletions ? log.deletionsEnd : 0,
     epochs: epochs.entries.slice(),
   };
 }
