@@ -184,7 +184,14 @@ export class DamagedReplicas {
         await this.#endChecks.run(() => takeOver(this.#parts, partition));
       }
       if (partition.role.awaitsEndCheck && partition.role.predecessor === null) {
+        const { checksOldCopy } = partition.role;
         await this.#endChecks.run(() => checkEnd(others, partition));
+        if (checksOldCopy && partition.isLeader) {
+          logger.warn("began to lead from an older copy; later records that no other replica had are lost", {
+            partition: log.name,
+            offset: log.logEndOffset,
+          });
+        }
       }
       if (log.integrity.needsRepair) await this.#repairs.run(() => this.#repair(partition));
       if (!log.isShort && log.integrity.expectedEnd > 0) endShortage(log);

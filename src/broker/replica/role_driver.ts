@@ -69,6 +69,12 @@ export class RoleDriver {
     return role.name === "checking-end" || role.name === "leading" && this.#owner.log().isShort;
   }
 
+  /** Whether that comparison waits for all replicas, because this one led last and is now an older copy. */
+  get checksOldCopy(): boolean {
+    const role = steadyRoleOf(this.#role);
+    return role.name === "checking-end" && !role.isRepeated && role.ahead.length > 0;
+  }
+
   /** Whether that comparison is repeated, because a follower has turned out to have records that the leader lacks. */
   get repeatsEndCheck(): boolean {
     const role = steadyRoleOf(this.#role);
