@@ -182,6 +182,28 @@ Deno.test(
   },
 );
 
+Deno.test("an edited header keeps its line ends, and one in base64 says so", { ignore }, async () => {
+  await using broker = await startBroker({ http: "127.0.0.1:0" });
+  const rest = new Rest(broker.httpUrl);
+  const binary = { key: "id", valueBase64: "/wAB" };
+  const headers = (end: string) => [{ key: `a\nb${end}`, value: `Error\r\n at f\n at g${end}` }, binary];
+  await rest.done("POST", "/topics/failed/produce", { value: "job", headers: headers("") });
+  const { page, complaints } = await browser.show();
+  await page.goto(`${broker.httpUrl}/#/topics/failed/records`);
+  await page.locator("tr.record").getByRole("button").press("Enter");
+  await press(page, "Send again");
+  for (const label of ["Name of header 1", "Value of header 1"]) {
+    await page.getByLabel(label).press("Control+End");
+    await page.keyboard.type("12");
+  }
+  await submit(page, "Send");
+  await shows(page, "dialog", "Sent to failed");
+  const { records } = await rest.done("GET", "/topics/failed/records");
+  assert.deepEqual(records[1].headers, headers("12"));
+  await shows(page, "dialog fieldset", "Base64");
+  assert.deepEqual(complaints, []);
+});
+
 Deno.test(
   "the page of a share group sends its dead letters back, and shows them as lag",
   { ignore },

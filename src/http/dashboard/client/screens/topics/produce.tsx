@@ -8,6 +8,7 @@ import { path, request } from "../../api.ts";
 import { FormDialog } from "../../parts/dialog.tsx";
 import { Note } from "../../parts/basics.tsx";
 import { Check, Choice, TextArea, TextField } from "../../parts/fields.tsx";
+import { withLineEnds } from "../../records/line_ends.ts";
 import type { Header } from "../../records/stored_record.ts";
 import { hasRegistry } from "../../state/live.ts";
 import { useAnswer } from "../../state/answer.ts";
@@ -16,6 +17,29 @@ import type { TopicView } from "../../state/view.ts";
 interface Stored {
   readonly partition: number;
   readonly offset: number | null;
+}
+
+/** The name or value of a header. It is a text area, because a browser removes the line ends of an input. */
+function HeaderText(
+  { label, placeholder, text, onEdit }: {
+    label: string;
+    placeholder: string;
+    text: string;
+    onEdit: (text: string) => void;
+  },
+) {
+  const lines = text.split(/\r\n?|\n/);
+  return (
+    <textarea
+      class="input"
+      rows={Math.min(lines.length, 6)}
+      spellcheck={false}
+      aria-label={label}
+      placeholder={placeholder}
+      value={lines.join("\n")}
+      onInput={(event) => onEdit(withLineEnds(event.currentTarget.value, text))}
+    />
+  );
 }
 
 /** The editor for a record's headers: any number of names and values. A name may occur several times. */
@@ -31,16 +55,12 @@ export function HeaderFields({ headers }: { headers: Signal<readonly Header[]> }
       {headers.value.map(({ key, value, valueBase64 }, index) => (
         <div key={index} class="header-row">
           {(["key", "value"] as const).map((part) => (
-            <input
+            <HeaderText
               key={part}
-              class="input mono"
-              autocomplete="off"
-              spellcheck={false}
-              aria-label={`${part === "key" ? "Name" : "Value"} of header ${index + 1}`}
+              label={`${part === "key" ? "Name" : "Value"} of header ${index + 1}`}
               placeholder={part === "key" ? "name" : "value"}
-              value={part === "key" ? key : value ?? valueBase64 ?? ""}
-              title={part === "value" && valueBase64 !== undefined ? "Base64" : undefined}
-              onInput={(event) => change(index, part, event.currentTarget.value)}
+              text={part === "key" ? key : value ?? valueBase64 ?? ""}
+              onEdit={(text) => change(index, part, text)}
             />
           ))}
           <button
@@ -51,6 +71,7 @@ export function HeaderFields({ headers }: { headers: Signal<readonly Header[]> }
           >
             ✕
           </button>
+          {valueBase64 !== undefined && <span class="hint">Base64</span>}
         </div>
       ))}
       <div>
