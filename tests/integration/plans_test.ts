@@ -120,6 +120,15 @@ Deno.test("a difference that apply leaves is named, and --prune resets a subject
   assert.match(stderr, /broker 1 has a value of its own[^]*the registry has version 2, which is newer/);
 });
 
+Deno.test("--scope keeps an ACL whose prefix also covers names outside the scope", async () => {
+  await done("acl add erin read topic:team topic:team* topic:team-a*");
+  const pruned = async (scope: string) =>
+    (await done(`apply - --plan --prune --scope ${scope}`, "acls:")).stdout.match(/topic:\S+/g)?.sort();
+  assert.deepEqual(await pruned("team"), ["topic:team"]);
+  assert.deepEqual(await pruned("team-*"), ["topic:team-a*"]);
+  assert.deepEqual(await pruned("team*"), ["topic:team", "topic:team*", "topic:team-a*"]);
+});
+
 Deno.test("a preview in a pipe names what loses data or may lock people out", async () => {
   await done("topic create doomed");
   assert.equal((await done("topic delete doomed --dry-run")).stderr, "warning: loses data: topic doomed\n");

@@ -7,7 +7,7 @@ import { UsageError } from "../../core/errors.ts";
 import { compareTexts } from "../../core/collections/lists.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { type Acl, aclKey, aclText } from "../../security/acl/acl.ts";
-import { ResourceType, WILDCARD } from "../../security/acl/names.ts";
+import { PatternType, ResourceType, WILDCARD } from "../../security/acl/names.ts";
 import {
   aclChange,
   aclCreationSteps,
@@ -49,11 +49,13 @@ function readRule(rule: Field): Acl[] {
 const allAcls = (cluster: Cluster) => client.listAcls(cluster, ANY_ACL);
 
 /**
- * The name by which an ACL is in a scope or not: that of its resource, because a team decides who may use its topics.
- * ACLs on the cluster or on all topics belong to no scope.
+ * The names that must all be in a scope for an ACL to be in it: those of its resources, because a team decides who may
+ * use its topics. A prefix also covers longer names, for which the one with a star stands. ACLs on the cluster or on all
+ * topics belong to no scope.
  */
-function scopedName({ resourceType, resourceName }: Acl): string | null {
-  return resourceType === ResourceType.CLUSTER || resourceName === WILDCARD ? null : resourceName;
+function scopedNames({ resourceType, resourceName, patternType }: Acl): (string | null)[] {
+  if (resourceType === ResourceType.CLUSTER || resourceName === WILDCARD) return [null];
+  return patternType === PatternType.PREFIXED ? [resourceName, resourceName + WILDCARD] : [resourceName];
 }
 
 /**
@@ -81,7 +83,7 @@ export const aclsSection: Section = {
       const existing = new Map((await section.requested(allAcls(cluster))).map((acl) => [aclKey(acl), acl]));
       const missing = [...wanted].flatMap(([key, acl]) => existing.has(key) ? [] : acl);
       const others = [...existing].flatMap(([key, acl]) =>
-        isPruned(options, scopedName(acl)) && !wanted.has(key) ? acl : []
+        scopedNames(acl).every((name) => isPruned(options, name)) && !wanted.has(key) ? acl : []
       );
       const user = cluster.options.login?.who?.user;
       const deletion = (acl: Acl): Change => {
