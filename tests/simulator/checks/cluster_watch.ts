@@ -22,8 +22,10 @@ import { TierCheck } from "./deletion/tier_check.ts";
 const RECOVERING = 1;
 /** How often replicas are compared, in virtual microseconds. */
 const INTERVAL_US = 40_000;
-/** Two for the quorum, up to three to fetch, one to the controller, some to forward; each may just be replaced. */
-const MAX_CONNECTIONS = 12;
+/** Each of up to three fetchers has a second connection, on which the leader forwards batches. */
+const FORWARD_LINKS = 3;
+/** Two for the quorum, up to three to fetch, one to the controller, some for requests; each may just be replaced. */
+const MAX_CONNECTIONS = 12 + FORWARD_LINKS;
 /** The number of intervals between two comparisons of whole images. */
 const IMAGES_EVERY = 8;
 
