@@ -88,6 +88,12 @@ const results: readonly Mutation[] = [
     replace: "flow.depthOf(topic)",
   },
   {
+    name: "programs: let the records of a loop move a task's place in the order",
+    in: "Task.see",
+    find: "if (this.#isFromLoop)",
+    replace: "if (false)",
+  },
+  {
     name: "programs: drop a stale response that removes the result of a foreign-key join",
     in: "joiningAnswers",
     find: "(!isRemoval || row === null)",

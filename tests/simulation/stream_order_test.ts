@@ -265,6 +265,20 @@ test("a table that is also in a foreign-key join is looked up in the order of ti
   assert.deepEqual(lab.warnings, []);
 });
 
+test("the responses of a foreign-key join do not disturb the order of other records of their tasks", () => {
+  const customers = table<number>("b");
+  customers.join(table("mid"), String, () => 1);
+  stream<number>("a").selectKey((at) => `c${at % 7}`).join(customers, (at) => at).groupBy(() => "all")
+    .reduce((last, at) => at === last + 1 ? at : -1).to("out");
+}, async ({ lab, produce, start, results }) => {
+  await produce("mid", [["1", 1, OLD_MS + HOUR_MS]]);
+  await produce("b", rows(7, (at) => [`c${at}`, 1, OLD_MS]));
+  start();
+  await results();
+  await produce("a", rows(30, (at) => [`o${at}`, at, OLD_MS + 1 + at]));
+  assert.deepEqual([await results(), lab.warnings], [[...Array(30).keys()].sort(), []]);
+});
+
 test("a table that goes ahead because a stream looks up its foreign-key join is told", () => {
   const [orders, versions] = [stream("a"), table<number>("b")];
   orders.join(versions.join(table("mid"), String, () => 1), () => 1);

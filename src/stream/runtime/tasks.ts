@@ -217,7 +217,9 @@ export class Tasks {
           state.limits.check(topic, record);
           return outbox.withPartition(topic, record);
         },
-        isOrdered: plan.hasWaits ? (topic) => plan.isOrdered(topic) && writesOrder() : undefined,
+        order: plan.hasWaits
+          ? { isOrdered: (topic) => plan.isOrdered(topic) && writesOrder(), of: (topic) => plan.of(topic) }
+          : undefined,
         endsAtFailure: options.deadLetterTopic === null,
         failed: (failure) => this.#onFailure(failure, partition),
         late: (late) => this.#onLate(late, partition),

@@ -48,12 +48,19 @@ export interface TaskHost {
    * a failure of the source record that produced it.
    */
   accept?(topic: string, record: SinkRecord): SinkRecord;
-  /** Whether records for `topic` get the order header. Without this function, the task keeps no track of the order. */
-  readonly isOrdered?: ((topic: string) => boolean) | undefined;
+  /** Without this, the task keeps no track of the order. */
+  readonly order?: TopicOrders | undefined;
   /** How long the host waits for an asynchronous step, in milliseconds. */
   readonly stepTimeoutMs?: number;
   /** Calls `act` after a delay on the real clock. */
   after?(delayMs: number, act: () => void): { cancel(): void };
+}
+
+/** What a task must know of its topics to tell other tasks the order of its results. */
+interface TopicOrders {
+  /** Whether records for `topic` get the order header. */
+  isOrdered(topic: string): boolean;
+  of(topic: string): { readonly isInLoop: boolean; readonly isAfterLoop: boolean };
 }
 
 export interface LateRecord {
@@ -95,6 +102,7 @@ const NO_HEADERS: SinkRecord["headers"] = [];
 interface TaskInput {
   readonly step: Step;
   readonly isInternal: boolean;
+  readonly isInLoop: boolean;
   /** The source operator that extracts the time of the records, if there is one. */
   readonly timed: Node | undefined;
 }
@@ -122,12 +130,18 @@ export class Task implements TaskParts {
   readonly work = new AsyncWork();
   readonly #attempts: Attempts;
   readonly #preloads: (() => Promise<void> | null | undefined)[] = [];
-  /** The task's place in the order of the input: the largest time of the records that it has read. */
+  /** The task's place in the order of the input: the largest time of the records that it has merged. */
   readonly #order: Mark;
+  /**
+   * The largest time of the records that came from a loop. These are not merged, and may be far ahead of the other
+   * inputs, so they count only for the topics that their own results reach.
+   */
+  readonly #loopOrder: Mark;
   /** The value that `#order` had for the current record. */
   #orderMs = -1;
   /** Whether the current record came with an order header. */
   #hasOrder = false;
+  #isFromLoop = false;
 
   constructor(topology: Topology, options: TaskOptions) {
     this.partition = options.partition;
@@ -146,7 +160,10 @@ export class Task implements TaskParts {
     this.#state.marks.takeCommitted(options.marks ?? "");
     const journal = this.#host.endsAtFailure ? null : this.#state.journal;
     this.#attempts = new Attempts(journal, (failure) => this.#host.failed(failure));
-    this.#order = this.#host.isOrdered ? this.mark(ORDER_MARK) : { ms: -1 };
+    const { order } = this.#host;
+    this.#order = order ? this.mark(ORDER_MARK) : { ms: -1 };
+    const hasLoop = this.subtopology.sources.some((topic) => order?.of(topic).isInLoop);
+    this.#loopOrder = hasLoop ? this.mark("loopOrder") : { ms: -1 };
     this.#time = this.time("time");
     this.#time.onAdvance = () => this.#timers.stream.run(this.#time.ms);
   }
@@ -203,7 +220,7 @@ export class Task implements TaskParts {
     this.#check();
     this.start();
     this.#isLate = false;
-    const { step, isInternal } = this.#inputOf(topic);
+    const { step, isInternal, isInLoop } = this.#inputOf(topic);
     this.source = record;
     this.sourceTopic = topic;
     const timestamp = toNumber(record.timestamp);
@@ -211,6 +228,7 @@ export class Task implements TaskParts {
     const orderMs = isInternal ? orderIn(all) : null;
     const headers = orderMs === null ? all : all.length === 1 ? NO_HEADERS : all.slice(0, -1);
     this.#hasOrder = orderMs !== null;
+    this.#isFromLoop = isInLoop;
     this.#reach(orderMs ?? -1);
     this.#attempts.run(() => step(record.key, record.value, timestamp, headers), this.#blameSource);
     this.#timers.stream.run(this.streamTimeMs);
@@ -342,7 +360,8 @@ export class Task implements TaskParts {
       throw new UsageError(`invalid record timestamp ${timestamp}; expected a time in 1970 or later`);
     }
     this.#time.see(timestamp);
-    if (!this.#hasOrder) this.#reach(timestamp);
+    if (this.#isFromLoop) this.#loopOrder.ms = Math.max(this.#loopOrder.ms, timestamp);
+    else if (!this.#hasOrder) this.#reach(timestamp);
   }
 
   late(store: string, timeMs: number): void {
@@ -386,8 +405,8 @@ export class Task implements TaskParts {
   }
 
   send(topic: string, given: SinkRecord): void {
-    const ordered = this.#host.isOrdered?.(topic)
-      ? { ...given, headers: [...given.headers, orderHeader(this.#orderMs)] }
+    const ordered = this.#host.order?.isOrdered(topic)
+      ? { ...given, headers: [...given.headers, orderHeader(this.#orderMsFor(topic))] }
       : given;
     const record = this.#host.accept?.(topic, ordered) ?? ordered;
     if (!this.#state.journal.isOpen) return this.#host.send(topic, record);
@@ -412,6 +431,7 @@ export class Task implements TaskParts {
     this.sourceTopic = topic;
     this.source = source;
     this.#orderMs = orderMs;
+    this.#isFromLoop = this.#inputs.get(topic)?.isInLoop ?? false;
     this.#isLate = false;
     try {
       this.#attempts.run(act, () => ({ topic, record: source, isPartial: mayFailPartly(this.subtopology) }));
@@ -427,6 +447,11 @@ export class Task implements TaskParts {
 
   guarded(step: Step): Step {
     return this.#attempts.guarded(step);
+  }
+
+  #orderMsFor(topic: string): number {
+    const { isAfterLoop } = this.#host.order!.of(topic);
+    return isAfterLoop ? Math.max(this.#orderMs, this.#loopOrder.ms) : this.#orderMs;
   }
 
   #reach(orderMs: number): void {
@@ -448,6 +473,7 @@ export class Task implements TaskParts {
     const input = {
       step: allOf(readers.map((node) => this.#stepOf(node))),
       isInternal: this.#internal.has(topic),
+      isInLoop: this.#host.order?.of(topic).isInLoop ?? false,
       timed: readers.find(({ timeOf }) => timeOf !== undefined),
     };
     this.#inputs.set(topic, input);

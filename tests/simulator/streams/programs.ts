@@ -184,6 +184,12 @@ const operators: Readonly<Record<string, Operator>> = {
     left.join(right, foreignKey(salt), mix);
     return one;
   }),
+  // The records go on to other tasks from one that the loop's records reach at any time.
+  foldBesideLoop: of("table", "stream table table", ([one, rows, other], salt) => {
+    const [left, right] = salt % 2 === 0 ? [rows, other] : [other, rows];
+    left.join(right, foreignKey(salt), mix);
+    return one.selectKey(keyOf(salt + 1)).leftJoin(rows, mix).groupBy(keyOf(salt)).reduce(mix);
+  }, { rekeys, groups }),
   // A group that is empty again is left out, because a passing state of the rows may or may not have created it.
   sumRows: of(
     "table",
