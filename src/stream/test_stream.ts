@@ -7,6 +7,7 @@ import { type Duration, msOf } from "./dsl/groups/windows.ts";
 import { LocalRun } from "./local_run.ts";
 import { declared } from "./graph/program.ts";
 import type { Header, SinkRecord } from "./records.ts";
+import { OrderPlan } from "./runtime/order/plan.ts";
 import { givenSchemas } from "./serdes/given_schemas.ts";
 import type { SchemaText, Serdes } from "./serdes/serde.ts";
 import { topologyOf } from "./graph/subtopologies.ts";
@@ -71,7 +72,7 @@ export async function testStream(declare: () => unknown, options: TestOptions = 
   const program = await declared(declare);
   const topology = topologyOf(program, applicationId);
   let lateCount = 0;
-  const warnings: string[] = [];
+  const warnings = new OrderPlan(topology).warnings();
   const warn = (text: string) => void (warnings.includes(text) || warnings.push(text));
   Object.assign(topology.schemas, { registry: await givenSchemas(schemas, null), isTest: true, warn });
   const written = new Map<string, SinkRecord[]>();

@@ -19,12 +19,14 @@ export function mayFailPartly({ nodes }: Subtopology): boolean {
   });
 }
 
+/** Whether an operator combines records with code of the program, whose result may depend on their order. */
+export const isFold = ({ stores, kind = "" }: Node): boolean =>
+  stores.length > 0 && /^(reduce|aggregate|process)/.test(kind);
+
 /** Whether the results of a subtopology depend on how the records of its topics are merged. */
 export function dependsOnMerge({ nodes }: Subtopology): boolean {
   const reached = nodes.filter(({ source }) => source !== undefined).map((source) => nodesFrom([source]));
-  const folds = (node: Node) =>
-    node.stores.length > 0 && /^(reduce|aggregate|process)/.test(node.kind ?? "") &&
-    reached.filter((all) => all.includes(node)).length > 1;
+  const folds = (node: Node) => isFold(node) && reached.filter((all) => all.includes(node)).length > 1;
   return nodes.some((node) => node.looksUp || folds(node));
 }
 

@@ -55,6 +55,8 @@ export interface Node {
   readonly hasTimers?: true;
   /** Set if the operator joins the records of a stream with the current rows of a table. */
   readonly looksUp?: true;
+  /** Set for an aggregate of a table. It takes each former row back, so only the last rows count. */
+  readonly subtracts?: true | undefined;
   /** Set if the operator holds results back until their time is over, and then emits them with their old timestamps. */
   readonly delays?: true;
   /** Set if a record may wait in the operator while the task goes on, as for an asynchronous call. */

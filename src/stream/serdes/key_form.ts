@@ -1,5 +1,6 @@
 /** Normalizes record keys that are objects, before an application writes them to its stores and repartition topics. */
 
+import { typeOf } from "../../schemas/typed.ts";
 import { KeyNumbers } from "./key_numbers.ts";
 import { isJson, jsonOf, sortedKey, storedText } from "./values.ts";
 
@@ -12,6 +13,15 @@ const MAX_SHAPES = 1_000;
 /** Returns `key` as it would be after serializing it to JSON and parsing it again. */
 export function asJson(key: unknown): unknown {
   return isJson(key) ? key : JSON.parse(jsonOf(key));
+}
+
+/** Whether the keys of a map, or the elements of a set, are in ascending order. Objects compare by their text. */
+function isAscending(entries: Map<unknown, unknown> | Set<unknown>): boolean {
+  const names = Array.from(
+    entries.keys(),
+    (name) => typeof name === "object" ? storedText(name) : name as string,
+  );
+  return names.every((name, index) => index === 0 || names[index - 1]! < name);
 }
 
 export class KeyForm {
@@ -30,14 +40,17 @@ export class KeyForm {
    */
   #orders: Map<string, string> | null = new Map();
   readonly numbers: KeyNumbers;
+  /** Null after the warning about the entries of a map or set. */
+  #warnOfEntries: ((text: string) => void) | null;
 
   constructor(warn: (text: string) => void = () => {}) {
     this.numbers = new KeyNumbers(warn);
+    this.#warnOfEntries = warn;
   }
 
   of(key: unknown): unknown {
     if (typeof key !== "object" || key === null) return key;
-    return this.isSorted ? sortedKey(key) : key;
+    return this.isSorted ? sortedKey(key, this.#checkEntries) : key;
   }
 
   /**
@@ -49,6 +62,19 @@ export class KeyForm {
     this.#compare(key);
     return asJson(key);
   }
+
+  /** Sorting the entries would change the bytes of keys that stores already have, so this only warns. */
+  readonly #checkEntries = (part: object): void => {
+    const type = typeOf(part);
+    if (
+      this.#warnOfEntries === null || (type !== "Set" && type !== "Map") || isAscending(part as Set<unknown>)
+    ) return;
+    this.#warnOfEntries(
+      `a key has a ${type} whose entries are not in ascending order; the same entries in another order are ` +
+        "another key, so joins and aggregates may miss rows; sort the entries first",
+    );
+    this.#warnOfEntries = null;
+  };
 
   #compare(key: object): void {
     if (this.#orders === null || Array.isArray(key)) return;

@@ -38,22 +38,30 @@ function isFields(value: object): value is Fields {
   return true;
 }
 
-/** Whether a value survives a round trip through JSON. An undefined field counts as missing. */
-export function isJson(value: unknown, depth = 0): boolean {
+const isJsonNumber = (value: number, keepsSign: boolean) =>
+  Number.isFinite(value) && !(keepsSign && Object.is(value, -0));
+
+/**
+ * Whether a value survives a round trip through JSON. An undefined field counts as missing, and -0 as 0 unless
+ * `keepsSign` is set.
+ */
+export function isJson(value: unknown, depth = 0, keepsSign = false): boolean {
   if (typeof value === "string" || typeof value === "boolean" || value === null) return true;
-  if (typeof value === "number") return Number.isFinite(value);
+  if (typeof value === "number") return isJsonNumber(value, keepsSign);
   if (typeof value !== "object") return false;
   if (depth > MAX_DEPTH) {
     throw new UsageError(`a key or value has a circular reference, or is more than ${MAX_DEPTH} levels deep`);
   }
   if (Array.isArray(value)) {
-    for (let index = 0; index < value.length; index++) if (!isJson(value[index], depth + 1)) return false;
+    for (let index = 0; index < value.length; index++) {
+      if (!isJson(value[index], depth + 1, keepsSign)) return false;
+    }
     return true;
   }
   if (!isFields(value)) return false;
   for (const name in value) {
     const field = value[name];
-    if (field !== undefined && !isJson(field, depth + 1)) return false;
+    if (field !== undefined && !isJson(field, depth + 1, keepsSign)) return false;
   }
   return true;
 }
@@ -67,10 +75,12 @@ const mapFields = (fields: object, map: (field: unknown) => unknown): Fields =>
  * Converts a value to JSON with type tags. Each array and each non-JSON value becomes an array that begins with the
  * name of its type.
  */
-function typed(value: unknown, depth: number): unknown {
+function typed(value: unknown, depth: number, keepsSign: boolean): unknown {
   if (value === undefined) return ["undefined"];
   if (typeof value === "bigint") return ["bigint", String(value)];
-  if (typeof value === "number") return Number.isFinite(value) ? value : ["number", String(value)];
+  if (typeof value === "number") {
+    return isJsonNumber(value, keepsSign) ? value : ["number", value === 0 ? "-0" : String(value)];
+  }
   if (typeof value === "string" || typeof value === "boolean" || value === null) return value;
   if (typeof value !== "object") {
     throw new UsageError(`cannot store a value of type ${typeof value} in a state store`);
@@ -78,7 +88,7 @@ function typed(value: unknown, depth: number): unknown {
   // The value is nested too deeply. `isJson` is called here only because it throws the right error.
   if (depth > MAX_DEPTH) isJson(value, depth);
   refusePromise(value, "a key or value");
-  const inner = (one: unknown) => typed(one, depth + 1);
+  const inner = (one: unknown) => typed(one, depth + 1, keepsSign);
   const type = typeOf(value);
   if (type === "Date") return [type, String((value as Date).getTime())];
   if (type === "Uint8Array") return [type, base64Of(value)];
@@ -107,10 +117,12 @@ function untyped(json: unknown): unknown {
 
 /**
  * Serializes a value so that {@link valueOfStored} can restore it. Uses plain JSON if that loses nothing, and JSON with
- * type tags otherwise.
+ * type tags otherwise. Only `keepsSign` keeps -0, which as a key must be the same as 0.
  */
-export function storedText(value: unknown): string {
-  return isJson(value) ? JSON.stringify(value) : TYPED + JSON.stringify(typed(value, 0));
+export function storedText(value: unknown, keepsSign = false): string {
+  return isJson(value, 0, keepsSign)
+    ? JSON.stringify(value)
+    : TYPED + JSON.stringify(typed(value, 0, keepsSign));
 }
 
 export function valueOfStored(text: string): unknown {
@@ -209,10 +221,18 @@ export function forSchema(value: unknown, keepsMaps: boolean, depth = 0): unknow
   return entries.some(([name]) => typeof name === "object") ? inner(entries) : Object.fromEntries(entries);
 }
 
-/** Returns the key with its properties sorted by name, so that equal keys have equal bytes. */
-export function sortedKey(key: unknown): unknown {
+/**
+ * Returns the key with its properties sorted by name, so that equal keys have equal bytes. Objects of a class, such as
+ * sets, stay as they are and are given to `onKept`.
+ */
+export function sortedKey(key: unknown, onKept: (part: object) => void): unknown {
   if (typeof key !== "object" || key === null) return key;
-  if (Array.isArray(key)) return key.map(sortedKey);
-  if (Object.getPrototypeOf(Object.getPrototypeOf(key) ?? Object.prototype) !== null) return key;
-  return Object.fromEntries(Object.keys(key).sort().map((name) => [name, sortedKey((key as Fields)[name])]));
+  if (Array.isArray(key)) return key.map((one) => sortedKey(one, onKept));
+  if (Object.getPrototypeOf(Object.getPrototypeOf(key) ?? Object.prototype) !== null) {
+    onKept(key);
+    return key;
+  }
+  return Object.fromEntries(
+    Object.keys(key).sort().map((name) => [name, sortedKey((key as Fields)[name], onKept)]),
+  );
 }

@@ -9,6 +9,9 @@ import { PREFIX_LENGTH, prefixOf } from "./rows/ordered_ids.ts";
 import type { Rows } from "./rows/rows.ts";
 import type { Store, StoreParts, StoreSpec } from "./store.ts";
 
+/** The layout of these stores. */
+export const SUBSCRIPTIONS = "subscriptions";
+
 /** A left row of a foreign-key join that has subscribed to a right row. */
 export interface Subscriber {
   /** The partition number of the task that owns the subscribing row, which is in the left table of the join. */
@@ -76,7 +79,7 @@ function numberBehind(bytes: Uint8Array): [id: string, number: number] {
 export function subscriptionStore(options: SubscriptionOptions): StoreSpec<SubscriptionStore> {
   return {
     name: options.name,
-    layout: "subscriptions",
+    layout: SUBSCRIPTIONS,
     retentionMs: null,
     open: (parts) => new SubscriptionStore(options, parts),
   };

@@ -8,6 +8,7 @@ import type { Topology } from "../../../src/stream/graph/topology.ts";
 import * as library from "../../../src/stream/index.ts";
 import { LocalRun } from "../../../src/stream/local_run.ts";
 import type { SinkRecord } from "../../../src/stream/records.ts";
+import { OrderPlan } from "../../../src/stream/runtime/order/plan.ts";
 import type { InputRecord } from "./model/model.ts";
 import { declareTree } from "./programs.ts";
 import { differenceOf, type Judge, type Trial, type Written } from "./trial.ts";
@@ -30,7 +31,10 @@ export const recordOf = ({ key, value, time }: InputRecord): SinkRecord => ({
 
 export const judgeLocally: Judge = async (trial) => {
   const results = new Map<string, Written[]>();
-  const run = new LocalRun(await topologyOfTrial(trial), {
+  const topology = await topologyOfTrial(trial);
+  const [warning] = new OrderPlan(topology).warnings();
+  if (warning !== undefined) return `a program with one right answer is warned: ${warning}`;
+  const run = new LocalRun(topology, {
     wallMs: 0,
     written: (topic, record) => addTo(results, topic, writtenOf(record)),
     failed: ({ record }) => addTo(results, "failed", writtenOf(record)),

@@ -107,6 +107,7 @@ export class GroupedTable<K, V> {
       options,
       isOfValues: aggregation.initial === null,
       code: aggregation.add,
+      subtracts: true,
       make: (state) => aggregatingRows(state, aggregation),
     }));
   }

@@ -29,13 +29,14 @@ interface KeyedAggregate {
    */
   readonly isOfValues: boolean;
   readonly code: object;
+  readonly subtracts?: true;
   readonly make: (state: TableState) => MakeStep;
 }
 
 /** Builds the table that holds the aggregate of each key of a grouped stream or table. */
 export function aggregateOf(
   made: Parts,
-  { kind, options, isOfValues, code, make }: KeyedAggregate,
+  { kind, options, isOfValues, code, subtracts, make }: KeyedAggregate,
 ): TableParts {
   checked(kind, options, HISTORY_OPTIONS);
   const serdes = chosenSerdes(options, isOfValues ? made : { ...made, valueSerde: jsonSerde });
@@ -44,7 +45,7 @@ export function aggregateOf(
   return {
     ...made,
     ...serdes,
-    node: made.program.add([made.node], { kind, code, stores: [store], make: make(state) }),
+    node: made.program.add([made.node], { kind, code, subtracts, stores: [store], make: make(state) }),
     sendPrevious: () => state.sendsPrevious = true,
     view: () => storeView(store),
   };

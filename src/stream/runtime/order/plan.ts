@@ -1,8 +1,9 @@
 /** Finds out where the results of a program depend on the order of records, and what each task must wait for. */
 
-import { Flow, nodesFrom } from "../../graph/flow.ts";
+import { Flow, isFold, nodesFrom } from "../../graph/flow.ts";
 import type { Node } from "../../graph/node.ts";
 import { internalTopics, type Subtopology, type Topology } from "../../graph/topology.ts";
+import { SUBSCRIPTIONS } from "../../stores/subscription_store.ts";
 
 /** How a task merges one of its topics with the others. */
 export interface InputPlan {
@@ -77,17 +78,32 @@ export class OrderPlan {
     // While a stream waits for a loop, the topics that lead into the loop go ahead of it.
     const ahead = looped.filter((topic) => this.of(topic).upstream.length > 0)
       .flatMap((topic) => flow.readerOf(topic).sources).filter((topic) => this.of(topic).feedsLoop);
-    const stores = [...looped, ...ahead].flatMap((topic) => flow.descendantsOf(topic)).flatMap((topic) => [
+    const timed = [...looped, ...ahead].flatMap((topic) => flow.descendantsOf(topic)).flatMap((topic) => [
       ...this.#lookUpsOf(topic),
       ...flow.nodesOf(topic).filter((node) =>
         node.looksUp || changedStores(node).some(({ isTimed }) => isTimed)
       ),
-    ]).flatMap((node) => node.stores.slice(0, 1));
+    ]);
+    const stores = [...timed, ...looped.flatMap((topic) => this.#aggregatesAfter(topic))]
+      .flatMap((node) => node.stores.slice(0, 1));
     return [...new Set(stores)].map(({ name }) =>
-      `the results of the join or window with store "${name}" depend on when the program runs: its records or ` +
+      `the results of the join, window or aggregate with store "${name}" depend on when the program runs: its records or ` +
       "rows pass a foreign-key join or return to tasks that they have left, so they cannot be kept in the " +
       "order of their times"
     );
+  }
+
+  /**
+   * The aggregates of streams that a topic of a loop makes depend on timing. A foreign-key join also skips outdated
+   * results, so behind it even a count does.
+   */
+  #aggregatesAfter(topic: string): Node[] {
+    const flow = this.#flow;
+    const skips = flow.nodesOf(topic).some(({ stores }) =>
+      stores.some(({ layout }) => layout === SUBSCRIPTIONS)
+    );
+    return flow.descendantsOf(topic).flatMap((one) => flow.nodesOf(one))
+      .filter((node) => !node.subtracts && (isFold(node) || (skips && node.kind === "count")));
   }
 
   /** The joins that look up rows which the records of `topic` change. */

@@ -5,7 +5,7 @@
 
 import { type AnySerde, storedSerde, textSerde } from "../../serdes/serde.ts";
 import { bytesOfText, textOfBytes } from "../../serdes/small_bytes.ts";
-import { storedText, valueOfStored } from "../../serdes/values.ts";
+import { isJson, storedText, valueOfStored } from "../../serdes/values.ts";
 
 /** A value with its timestamp. For an aggregate, this is the largest timestamp of the aggregated records. */
 export interface Timed<V> {
@@ -52,7 +52,9 @@ export class ValueCodec<V> {
    */
   heldOf(value: V | null): Held | null {
     if (value === null || value === undefined) return null;
-    if (this.#serde === storedSerde) return Number.isFinite(value) ? value as number : storedText(value);
+    if (this.#serde === storedSerde) {
+      return typeof value === "number" && isJson(value, 0, true) ? value : storedText(value, true);
+    }
     if (this.#serde === textSerde && typeof value === "string") return value;
     return new Uint8Array(this.#serde.serialize(value, this.#store));
   }
