@@ -7,7 +7,7 @@ import { type Duration, msOf } from "./dsl/groups/windows.ts";
 import { LocalRun } from "./local_run.ts";
 import { declared } from "./graph/program.ts";
 import type { Header, SinkRecord } from "./records.ts";
-import { OrderPlan } from "./runtime/order/plan.ts";
+import { OrderPlan } from "./graph/order_plan.ts";
 import { givenSchemas } from "./serdes/given_schemas.ts";
 import type { SchemaText, Serdes } from "./serdes/serde.ts";
 import { topologyOf } from "./graph/subtopologies.ts";

@@ -4,7 +4,7 @@ import { ByteWriter } from "../../core/bytes/bytes.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { savedText } from "../../core/text/text_file.ts";
 import { LocalRun } from "../../stream/local_run.ts";
-import { OrderPlan } from "../../stream/runtime/order/plan.ts";
+import { OrderPlan } from "../../stream/graph/order_plan.ts";
 import { lateReason } from "../../stream/runtime/late_records.ts";
 import { topologyOf } from "../../stream/graph/subtopologies.ts";
 import type { AnySerde } from "../../stream/serdes/serde.ts";

@@ -19,7 +19,7 @@ import { Application } from "./state/application.ts";
 import { StuckError } from "./output/failures.ts";
 import { endRetention, prepareTopics } from "./topics/internal_topics.ts";
 import { LateRecords } from "./late_records.ts";
-import { OrderPlan } from "./order/plan.ts";
+import { OrderPlan } from "../graph/order_plan.ts";
 import { ProblemCounts } from "./problem_counts.ts";
 import { defaultStreamOptions, type StreamOptions } from "./options.ts";
 import { taskCount } from "./topics/partition_counts.ts";

@@ -9,7 +9,7 @@ import type { Subtopology } from "../graph/topology.ts";
 import type { Input } from "./input.ts";
 import type { Lane } from "./order/lane.ts";
 import { Merge } from "./order/merge.ts";
-import { mayOvertake, type OrderPlan } from "./order/plan.ts";
+import { mayOvertake, type OrderPlan } from "../graph/order_plan.ts";
 import { SortedInput } from "./order/sorted_input.ts";
 import type { LocalState } from "./state/local_state.ts";
 import type { TableFill } from "./state/table_fill.ts";

@@ -23,7 +23,7 @@ import type { LateRecords } from "./late_records.ts";
 import type { ProblemCounts } from "./problem_counts.ts";
 import type { StreamOptions } from "./options.ts";
 import { withOrderedVariants } from "./order/assignors.ts";
-import { OrderPlan } from "./order/plan.ts";
+import { OrderPlan } from "../graph/order_plan.ts";
 import { WaitingTasks } from "./order/waiting_tasks.ts";
 import { Outbox } from "./output/outbox.ts";
 import { KeySchemas } from "./topics/key_schemas.ts";

@@ -15,7 +15,7 @@ import { lateReason, type LateRecords } from "./late_records.ts";
 import type { ProblemCounts } from "./problem_counts.ts";
 import { LocalState, type StateParts } from "./state/local_state.ts";
 import type { StreamOptions } from "./options.ts";
-import type { OrderPlan } from "./order/plan.ts";
+import type { OrderPlan } from "../graph/order_plan.ts";
 import { SortedInput, type SortMemory } from "./order/sorted_input.ts";
 import type { Outbox } from "./output/outbox.ts";
 import { restoreStores } from "./state/restore.ts";

@@ -8,7 +8,7 @@ import type { Topology } from "../../../src/stream/graph/topology.ts";
 import * as library from "../../../src/stream/index.ts";
 import { LocalRun } from "../../../src/stream/local_run.ts";
 import type { SinkRecord } from "../../../src/stream/records.ts";
-import { OrderPlan } from "../../../src/stream/runtime/order/plan.ts";
+import { OrderPlan } from "../../../src/stream/graph/order_plan.ts";
 import type { InputRecord } from "./model/model.ts";
 import { declareTree } from "./programs.ts";
 import { differenceOf, type Judge, type Trial, type Written } from "./trial.ts";

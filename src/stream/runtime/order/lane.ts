@@ -6,7 +6,7 @@ import type { SourceRecord } from "../../records.ts";
 import type { Task } from "../../task/task.ts";
 import { endsTask } from "../../task/task_error.ts";
 import type { Input } from "../input.ts";
-import type { InputPlan } from "./plan.ts";
+import type { InputPlan } from "../../graph/order_plan.ts";
 
 /** The statement that an input has no records before a time, other than those below an offset. */
 export interface Watermark {

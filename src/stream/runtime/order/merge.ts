@@ -10,7 +10,7 @@ import { OVERTAKEN, TIED, TOLERANCE_MS } from "../../task/record_problems.ts";
 import type { Task } from "../../task/task.ts";
 import type { Input } from "../input.ts";
 import { Lane } from "./lane.ts";
-import type { OrderPlan } from "./plan.ts";
+import type { OrderPlan } from "../../graph/order_plan.ts";
 import { Ties } from "./ties.ts";
 
 export class Merge {

@@ -9,7 +9,7 @@ import { FetchedRecords } from "../../../../src/client/consumer/fetched.ts";
 import { GlobalTables } from "../../../../src/stream/task/global_tables.ts";
 import { stream } from "../../../../src/stream/index.ts";
 import { declared } from "../../../../src/stream/graph/program.ts";
-import { OrderPlan } from "../../../../src/stream/runtime/order/plan.ts";
+import { OrderPlan } from "../../../../src/stream/graph/order_plan.ts";
 import { Input } from "../../../../src/stream/runtime/input.ts";
 import { LateRecords } from "../../../../src/stream/runtime/late_records.ts";
 import { ProblemCounts } from "../../../../src/stream/runtime/problem_counts.ts";

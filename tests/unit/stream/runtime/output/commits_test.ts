@@ -7,7 +7,7 @@ import { ErrorCode } from "../../../../../src/protocol/error_codes.ts";
 import { stream } from "../../../../../src/stream/index.ts";
 import { declared } from "../../../../../src/stream/graph/program.ts";
 import { Commits } from "../../../../../src/stream/runtime/output/commits.ts";
-import { OrderPlan } from "../../../../../src/stream/runtime/order/plan.ts";
+import { OrderPlan } from "../../../../../src/stream/graph/order_plan.ts";
 import { Input } from "../../../../../src/stream/runtime/input.ts";
 import { LocalState } from "../../../../../src/stream/runtime/state/local_state.ts";
 import { defaultStreamOptions } from "../../../../../src/stream/runtime/options.ts";

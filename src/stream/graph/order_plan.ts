@@ -1,9 +1,9 @@
 /** Finds out where the results of a program depend on the order of records, and what each task must wait for. */
 
-import { Flow, isFold, nodesFrom } from "../../graph/flow.ts";
-import type { Node } from "../../graph/node.ts";
-import { internalTopics, type Subtopology, type Topology } from "../../graph/topology.ts";
-import { SUBSCRIPTIONS } from "../../stores/subscription_store.ts";
+import { Flow, isFold, nodesFrom } from "./flow.ts";
+import type { Node } from "./node.ts";
+import { internalTopics, type Subtopology, type Topology } from "./topology.ts";
+import { SUBSCRIPTIONS } from "../stores/subscription_store.ts";
 
 /** How a task merges one of its topics with the others. */
 export interface InputPlan {
