@@ -182,5 +182,8 @@ async function bundleByRolldown(path: string, options: BundleOptions): Promise<U
   // the finished bundle still imports it.
   const needed = missing.find(({ exporter }) => imports.includes(exporter ?? ""));
   if (needed !== undefined) throw rolldownError(needed, path);
-  return { code, map: map!.toString(), folder };
+  return { code, map: map?.toString() ?? EMPTY_MAP, folder };
 }
+
+/** The source map of a file without code, for which Rolldown makes none. */
+const EMPTY_MAP = JSON.stringify({ version: 3, sources: [], names: [], mappings: "" });
