@@ -314,6 +314,11 @@ Deno.test("client: invalid arguments are refused by name, without secrets", asyn
   await refused(() => kafka.send("t", { value: 1, headers: { n: 1 as never } }), /header "n" is 1/);
   await refused(() => kafka.consume("t", { groupId: "g" } as never), /unknown option "groupId"/);
   await refused(() => kafka.consume("t", { autoCommit: false }), /requires the option "group"/);
+  const place = { topic: "t", partition: 0 };
+  await refused(() => kafka.consume([{ ...place, offset: 1 }, { ...place, offset: 3 }]), /has t-0 twice/);
+  await refused(() => kafka.consume(["t", place]), /has t-0 twice/);
+  await refused(() => kafka.consume({ ...place, ofset: 3 } as never), /"ofset"; did you mean offset/);
+  await kafka.consume({ ...place, offset: 3, value: "a record" } as never).close();
   await refused(() => kafka.work("t", { parallel: 0 }, () => {}), /parallel is 0/);
   await refused(() => kafka.work("t", { timeout: 0 }, () => {}), /timeout: invalid duration "0"/);
   await refused(() => kafka.admin.createTopic({ topic: "t", size: 1 } as never), /size is an unknown field/);

@@ -2,7 +2,7 @@
 
 import type { Start, TopicPartition } from "./index.d.cts";
 import type { Position } from "../../client/consumer/positions.ts";
-import { checkValue } from "../../core/input/options.ts";
+import { checkOptions, checkValue } from "../../core/input/options.ts";
 import { integer, type Rule, STRING, TEXT } from "../../core/input/rules.ts";
 import { typeOf } from "../../schemas/typed.ts";
 import { PARTITION } from "./calls.ts";
@@ -20,7 +20,7 @@ const optional = (
 const TARGET: Rule = [`an offset, ${START[0]}`, (value) => OFFSET[1](value) || START[1](value)];
 
 export const SEEK_FIELDS: Fields = { offset: TARGET };
-export const START_FIELDS: Fields = { offset: optional(TARGET) };
+const CHOSEN_FIELDS: Fields = { topic: TEXT, partition: PARTITION, offset: optional(TARGET) };
 export const COMMIT_FIELDS: Fields = {
   offset: OFFSET,
   metadata: optional(STRING),
@@ -39,6 +39,17 @@ export function checkPlace<Place extends TopicPartition>(
     checkValue(`${call}: ${name}`, Object(place)[name], rule);
   }
   return place;
+}
+
+/**
+ * Like {@link checkPlace}, for a partition that a consumer chooses. Other fields are allowed only beside an offset:
+ * with a mistyped `offset`, the consumer would read all records again.
+ */
+export function checkChosen<Place extends TopicPartition & { readonly offset?: unknown }>(
+  place: Place,
+): Place {
+  if (place.offset === undefined) checkOptions("consume", place, CHOSEN_FIELDS);
+  return checkPlace("consume", place, CHOSEN_FIELDS);
 }
 
 export function positionOf(start: Start): Position;

@@ -7,13 +7,12 @@ import type { ChosenPartition } from "../../client/consumer/topics_reader.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { Repeater } from "../../client/repeater.ts";
-import { eachOnce } from "../../core/collections/lists.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { checkValue } from "../../core/input/options.ts";
 import { TEXT } from "../../core/input/rules.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { typeOf } from "../../schemas/typed.ts";
-import { checkPlace, positionOf, START_FIELDS } from "./places.ts";
+import { checkChosen, positionOf } from "./places.ts";
 
 /** How often a consumer looks for new topics and partitions, in milliseconds. */
 export const LOOKUP_INTERVAL_MS = 10_000;
@@ -38,20 +37,17 @@ export class Subscription {
     for (const one of all) {
       if (typeOf(one) === "RegExp") patterns.push(one as RegExp);
       else if (typeOf(one) === "Object") {
-        const { topic, partition, offset } = checkPlace(
-          "consume",
-          one as Exclude<Subscribed, string | RegExp>,
-          START_FIELDS,
-        );
+        const { topic, partition, offset } = checkChosen(one as Exclude<Subscribed, string | RegExp>);
         chosen.push({ topic, partition, start: offset === undefined ? startAt : positionOf(offset) });
       } else {
         checkValue("consume: the topic", one, TEXT);
         names.push(one as string);
       }
     }
-    [this.#cluster, this.#names, this.#patterns] = [cluster, eachOnce(names), patterns];
-    this.chosen = eachOnce(chosen, keyOf);
-    const twice = chosen.find((one) => !this.chosen.includes(one) || this.#isWhole(one.topic));
+    [this.#cluster, this.#names, this.#patterns] = [cluster, [...new Set(names)], patterns];
+    this.chosen = chosen;
+    const last = new Map(chosen.map((one) => [keyOf(one), one]));
+    const twice = chosen.find((one) => last.get(keyOf(one)) !== one || this.#isWhole(one.topic));
     if (twice !== undefined) throw new UsageError(`consume: the list of topics has ${keyOf(twice)} twice`);
   }
 
@@ -116,7 +112,7 @@ export class Subscription {
   }
 
   get #named(): string[] {
-    return eachOnce([...this.#names, ...this.chosen.map(({ topic }) => topic)]);
+    return [...new Set([...this.#names, ...this.chosen.map(({ topic }) => topic)])];
   }
 
   #isWhole(topic: string): boolean {
