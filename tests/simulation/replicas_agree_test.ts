@@ -42,6 +42,16 @@ async function compactAway(staged: StagedCluster, offset: number): Promise<void>
   }
 }
 
+/** Changes the cleanup policy of "t", which broker 2 leads. */
+async function stopCompacting(staged: StagedCluster): Promise<void> {
+  const configs = [{ name: "cleanup.policy", configOperation: 0, value: "delete" }];
+  await staged.send(2, incrementalAlterConfigs, {
+    resources: [{ resourceType: 2, resourceName: "t", configs }],
+    validateOnly: false,
+  });
+  await staged.reach(() => !staged.replica(2, "t")!.log.config.cleanupCompact);
+}
+
 function logOf(root: Directory): Directory {
   return (root.get("data") as Directory).get("t-0") as Directory;
 }
@@ -66,12 +76,26 @@ Deno.test("a deleted key stays deleted on a replica that returns after the topic
   await compactAway(staged, await staged.write("t", [{ key: "gone", value: null }]));
   await fill(staged, 9);
   await staged.wait(2000);
-  const configs = [{ name: "cleanup.policy", configOperation: 0, value: "delete" }];
-  await staged.send(2, incrementalAlterConfigs, {
-    resources: [{ resourceType: 2, resourceName: "t", configs }],
-    validateOnly: false,
-  });
-  await staged.reach(() => !staged.replica(2, "t")!.log.config.cleanupCompact);
+  await stopCompacting(staged);
+  await staged.stop(2);
+  await staged.start();
+  await staged.preferLeaders();
+  assert.deepEqual(tableOf(await staged.read("t")), ["fill=x"]);
+});
+
+Deno.test("a replica that copies a formerly compacted log knows that tombstones are gone from it", async () => {
+  const staged = new StagedCluster([["broker"], ["broker"], ["broker"], ["controller"]]);
+  await staged.start();
+  await staged.createTopic("t", [1, 2, 3], COMPACTED);
+  await staged.stop(3);
+  await staged.write("t", [{ key: "gone", value: "secret" }]);
+  await staged.stop(1);
+  await compactAway(staged, await staged.write("t", [{ key: "gone", value: null }]));
+  await fill(staged, 9);
+  await staged.wait(2000);
+  await stopCompacting(staged);
+  await staged.start(3);
+  await staged.reach(() => staged.replica(3, "t")?.state.isr.length === 2);
   await staged.stop(2);
   await staged.start();
   await staged.preferLeaders();

@@ -6,6 +6,7 @@
 import type { Long } from "../../core/bytes/long.ts";
 import { BatchCursor, type BatchFault, type BatchView, verifyBatch } from "../../records/batch.ts";
 import type { AppendError, AppendOptions, AppendRefused } from "./append_result.ts";
+import { isPlaceholder } from "../damage/placeholder.ts";
 import type { LogConfig } from "../log_config.ts";
 import type { ProducerEntry, WrittenBatch } from "../producers/producer_entry.ts";
 import { checkBatch, type ProducerFault, type ProducerState } from "../producers/producer_state.ts";
@@ -156,7 +157,10 @@ export class AppendCheck {
 
 /** The offset range and largest timestamp of the batches that a follower has received. */
 export interface FollowerBatches {
-  /** The end of the last batch that has fewer records than offsets, or that follows a gap; 0 if there is none. */
+  /**
+   * The end of the last batch that has fewer records than offsets, or that follows a gap; 0 if there is none. The
+   * placeholder of lost records does not count.
+   */
   readonly sparseTo: number;
   readonly baseOffset: number;
   readonly lastOffset: number;
@@ -186,7 +190,9 @@ export function checkFollowerBatches(
       );
     }
     if (baseOffset < 0) baseOffset = cursor.baseOffset;
-    if (cursor.recordsCount < cursor.nextOffset - nextOffset) sparseTo = cursor.nextOffset;
+    if (cursor.recordsCount < cursor.nextOffset - nextOffset && !isPlaceholder(cursor)) {
+      sparseTo = cursor.nextOffset;
+    }
     nextOffset = cursor.nextOffset;
     if (cursor.maxTimestamp > maxTimestamp) maxTimestamp = cursor.maxTimestamp;
   }

@@ -112,8 +112,9 @@ export class LogAppender {
     if (refusal !== null) return refusal;
     const failure = this.#write(new BatchCursor(records));
     if (failure !== null) return failure;
-    // The leader's compaction has removed some of these records, and they may have been tombstones or markers.
-    if (checked.sparseTo > 0 && this.#log.config.cleanupCompact) state.deletionsEnd = checked.sparseTo;
+    // The leader's compaction has removed some of these records, and they may have been tombstones or markers. The
+    // topic may have another cleanup policy by now.
+    if (checked.sparseTo > 0) state.deletionsEnd = checked.sparseTo;
     return this.#appended({ baseOffset, lastOffset, appendedAtMs: nowMs, duplicate: false });
   }
 
