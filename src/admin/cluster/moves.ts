@@ -7,13 +7,16 @@ import {
   checkReassignments,
   type ReplicasWanted,
 } from "../../client/admin/moves/reassignments.ts";
-import { removeThrottle, setThrottle } from "../../client/admin/moves/throttle.ts";
+import { removeThrottle, setThrottle, throttleSettings } from "../../client/admin/moves/throttle.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
+import type { TopicPartition } from "../../client/leaders.ts";
+import { messageOf } from "../../core/errors.ts";
 import { humanBytes } from "../../core/text/amounts.ts";
 import type { PartitionMove } from "../../placement/balance_plan.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Change } from "../change.ts";
+import { OperationError } from "../errors.ts";
 import { partitionIndex } from "../fields.ts";
 import { batch, errorOf, errorsByName, type Step } from "../plan.ts";
 import { type Infer, integer, list, named, nullable, optional, string, struct } from "../schema.ts";
@@ -54,6 +57,58 @@ export async function movesTo<Wanted extends ReplicasWanted>(cluster: Cluster, w
     ...{ topic, partition, from: found[index]?.replicas ?? [], to: replicas as Wanted["replicas"] },
     sizeBytes: sizes.get(`${found[index]?.leaderId} ${keyOf({ topic, partition })}`)?.sizeBytes ?? null,
   }));
+}
+
+/** Throws if a partition has more than one move. */
+export function mustMoveOnce(moves: readonly TopicPartition[]): void {
+  for (const [name, same] of Map.groupBy(moves, keyOf)) {
+    if (same.length > 1) {
+      throw new OperationError("invalid", `partition ${name} has ${same.length} moves; expected one`);
+    }
+  }
+}
+
+/** A partition that is moving, with its new brokers if they are known. */
+export type AwaitedMove = TopicPartition & { readonly to?: WantedMove["to"] };
+
+/** How long a broker's metadata may lag behind the controller's end of a move, and how often it is read. */
+const METADATA_LAG_MS = 5_000;
+const METADATA_POLL_MS = 100;
+
+/** Describes each of these ended moves whose partition is not on the new brokers. */
+export async function failedMoves(cluster: Cluster, moves: readonly AwaitedMove[]): Promise<string[]> {
+  const { clock, timers, requestTimeoutMs } = cluster.options;
+  const deadlineMs = clock.monotonicMs() + Math.min(METADATA_LAG_MS, requestTimeoutMs);
+  const replicasOf = ({ topic, partition }: TopicPartition) =>
+    cluster.known(topic)?.partitions[partition]?.replicas.join();
+  let open = moves.filter(({ to }) => to);
+  while (open.length > 0) {
+    await cluster.refresh([...new Set(open.map(({ topic }) => topic))]);
+    open = open.filter((one) => replicasOf(one) !== one.to!.join());
+    if (open.length === 0 || clock.monotonicMs() >= deadlineMs) break;
+    await timers.sleep(METADATA_POLL_MS);
+  }
+  return open.map((one) => {
+    const now = replicasOf(one);
+    return `the move of ${keyOf(one)} to ${one.to!.join()} ` +
+      (now === undefined
+        ? "failed: the partition was deleted"
+        : `was cancelled or replaced: its replicas are ${now}`);
+  });
+}
+
+/** The warnings about throttles that are set now, and that {@link unthrottleStep} will remove after these moves. */
+export async function throttleWarnings(
+  cluster: Cluster,
+  moves: readonly TopicPartition[],
+): Promise<string[]> {
+  try {
+    const settings = await throttleSettings(cluster, [...new Set(moves.map(({ topic }) => topic))]);
+    return settings.map((one) => `an existing throttle will be removed when the moves end: ${one}`);
+  } catch (error) {
+    // Moves need neither the right to read configs nor a response from every broker.
+    return [`any existing throttle will be removed when the moves end; ${messageOf(error)}`];
+  }
 }
 
 /** The steps that set the throttle, if there is one, and then start or cancel the moves. */

@@ -6,6 +6,7 @@ import * as client from "../../client/admin/moves/reassignments.ts";
 import { throttledTopics } from "../../client/admin/moves/throttle.ts";
 import { progressOf } from "../../client/admin/overview.ts";
 import { listTopics } from "../../client/admin/topics.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
 import { OperationError } from "../errors.ts";
 import { brokerId, place, topicName } from "../fields.ts";
@@ -13,7 +14,15 @@ import { changeOperation, operation } from "../operation.ts";
 import { planOf } from "../plan.ts";
 import { list, optional, struct } from "../schema.ts";
 import { checkBrokers } from "./brokers.ts";
-import { moveSteps, movesTo, plannedMove, throttle, throttleStep, unthrottleStep } from "./moves.ts";
+import {
+  moveSteps,
+  movesTo,
+  mustMoveOnce,
+  plannedMove,
+  throttle,
+  throttleStep,
+  unthrottleStep,
+} from "./moves.ts";
 import { reassignment, reassignmentOf } from "./status.ts";
 
 const MAX_PARTITIONS = 100_000;
@@ -31,7 +40,10 @@ export const reassignPartitions = changeOperation({
     throttle,
   },
   output: struct({ moves: list(plannedMove) }),
-  async plan(cluster, { partitions, throttle }) {
+  async plan(cluster, { partitions: named, throttle }) {
+    // The same move twice is no contradiction.
+    const partitions = [...new Map(named.map((one) => [`${keyOf(one)} ${one.replicas}`, one])).values()];
+    mustMoveOnce(partitions);
     await listTopics(cluster, [...new Set(partitions.map(({ topic }) => topic))]);
     const { brokers } = await describeCluster(cluster, { fenced: true });
     checkBrokers(new Set(partitions.flatMap(({ replicas }) => replicas)), brokers.map(({ id }) => id));

@@ -4,6 +4,7 @@ import {
   moveOf,
   moveSteps,
   movesTo,
+  mustMoveOnce,
   type PlannedMove,
   plannedMove,
   throttle,
@@ -134,9 +135,5 @@ function checkRequested(moves: readonly Infer<typeof requestedMove>[], maxMoves 
   if (moves.length > maxMoves) {
     throw new OperationError("invalid", `the request has ${moves.length} moves, but maxMoves is ${maxMoves}`);
   }
-  for (const [name, same] of Map.groupBy(moves, ({ topic, partition }) => `${topic}-${partition}`)) {
-    if (same.length > 1) {
-      throw new OperationError("invalid", `partition ${name} has ${same.length} moves; expected one`);
-    }
-  }
+  mustMoveOnce(moves);
 }

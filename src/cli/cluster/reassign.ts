@@ -5,11 +5,11 @@ import { savedText } from "../../core/text/text_file.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { type ConnectionOptions, resultFlags, withCluster } from "../shared/connection/connect.ts";
-import { type CliContext, tell } from "../context.ts";
+import { type CliContext, sayLine, tell } from "../context.ts";
 import { message, multiple, option, optional, string, toggle } from "../shared/values/options.ts";
 import { moveReplicas } from "./disk_moves.ts";
 import { moveFlags } from "../shared/moves/flags.ts";
-import { movePartitions, waitForMoves } from "../shared/moves/move_partitions.ts";
+import { movePartitions, waitForMoves, warnOfThrottles } from "../shared/moves/move_partitions.ts";
 import {
   parsePlan,
   type PlannedReplicas,
@@ -21,6 +21,7 @@ import { runPlan } from "../shared/change.ts";
 import { cancelReassignments, reassignPartitions, removeThrottles } from "../../admin/cluster/reassign.ts";
 import { type PlannedMove } from "../../admin/cluster/moves.ts";
 import { type TopicPartition } from "../../client/leaders.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
 import { counted } from "../../core/text/amounts.ts";
 
 const flags = {
@@ -80,9 +81,19 @@ export const reassignCommand = defineCommand({
         throttle: options.throttle,
       });
       await printMoves(plan.facts, context);
-      if (!options.execute) return await tell(context, "", hint(plan.facts, directories.length));
-      // Requests the directory moves first, so that new replicas are created in the requested directory.
+      for (const move of plan.facts.filter(({ from, to }) => to.length < from.length)) {
+        const counts = `${move.from.length} to ${move.to.length}`;
+        await sayLine(
+          context,
+          `warning: partition ${keyOf(move)}: the move reduces its replicas from ${counts}`,
+        );
+      }
       const moving = { ...options, cluster, context };
+      if (!options.execute) {
+        await warnOfThrottles(plan.facts, moving);
+        return await tell(context, "", hint(plan.facts, directories.length));
+      }
+      // Requests the directory moves first, so that new replicas are created in the requested directory.
       const code = await moveReplicas(directories, moving);
       return Math.max(code, await movePartitions(plan, moving));
     });

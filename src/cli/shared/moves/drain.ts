@@ -30,7 +30,7 @@ export async function drain(
 ): Promise<number> {
   for (let round = 0; round < MAX_ROUNDS; round++) {
     const plan = await makePlan();
-    const code = await movePartitions(plan, { ...moving, wait: true });
+    const code = await movePartitions(plan, { ...moving, wait: true, plansAgain: true });
     if (code !== ExitCode.DONE || plan.facts.length === 0) return code;
   }
   throw new CommandError(

@@ -1,5 +1,6 @@
 /** Carries out a plan that moves partitions, and shows the progress while it waits. */
 
+import { type AwaitedMove, failedMoves, throttleWarnings } from "../../../admin/cluster/moves.ts";
 import { listReassignments, removeThrottles } from "../../../admin/cluster/reassign.ts";
 import type { Reassignment } from "../../../admin/cluster/status.ts";
 import type { Plan } from "../../../admin/plan.ts";
@@ -8,7 +9,7 @@ import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
 import { sum } from "../../../core/collections/lists.ts";
 import { humanBytes } from "../../../core/text/amounts.ts";
-import type { CliContext } from "../../context.ts";
+import { type CliContext, complain, ExitCode, sayLine } from "../../context.ts";
 import { runPlan } from "../change.ts";
 import { targetBytes } from "./overview_output.ts";
 import { waitForEnd } from "./waiting.ts";
@@ -20,19 +21,40 @@ export interface Moving {
   readonly throttle?: number | undefined;
   readonly wait?: boolean;
   readonly dryRun?: boolean;
+  /** Whether the caller plans again afterwards, so that a cancelled move is only a warning. */
+  readonly plansAgain?: boolean;
 }
 
 /**
  * Starts the moves, whose partitions are the `facts` of the plan. Waits for them to finish if a throttle is set or the
- * user asks to wait. Resolves with the exit code.
+ * user asks to wait, and then fails if a partition is not where the plan has sent it. Resolves with the exit code.
  */
 export async function movePartitions(
-  plan: Plan<unknown> & { readonly facts: readonly TopicPartition[] },
+  plan: Plan<unknown> & { readonly facts: readonly AwaitedMove[] },
   moving: Moving,
 ): Promise<number> {
-  const code = await runPlan(plan, moving);
-  const mustWait = plan.facts.length > 0 && (moving.wait || moving.throttle !== undefined);
-  return mustWait ? Math.max(code, await waitForMoves(plan.facts, moving)) : code;
+  const { cluster, context } = moving;
+  await warnOfThrottles(plan.facts, moving);
+  const started = await runPlan(plan, moving);
+  if (!mustWait(plan.facts, moving)) return started;
+  const code = Math.max(started, await waitForMoves(plan.facts, moving));
+  if (code !== ExitCode.DONE) return code;
+  const failures = await failedMoves(cluster, plan.facts);
+  if (!moving.plansAgain) return await complain(context, ...failures);
+  for (const text of failures) await sayLine(context, `warning: ${text}`);
+  return code;
+}
+
+function mustWait(moves: readonly TopicPartition[], { wait, throttle }: Moving): boolean {
+  return moves.length > 0 && (wait || throttle !== undefined);
+}
+
+/** Names the existing throttles, with their values, if the command will remove them after these moves. */
+export async function warnOfThrottles(moves: readonly TopicPartition[], moving: Moving): Promise<void> {
+  if (!mustWait(moves, moving)) return;
+  for (const text of await throttleWarnings(moving.cluster, moves)) {
+    await sayLine(moving.context, `warning: ${text}`);
+  }
 }
 
 /**

@@ -7,7 +7,13 @@ import type { Cluster } from "../../cluster.ts";
 import type { TopicPartition } from "../../leaders.ts";
 import type { Outcome } from "../call.ts";
 import { listTopics } from "../topics.ts";
-import { alterConfigs, type ConfigChange, ResourceType, topicConfigValues } from "../configs.ts";
+import {
+  alterConfigs,
+  type ConfigChange,
+  describeConfigs,
+  ResourceType,
+  topicConfigValues,
+} from "../configs.ts";
 
 const RATES = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"] as const;
 const LEADER_REPLICAS = "leader.replication.throttled.replicas";
@@ -54,6 +60,26 @@ export async function throttledTopics(cluster: Cluster): Promise<string[]> {
     topicConfigValues(cluster, names, FOLLOWER_REPLICAS),
   ]);
   return names.filter((name) => (leaders.get(name) ?? "") !== "" || (followers.get(name) ?? "") !== "");
+}
+
+/** Lists the settings that {@link removeThrottle} would remove, each as `NAME=VALUE on broker 1`. */
+export async function throttleSettings(cluster: Cluster, topics: readonly string[]): Promise<string[]> {
+  await cluster.refresh([]);
+  const rates = await Promise.all(
+    [...cluster.brokers.keys()].map(async (id) =>
+      (await describeConfigs(cluster, { type: ResourceType.BROKER, name: String(id) }))
+        .filter(({ name, source }) => source === "broker" && RATES.some((rate) => rate === name))
+        .map(({ name, value }) => `${name}=${value} on broker ${id}`)
+    ),
+  );
+  const replicas = await Promise.all(
+    [LEADER_REPLICAS, FOLLOWER_REPLICAS].map(async (name) =>
+      [...await topicConfigValues(cluster, topics, name)]
+        .filter(([, value]) => value !== "")
+        .map(([topic, value]) => `${name}=${value} on topic ${topic}`)
+    ),
+  );
+  return [...rates, ...replicas].flat();
 }
 
 /** Removes the replication throttle: the rate limits of all brokers, and the throttled replica lists of `topics`. */
