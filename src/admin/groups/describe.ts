@@ -11,6 +11,7 @@ import {
 } from "../../client/group/group_admin.ts";
 import { lagOf, lagsOf } from "../../client/group/lag.ts";
 import { isLagComplete, totalLag } from "../../core/lag.ts";
+import { OFFSETS_TOPIC } from "../../core/topic_names.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { ClusterRight, GroupRight, TopicRight } from "../../security/acl/rights.ts";
 import { groupId, partitionIndex, place } from "../fields.ts";
@@ -28,6 +29,7 @@ import {
   struct,
   withDefault,
 } from "../schema.ts";
+import { counted } from "../../core/text/amounts.ts";
 import { messageOf } from "../../core/errors.ts";
 import { type Cluster } from "../../client/cluster.ts";
 import { lagTimes } from "./lag_times.ts";
@@ -78,6 +80,24 @@ const groupSummary = {
   coordinator: integer({ description: "The broker that coordinates it." }),
 };
 
+/**
+ * Finds the partitions of the offsets topic that have no leader, by the brokers that they wait for. No broker lists the
+ * groups of such a partition. Finds none if the user may not describe the topic.
+ */
+async function offlineCoordinators(cluster: Cluster) {
+  await cluster.refresh([OFFSETS_TOPIC]);
+  const offline = cluster.known(OFFSETS_TOPIC)?.partitions.filter(({ leaderId }) => leaderId < 0) ?? [];
+  const awaited = offline.flatMap(({ index, replicas }) => {
+    const down = replicas.filter((id) => !cluster.brokers.has(id));
+    return (down.length > 0 ? down : replicas).map((broker) => ({ broker, index }));
+  });
+  return [...Map.groupBy(awaited, ({ broker }) => broker)].map(([broker, all]) => ({
+    broker,
+    reason: `${OFFSETS_TOPIC} has no leader for ${counted(all.length, "partition")} on broker ${broker}`,
+    isOffline: true,
+  }));
+}
+
 export const listGroups = operation({
   name: "listGroups",
   route: "GET /consumer-groups",
@@ -101,15 +121,15 @@ export const listGroups = operation({
     unreachable: list(integer(), { description: "Brokers that did not respond; their groups are missing." }),
   }),
   async run(cluster, { state }, caller) {
-    const unreachable: number[] = [];
+    const unreachable = new Set((await offlineCoordinators(cluster)).map(({ broker }) => broker));
     const groups = await groupsOf(cluster, {
       ...(state === undefined ? {} : { states: [state] }),
-      onUnreachable: (brokerId) => unreachable.push(brokerId),
+      onUnreachable: (brokerId) => unreachable.add(brokerId),
     });
     const seesAll = caller.has(ClusterRight.DESCRIBE);
     return {
       groups: groups.filter(({ groupId }) => seesAll || caller.has(GroupRight.DESCRIBE, groupId)),
-      unreachable,
+      unreachable: [...unreachable],
     };
   },
 });
@@ -133,9 +153,16 @@ export const listGroupLags = operation({
       )),
       description: optional(struct({ state: string(), protocol: string(), members: list(member) })),
     })),
-    unreachable: list(struct({ broker: integer(), reason: string() }), {
-      description: "Brokers that did not respond; their groups are missing.",
-    }),
+    unreachable: list(
+      struct({
+        broker: integer(),
+        reason: string(),
+        isOffline: optional(boolean({ description: "True if the groups have no coordinator." })),
+      }),
+      {
+        description: "Brokers that did not respond; their groups are missing.",
+      },
+    ),
   }),
   async run(cluster, { states = [], limit, members }) {
     const unreachable: { broker: number; reason: string }[] = [];
@@ -151,7 +178,7 @@ export const listGroupLags = operation({
       const description = found && { ...found, members: found.members.map((one) => memberOf(one)) };
       return { ...group, partitions: lags[index] ?? null, ...description && { description } };
     });
-    return { groups, unreachable };
+    return { groups, unreachable: [...unreachable, ...await offlineCoordinators(cluster)] };
   },
 });
 

@@ -2,7 +2,7 @@
 
 import { isLagComplete, totalLag } from "../../core/lag.ts";
 import { defineCommand } from "../command.ts";
-import { complain } from "../context.ts";
+import { complain, sayLine } from "../context.ts";
 import { warnOfIncompleteLag } from "./describe.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { choice, message, multiple, option } from "../shared/values/options.ts";
@@ -35,7 +35,12 @@ export const listCommand = defineCommand({
   async run(options, context) {
     await withCluster(options, context, async (cluster) => {
       const { groups: found, unreachable } = await listGroupLags.run(cluster, { states: options.states });
-      const [failure] = unreachable.map(({ broker, reason }) => new UnreachableError(reason, broker));
+      for (const { reason } of unreachable.filter(({ isOffline }) => isOffline)) {
+        await sayLine(context, `warning: groups may be missing from the list: ${reason}`);
+      }
+      const [failure] = unreachable.filter(({ isOffline }) => !isOffline).map(({ broker, reason }) =>
+        new UnreachableError(reason, broker)
+      );
       // If a broker was unreachable and no group was found, the command fails. An empty list would wrongly suggest that
       // there are no groups.
       if (found.length === 0 && failure !== undefined) throw failure;

@@ -6,7 +6,15 @@ import { Chip, Empty, Figures, GroupLink, PageHead, Panel } from "../parts/basic
 import { ColumnTable } from "../parts/table.tsx";
 import { byteRate, compact, count, duration, lagText, rate, totalBytes, UNKNOWN } from "../format.ts";
 import { beat, latestRate, layout, pulse } from "../state/live.ts";
-import { brokerViews, groupViews, topicShapes, topicViews, troubles, withInternal } from "../state/view.ts";
+import {
+  brokerViews,
+  groupViews,
+  mayMissGroups,
+  topicShapes,
+  topicViews,
+  troubles,
+  withInternal,
+} from "../state/view.ts";
 import { FirstRecord } from "./first_record.tsx";
 import { BusyTopics } from "./topics/busy_topics.tsx";
 import { NodePanel } from "./node_panel.tsx";
@@ -41,7 +49,7 @@ function Totals() {
   const serving = brokerViews.value.filter(({ isFenced }) => !isFenced).length;
   const brokers = brokerViews.value.length;
   const lag = groupViews.value.reduce((sum, group) => sum + group.lag, 0);
-  const isLagComplete = groupViews.value.every((group) => group.isLagComplete);
+  const isLagComplete = !mayMissGroups.value && groupViews.value.every((group) => group.isLagComplete);
   return (
     <Figures
       items={[
@@ -68,7 +76,7 @@ function Lagging() {
   const groups = groupViews.value.toSorted((a, b) => b.lag - a.lag).slice(0, 6);
   if (groups.length === 0) {
     return (
-      <Empty title="No consumer groups">
+      <Empty title={mayMissGroups.value ? "Groups are unavailable" : "No consumer groups"}>
         <p class="quiet">A group appears when its first member joins or commits an offset.</p>
       </Empty>
     );

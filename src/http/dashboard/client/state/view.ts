@@ -12,6 +12,7 @@ import type {
   TopicLayout,
 } from "../../picture.ts";
 import { isLagComplete, totalLag } from "../../../../core/lag.ts";
+import { OFFSETS_TOPIC } from "../../../../core/topic_names.ts";
 import { PROGRAMS_TOPIC } from "../../../../protocol/records/stream_programs.ts";
 import { count, plural } from "../format.ts";
 import { connection, groups, layout, pulse, storage } from "./live.ts";
@@ -69,6 +70,12 @@ export interface GroupView extends GroupPicture {
 export const topicViews = computed(() => topicsOf(layout.value, pulse.value, storage.value));
 export const brokerViews = computed(() => brokersOf(layout.value, pulse.value, storage.value));
 export const groupViews = computed(() => groupsOf(groups.value));
+/** Whether some groups have no coordinator, so that no broker lists them. */
+export const mayMissGroups = computed(() =>
+  layout.value?.topics.find(({ name }) => name === OFFSETS_TOPIC)?.partitions.some(({ leader }) =>
+    leader < 0
+  ) ?? false
+);
 /**
  * The topics without their offsets and sizes. It is recomputed only when the metadata changes, not with every live
  * update.

@@ -3,13 +3,13 @@
 
 import { MAX_GROUPS } from "../../../picture.ts";
 import { count, lagText, plural, rate } from "../../format.ts";
-import { Chip, Empty, GroupLink, PageHead, Panel, type Tone } from "../../parts/basics.tsx";
+import { Chip, Empty, GroupLink, Note, PageHead, Panel, type Tone } from "../../parts/basics.tsx";
 import { TextField } from "../../parts/fields.tsx";
 import { type SortableColumn, SortedTable } from "../../parts/table.tsx";
 import { Programs } from "../../manage/programs.tsx";
 import { beat, groups as known, latestRate } from "../../state/live.ts";
 import { useAddress } from "../../state/route.ts";
-import { type GroupView, groupViews } from "../../state/view.ts";
+import { type GroupView, groupViews, mayMissGroups } from "../../state/view.ts";
 
 const tones: Readonly<Record<string, Tone>> = { Stable: "good", Empty: "plain", Dead: "bad" };
 
@@ -51,13 +51,22 @@ export function Groups() {
         lead={`${plural(all.length, "group")}. Lag is how many records a group still has to read.`}
       />
       <div class="stack">
+        {mayMissGroups.value && (
+          <Note>Groups may be missing: a partition of __consumer_offsets has no leader.</Note>
+        )}
         {all.length > 0 && (
           <TextField label="Find" type="search" value={filter} placeholder="part of a name" />
         )}
         <Panel flush>
           {all.length === 0
             ? (
-              <Empty title={known.value === null ? "Loading" : "No groups yet"}>
+              <Empty
+                title={known.value === null
+                  ? "Loading"
+                  : mayMissGroups.value
+                  ? "Groups are unavailable"
+                  : "No groups yet"}
+              >
                 <p>
                   Consumers of one group share the partitions of a topic. This command starts a group at the
                   first record:
