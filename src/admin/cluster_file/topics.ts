@@ -1,15 +1,18 @@
 /** The section `topics` of a cluster file. */
 
 import { ResourceType } from "../../client/admin/configs.ts";
-import { listTopics } from "../../client/admin/topics.ts";
+import { listReassignments } from "../../client/admin/moves/reassignments.ts";
+import { isUnderReplicated, listTopics } from "../../client/admin/topics.ts";
 import type { TopicMetadata } from "../../client/cluster.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
 import { topicTable } from "../../config/table.ts";
+import { messageOf } from "../../core/errors.ts";
 import { topicName } from "../fields.ts";
 import { createTopic, growStep, planCreation } from "../topics/change.ts";
 import { exportedConfigs, ownConfigs, planConfigs, WantedConfigs } from "./configs.ts";
 import type { Field } from "./field.ts";
 import type { Sources } from "./secrets.ts";
-import { forEach, isPruned, type PlanOptions, type Section } from "./section.ts";
+import { forEach, isPruned, type PlanOptions, type Section, type Target } from "./section.ts";
 import { mustBeAccepted, type Step } from "../plan.ts";
 import { deleteTopic } from "../topics/delete.ts";
 import { holdsOwnState } from "../topics/own_state.ts";
@@ -34,11 +37,26 @@ function isUsersTopic({ name, isInternal }: TopicMetadata): boolean {
 }
 
 /**
- * Returns the replication factor of a topic: the lowest replica count among its partitions. A higher count may be
- * temporary, because a partition has extra replicas during a reassignment.
+ * Returns the different replica counts among the partitions of each topic, the highest last. A partition that is moving
+ * counts with the replicas that it will keep.
  */
-function replicationFactorOf({ partitions }: TopicMetadata): number {
-  return partitions.reduce((least, { replicas }) => Math.min(least, replicas.length), Infinity);
+async function replicationFactors(
+  topics: readonly TopicMetadata[],
+  target: Target,
+): Promise<Map<string, number[]>> {
+  // A move ends when all new replicas are in sync, so the controller is not needed otherwise.
+  const mayMove = topics.some(({ partitions }) => partitions.some(isUnderReplicated));
+  const moves = !mayMove ? [] : await listReassignments(target.cluster).catch((error) => {
+    target.note(`the replication factor of a topic that is moving may be too high: ${messageOf(error)}`);
+    return [];
+  });
+  const kept = new Map(moves.map((one) => [keyOf(one), one.replicas.length - one.removing.length]));
+  return new Map(topics.map(({ name: topic, partitions }) => {
+    const counts = partitions.map(({ index, replicas }) =>
+      kept.get(keyOf({ topic, partition: index })) ?? replicas.length
+    );
+    return [topic, [...new Set(counts)].sort((a, b) => a - b)];
+  }));
 }
 
 async function planNew(wanted: WantedTopic, options: PlanOptions): Promise<Step[]> {
@@ -49,15 +67,20 @@ async function planNew(wanted: WantedTopic, options: PlanOptions): Promise<Step[
   return steps.map((one) => ({ ...one, isIndependent: false }));
 }
 
-function refuseImpossible({ partitions, replicationFactor, fields }: WantedTopic, now: TopicMetadata): void {
+function refuseImpossible(
+  { partitions, replicationFactor, fields }: WantedTopic,
+  now: TopicMetadata,
+  factors: readonly number[],
+): void {
   if (partitions !== undefined && partitions < now.partitions.length) {
     throw fields.partitions!.impossible(
       `cannot reduce the partitions from ${now.partitions.length} to ${partitions}`,
     );
   }
-  if (replicationFactor !== undefined && replicationFactor !== replicationFactorOf(now)) {
+  const possible = [...factors, ...now.partitions.map(({ replicas }) => replicas.length)];
+  if (replicationFactor !== undefined && !possible.includes(replicationFactor)) {
     throw fields.replicationFactor!.impossible(
-      `cannot change the replication factor from ${replicationFactorOf(now)} to ${replicationFactor}; ` +
+      `cannot change the replication factor from ${factors.join(" or ")} to ${replicationFactor}; ` +
         'move the replicas with "sluice cluster reassign" first',
     );
   }
@@ -88,10 +111,21 @@ export const topicsSection: Section = {
     return async (options) => {
       const { cluster } = options;
       const existing = new Map((await listTopics(cluster)).map((one) => [one.name, one]));
+      const compared = topics.flatMap((one) =>
+        one.replicationFactor === undefined ? [] : existing.get(one.name) ?? []
+      );
+      const factorsOf = await replicationFactors(compared, options);
       const steps = await forEach(topics, async (wanted) => {
         const now = existing.get(wanted.name);
         if (now === undefined) return await wanted.field.requested(planNew(wanted, options));
-        refuseImpossible(wanted, now);
+        const factors = factorsOf.get(wanted.name) ?? [];
+        refuseImpossible(wanted, now, factors);
+        if (factors.some((count) => count !== wanted.replicationFactor)) {
+          options.note(
+            `topic "${wanted.name}" has the replication factor ${factors.join(" or ")}, but the file has ` +
+              `${wanted.replicationFactor}; move the replicas with "sluice cluster reassign"`,
+          );
+        }
         return await wanted.field.requested(planChange(wanted, now, options));
       });
       const others = [...existing.values()]
@@ -100,12 +134,22 @@ export const topicsSection: Section = {
       return [...steps.flat(), ...deletions.flatMap((one) => one.steps)];
     };
   },
-  async export({ cluster }, variables) {
+  async export(target, variables) {
+    const { cluster } = target;
     const topics = (await listTopics(cluster)).filter(isUsersTopic);
     const own = await forEach(topics, ({ name }) => ownConfigs(cluster, { type: ResourceType.TOPIC, name }));
+    const factorsOf = await replicationFactors(topics, target);
     return new Map(topics.map((topic, index) => {
+      const factors = factorsOf.get(topic.name)!;
+      if (factors.length > 1) {
+        target.note(
+          `the partitions of topic "${topic.name}" have ${
+            factors.join(" or ")
+          } replicas; the highest number is exported`,
+        );
+      }
       const configs = exportedConfigs(own[index]!, variables);
-      const counts = { partitions: topic.partitions.length, replicationFactor: replicationFactorOf(topic) };
+      const counts = { partitions: topic.partitions.length, replicationFactor: factors.at(-1) };
       return [topic.name, { ...counts, ...configs.size > 0 && { configs } }];
     }));
   },
