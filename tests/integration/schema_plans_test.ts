@@ -136,17 +136,18 @@ Deno.test("a plan for an alias names the subject that it changes", async () => {
   }
 });
 
-Deno.test("the preview of a permanent deletion knows that a soft-deleted schema refers to the version", async () => {
+Deno.test("a permanent deletion changes nothing if a soft-deleted schema refers to the version", async () => {
   await register("referred", '{"type":"fixed","name":"Referred","size":1}');
   await register("referrer", '["Referred"]', [{ name: "Referred", subject: "referred", version: 1 }]);
   await registry.ask("DELETE", "/subjects/referrer");
   const plan = await planAction("referred", { version: undefined, permanent: true });
   const outcomes = async (isPreview: boolean) =>
     (await carryOut(null, plan, { isPreview })).map(({ outcome }) => outcome);
-  assert.deepEqual([await outcomes(true), await outcomes(false)], [["planned", "refused"], [
-    "done",
+  assert.deepEqual([await outcomes(true), await outcomes(false)], [["refused", "skipped"], [
     "refused",
+    "skipped",
   ]]);
+  assert.deepEqual((await stateOf("referred")).versions, ["1"]);
 });
 
 Deno.test("the plan of an import warns of an id or a version that its input has twice", async () => {

@@ -2,7 +2,7 @@
 
 import * as client from "../../client/admin/moves/elections.ts";
 import { listTopics } from "../../client/admin/topics.ts";
-import type { PartitionMetadata } from "../../client/cluster.ts";
+import type { Cluster, PartitionMetadata } from "../../client/cluster.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
@@ -12,6 +12,20 @@ import { changeOperation } from "../operation.ts";
 import { errorOf } from "../plan.ts";
 import { integer, list, oneOf, optional, struct } from "../schema.ts";
 import { type TopicPartition } from "../../client/leaders.ts";
+
+/** Predicts the controller's response from the metadata, because Kafka has no dry run for elections. */
+function predictedCode(
+  cluster: Cluster,
+  type: client.ElectionKind,
+  state: PartitionMetadata | undefined,
+): number {
+  if (state === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+  const { replicas, isr } = state;
+  const live = replicas.filter((id) => cluster.brokers.has(id));
+  if (type === "unclean") return live.length > 0 ? ErrorCode.NONE : ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE;
+  const isReady = live.includes(replicas[0]!) && isr.includes(replicas[0]!);
+  return isReady ? ErrorCode.NONE : ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE;
+}
 
 export const electLeaders = changeOperation({
   name: "electLeaders",
@@ -59,10 +73,19 @@ export const electLeaders = changeOperation({
         error: errorOf(`elect a leader of ${one.name}`, one),
       }));
     };
+    const needed = named.filter((one) => needsElection(stateOf(one)));
+    const check = () =>
+      Promise.resolve(needed.map((one) => ({
+        change: changeOf(one),
+        error: errorOf(`elect a leader of ${keyOf(one)}`, {
+          errorCode: predictedCode(cluster, type, stateOf(one)),
+        }),
+      })));
     return {
       steps: [{
-        changes: named.filter((one) => needsElection(stateOf(one))).map(changeOf),
+        changes: needed.map(changeOf),
         run,
+        check,
         isIndependent: true,
       }],
       async output() {

@@ -131,6 +131,12 @@ export async function planDeletion(
     const all = await seen<number[]>(registry.ask("GET", versionsPath(subject) + query)) ?? [];
     return all === UNKNOWN ? all : all.filter((one) => version === undefined || one === version);
   };
+  const live = await chosen("");
+  const stored = permanent ? await chosen("?deleted=true") : [];
+  // The registry would refuse only the permanent deletion, after it has made the soft one.
+  const mustBeErasable = async () => {
+    if (stored !== UNKNOWN && stored.length > 0) await mustBeUnusedByDeleted(registry, target.name, stored);
+  };
   const deletion = (versions: number[] | typeof UNKNOWN, how: string, run: () => Promise<unknown>): Step => {
     const numbers = versions === UNKNOWN || versions.length === 0 ? version ?? UNKNOWN : versions.join(" ");
     const details = [`${String(numbers).includes(" ") ? "versions" : "version"} ${numbers}`, how];
@@ -141,19 +147,20 @@ export async function planDeletion(
       mustBeWritable(target.name, await modeOf(registry, target.name));
       if (versions === UNKNOWN) return;
       for (const one of versions) await mustBeUnused(registry, subject, one);
-      if (how === "permanent") await mustBeUnusedByDeleted(registry, target.name, versions);
+      if (how === "soft" || live.length === 0) await mustBeErasable();
     });
   };
-  const live = await chosen("");
-  const soft = deletion(live, "soft", () =>
-    registry.ask("DELETE", path).catch((error) => {
+  const soft = deletion(live, "soft", async () => {
+    await mustBeErasable();
+    await registry.ask("DELETE", path).catch((error) => {
       if (!permanent || !DELETED_ALREADY.includes(codeOf(error))) throw error;
-    }));
+    });
+  });
   if (!permanent) return planOf(soft);
   const forGood = () => registry.ask("DELETE", `${path}?permanent=true`);
   return planOf(
     ...live.length > 0 ? [soft] : [],
-    deletion(await chosen("?deleted=true"), "permanent", forGood),
+    deletion(stored, "permanent", forGood),
   );
 }
 

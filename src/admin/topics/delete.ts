@@ -1,6 +1,7 @@
 /** The operations that delete topics or records, and that give up damaged records. */
 
 import { describeLogDirs } from "../../client/admin/cluster.ts";
+import { topicConfigValue } from "../../client/admin/configs.ts";
 import { acceptLosses, damagedReplicas } from "../../client/admin/losses.ts";
 import * as client from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -140,8 +141,16 @@ export const trimTopic = changeOperation({
       const reason = `offset ${beyond.offset} is beyond its end, ${beyond.endOffset}`;
       throw new BrokerError(`cannot trim ${keyOf(beyond)}`, ErrorCode.OFFSET_OUT_OF_RANGE, reason);
     }
+    const check = async () => {
+      const policy = await topicConfigValue(cluster, topic, "cleanup.policy") ?? "";
+      const isRefused = policy.includes("compact") && !policy.includes("delete");
+      return limits.map((one) => isRefused ? client.compactedError(one) : null);
+    };
     return {
-      steps: batch(changes, () => Promise.all(limits.map(trim)), { ground: cluster.known(topic)?.topicId }),
+      steps: batch(changes, () => Promise.all(limits.map(trim)), {
+        check,
+        ground: cluster.known(topic)?.topicId,
+      }),
       pinnedInput: { offsets: limits.map(({ partition, offset }) => ({ partition, offset })), force },
       output: () => ({
         partitions: limits.map(({ partition, startOffset, endOffset }, index) => ({

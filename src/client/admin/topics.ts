@@ -144,16 +144,15 @@ export function trimPartitions(cluster: Cluster, places: readonly TrimTo[]): Pro
       const topics = requestTopics(led, ({ partition, offset }) => ({ partitionIndex: partition, offset }));
       const response = await cluster.send(brokerId, deleteRecordsApi, { topics, timeoutMs });
       return led.map(partitionFinder(response.topics)).map((found, index) => {
-        if (found?.errorCode === ErrorCode.POLICY_VIOLATION) {
-          const reason = "a compacted topic can be trimmed only if its cleanup.policy includes delete";
-          throw new BrokerError(
-            `cannot trim ${led[index]!.topic}-${led[index]!.partition}`,
-            found.errorCode,
-            reason,
-          );
-        }
+        if (found?.errorCode === ErrorCode.POLICY_VIOLATION) throw compactedError(led[index]!);
         return found && { errorCode: found.errorCode, result: found.lowWatermark };
       });
     },
   });
+}
+
+/** The refusal to trim a partition of a topic that is only compacted. */
+export function compactedError({ topic, partition }: TopicPartition): BrokerError {
+  const reason = "a compacted topic can be trimmed only if its cleanup.policy includes delete";
+  return new BrokerError(`cannot trim ${topic}-${partition}`, ErrorCode.POLICY_VIOLATION, reason);
 }
