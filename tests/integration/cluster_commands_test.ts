@@ -1,6 +1,7 @@
 /** The commands that look after a cluster, against one: what they do, what they say, how they end. */
 
 import assert from "node:assert/strict";
+import { listGroups } from "../../src/admin/groups/describe.ts";
 import { describeConfigs, ResourceType } from "../../src/client/admin/configs.ts";
 import { describeLogDirs } from "../../src/client/admin/cluster.ts";
 import type { ClusterOverview } from "../../src/client/admin/overview.ts";
@@ -12,7 +13,7 @@ import { startCluster, type TestCluster } from "../harness/cluster.ts";
 import { type CommandResult, runCommand } from "../harness/command.ts";
 import { appendValues, untilValuesAre } from "../harness/leader_records.ts";
 
-function cluster(name: string, fn: () => Promise<void>): void {
+function cluster(name: string, fn: (t: Deno.TestContext) => Promise<void>): void {
   Deno.test({ name: `cluster commands: ${name}`, fn, sanitizeOps: false, sanitizeResources: false });
 }
 
@@ -238,6 +239,76 @@ cluster("a move that cannot end is shown, and taken back", async () => {
   const again = await run(nodes, "cluster reassign --cancel -p orders:0");
   assert.equal(again.code, 1);
   assert.match(again.stderr, /cannot cancel the move of orders-0: no reassignment is in progress/);
+});
+
+cluster("commands say what a dead broker hides or prevents", async (t) => {
+  await using nodes = await startCluster({
+    configs: { ...STILL, "offsets.topic.replication.factor": 1, "offsets.topic.num.partitions": 1 },
+  });
+  const says = async (words: string, code: number, wanted: RegExp) => {
+    const result = await run(nodes, words);
+    assert.match(result.stderr, wanted, words);
+    assert.equal(result.code, code, `${words}: ${result.stderr}`);
+    return result.stdout;
+  };
+  await done(nodes, "topic create mixed -p 2 -r 2");
+  await done(nodes, "topic create moving -p 1 -r 1 -c cleanup.policy=compact");
+  await eventually(async () => void await done(nodes, "group reset readers --topic mixed --to 0"));
+  const moves = "-p mixed:0=3,1 -p mixed:1=1 -p mixed:1=1 -p moving:0=1 -p __consumer_offsets:0=3";
+  await says(
+    `cluster reassign ${moves} --execute --wait`,
+    0,
+    /mixed-1: the move reduces its replicas from 2 to 1/,
+  );
+  await nodes.kill(3);
+  await eventually(async () => assert.equal((await overviewOf(nodes)).brokers[2]!.state, "fenced"));
+
+  await t.step("lists name the broker", async () => {
+    for (const command of ["disks", "connections", "log-level"]) {
+      await eventually(async () =>
+        void await says(`cluster ${command}`, 0, /^warning: broker 3 is left out/)
+      );
+    }
+    await eventually(async () =>
+      void await says("group list", 0, /groups may be missing .* no leader for 1 partition on broker 3/)
+    );
+    assert.deepEqual((await listGroups.run(nodes.client(), {})).unreachable, [3]);
+  });
+
+  await t.step("a preview refuses what the run refuses", async () => {
+    for (const flag of [" --dry-run", ""]) {
+      await says(`cluster elect --preferred -p mixed:0${flag}`, 1, /PREFERRED_LEADER_NOT_AVAILABLE/);
+      await says(`topic trim moving --before end${flag}`, 1, /a compacted topic can be trimmed only/);
+    }
+    await says("cluster reassign -p mixed:0=1,2 -p mixed:0=2,1", 1, /mixed-0 has 2 moves; expected one/);
+  });
+
+  await done(nodes, "config set leader.replication.throttled.rate=5000000 --broker 1");
+  await done(nodes, "topic alter moving -c leader.replication.throttled.replicas=*");
+  const move = "cluster reassign -p moving:0=3 --throttle 1MiB";
+  await eventually(async () =>
+    void await says(move, 0, /removed .*rate=5000000 on broker 1\n.*replicas=\* on topic moving\n/)
+  );
+  const waiting = run(nodes, `${move} --execute`);
+  await eventually(async () => assert.equal(await replicasOf(nodes, "moving"), "3,1"));
+
+  await t.step("a cluster file has the replicas that stay", async () => {
+    const exported = await says("export --only topics", 0, /topic "mixed" have 1 or 2 replicas/);
+    assert.match(exported, /mixed:\n.*\n +replicationFactor: 2\n +moving:\n.*\n +replicationFactor: 1\n/);
+    const file = `${temporaryDirectory()}/cluster.yaml`;
+    for (const text of [exported, exported.replace("Factor: 2", "Factor: 1")]) {
+      Deno.writeTextFileSync(file, text);
+      await says(`apply ${file} --plan`, 0, /"mixed" has the replication factor 1 or 2, but the file has/);
+    }
+  });
+
+  await done(nodes, "cluster reassign --cancel");
+  const { code, stderr } = await waiting;
+  assert.match(
+    stderr,
+    /rate=5000000[^]*the move of moving-0 to 3 was cancelled or replaced: its replicas are 1\n/,
+  );
+  assert.equal(code, 1);
 });
 
 cluster("elect gives leaders back and says who leads", async () => {

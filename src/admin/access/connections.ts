@@ -18,7 +18,7 @@ import {
   struct,
   withDefault,
 } from "../schema.ts";
-import { runningBrokers } from "../cluster/brokers.ts";
+import { otherBrokers, runningBrokers } from "../cluster/brokers.ts";
 
 const openConnection = named(
   "Connection",
@@ -41,6 +41,9 @@ const openConnection = named(
   }),
 );
 type OpenConnection = Infer<typeof openConnection>;
+
+/** The reason in `unlisted` for a broker that the cluster knows to be down. */
+export const NOT_RUNNING = "the broker is not running";
 
 export const listConnections = operation({
   name: "listConnections",
@@ -69,9 +72,9 @@ export const listConnections = operation({
     }),
   }),
   async run(cluster, { broker, match = "", limit }) {
-    const results = await Promise.all(
-      (await runningBrokers(cluster, broker)).map((id) => connectionsOf(cluster, id)),
-    );
+    const running = await runningBrokers(cluster, broker);
+    const results = await Promise.all(running.map((id) => connectionsOf(cluster, id)));
+    const down = broker === undefined ? await otherBrokers(cluster, running) : [];
     const text = match.toLowerCase();
     const matching = results.flatMap((one) => "reason" in one ? [] : one)
       .filter(({ user, clientId, host, software }) =>
@@ -81,7 +84,10 @@ export const listConnections = operation({
     return {
       connections: matching.slice(0, limit),
       total: matching.length,
-      unlisted: results.filter((one) => "reason" in one),
+      unlisted: [
+        ...results.filter((one) => "reason" in one),
+        ...down.map((broker) => ({ broker, reason: NOT_RUNNING })),
+      ],
     };
   },
 });

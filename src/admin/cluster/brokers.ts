@@ -1,6 +1,8 @@
 /** Finds the brokers that an input names. */
 
+import { describeCluster } from "../../client/admin/cluster.ts";
 import type { Cluster } from "../../client/cluster.ts";
+import { NotServedError } from "../../client/errors.ts";
 import { OperationError } from "../errors.ts";
 
 /** Throws if one of the brokers in `ids` is not among `known`. */
@@ -13,6 +15,15 @@ export function checkBrokers(ids: Iterable<number>, known: Iterable<number>): vo
       `unknown broker ${id}; the brokers of the cluster are ${all.join(", ")}`,
     );
   }
+}
+
+/** Returns the ids of the brokers that are not among `listed`. Kafka before 4.0 does not name those that are down. */
+export async function otherBrokers(cluster: Cluster, listed: readonly number[]): Promise<number[]> {
+  const { brokers } = await describeCluster(cluster, { fenced: true }).catch((error) => {
+    if (error instanceof NotServedError) return { brokers: [] };
+    throw error;
+  });
+  return brokers.map(({ id }) => id).filter((id) => !listed.includes(id));
 }
 
 /** Returns the ids of all running brokers, or `only` that one. Throws if it is not running. */

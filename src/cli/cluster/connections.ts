@@ -1,10 +1,11 @@
 /** `sluice cluster connections`. */
 
-import { listConnections } from "../../admin/access/connections.ts";
+import { listConnections, NOT_RUNNING } from "../../admin/access/connections.ts";
 import { defineCommand } from "../command.ts";
 import { sayLine } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { formatAddress } from "../../platform/network/address.ts";
+import { warnOfMissingBrokers } from "./missing_brokers.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { printResult, sizeCell } from "../shared/terminal/output.ts";
 import { integer, message, option, optional, string } from "../shared/values/options.ts";
@@ -52,9 +53,12 @@ export const connectionsCommand = defineCommand({
         `${connections.length} of ${total} connections are listed; raise --limit to see more`,
       );
     }
-    const [first] = unlisted;
+    const down = unlisted.filter(({ reason }) => reason === NOT_RUNNING);
+    await warnOfMissingBrokers(down.map((one) => one.broker), context);
+    const failed = unlisted.filter((one) => !down.includes(one));
+    const [first] = failed;
     if (first === undefined) return;
-    const brokers = unlisted.map((one) => one.broker).join(", ");
+    const brokers = failed.map((one) => one.broker).join(", ");
     throw new CommandError(`cannot list the connections of broker ${brokers}: ${first.reason}`);
   },
 });

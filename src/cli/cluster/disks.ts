@@ -9,6 +9,8 @@ import { ExitCode } from "../context.ts";
 import { message, multiple, option, valueOf } from "../shared/values/options.ts";
 import { printResult, sizeCell } from "../shared/terminal/output.ts";
 import { moveReplicas } from "./disk_moves.ts";
+import { warnOfMissingBrokers } from "./missing_brokers.ts";
+import { otherBrokers } from "../../admin/cluster/brokers.ts";
 import { moveFlags } from "../shared/moves/flags.ts";
 import { dryRunFlag } from "../shared/change.ts";
 
@@ -65,6 +67,7 @@ export const disksCommand = defineCommand({
         FREE: (one) => sizeCell(one.freeBytes, context),
         DISK: (one) => sizeCell(one.totalBytes, context),
       });
+      await warnOfMissingBrokers(await otherBrokers(cluster, disks.map((one) => one.broker)), context);
       return ExitCode.DONE;
     });
   },

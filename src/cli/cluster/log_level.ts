@@ -5,6 +5,8 @@ import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { argument, choice, integer, message, option, optional } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
+import { warnOfMissingBrokers } from "./missing_brokers.ts";
+import { otherBrokers, runningBrokers } from "../../admin/cluster/brokers.ts";
 import { listLogLevels, LOG_LEVELS, setLogLevel } from "../../admin/cluster/log_levels.ts";
 
 export const logLevelCommand = defineCommand({
@@ -25,6 +27,12 @@ export const logLevelCommand = defineCommand({
   run: (options, context) =>
     withCluster(options, context, async (cluster) => {
       const { level, broker, dryRun } = options;
+      if (broker === undefined) {
+        await warnOfMissingBrokers(
+          await otherBrokers(cluster, await runningBrokers(cluster, broker)),
+          context,
+        );
+      }
       const show = async () =>
         await printResult(context, await listLogLevels.run(cluster, { broker }), {
           BROKER: (one) => one.broker,
