@@ -5,18 +5,19 @@
  */
 
 import type { RecordToSend, SendOptions, Sent } from "./index.d.cts";
+import type { ClusterOptions } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { Gate } from "../../client/gate.ts";
 import { recordBytes } from "../../client/producer/batch.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
 import type { Producer } from "../../client/producer/producer.ts";
 import type { SendBuffer } from "../../client/producer/send_buffer.ts";
+import { Reminders, SILENT_MS } from "../../client/reminders.ts";
 import type { Delays } from "../../client/share/due_time.ts";
 import { assert } from "../../core/assert.ts";
 import { sum } from "../../core/collections/lists.ts";
 import { checkOptions, checkValue } from "../../core/input/options.ts";
 import { ANY, type Rule, TEXT } from "../../core/input/rules.ts";
-import type { Platform } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Serdes } from "../../stream/serdes/serde.ts";
 import { SIGNAL } from "./calls.ts";
@@ -36,7 +37,7 @@ type TopicProducer = Pick<Producer, "send" | "open" | "isReadyFor" | "useNewPart
 
 /** What the senders of a client share. */
 export interface SenderParts {
-  readonly platform: Pick<Platform, "clock" | "timers">;
+  readonly platform: Pick<ClusterOptions, "clock" | "timers" | "logger">;
   readonly formats: ClientFormats;
   readonly partitions: PartitionCounts;
   readonly delays: Delays;
@@ -56,16 +57,20 @@ interface Waiting {
   leave(): void;
 }
 
+const NOT_ARRIVED = "its metadata or schema did not arrive";
+
 export class RecordSender {
   readonly #producer: TopicProducer;
   readonly #parts: SenderParts;
   /** By topic, the waiting calls in their order. */
   readonly #lines = new Map<string, Set<Waiting>>();
   readonly #left = new Gate();
+  readonly #reminders: Reminders;
 
   constructor(producer: TopicProducer, parts: SenderParts) {
     this.#producer = producer;
     this.#parts = parts;
+    this.#reminders = new Reminders(parts.platform);
   }
 
   async send(
@@ -128,12 +133,16 @@ export class RecordSender {
     const timer = timers.after(deliveryTimeoutMs, () => {
       const action = `topic "${topic}": delivery timed out after ${deliveryTimeoutMs} ms`;
       held.call.fail(
-        new BrokerError(action, ErrorCode.REQUEST_TIMED_OUT, "its metadata or schema did not arrive"),
+        new BrokerError(action, ErrorCode.REQUEST_TIMED_OUT, NOT_ARRIVED),
       );
+    });
+    const reminder = timers.after(SILENT_MS, () => {
+      this.#reminders.warn(topic, "failed to produce records; retrying", `topic "${topic}": ${NOT_ARRIVED}`);
     });
     const leave = () => {
       if (calls.delete(waiting)) buffer.usedBytes -= bytes;
       timer.cancel();
+      reminder.cancel();
       this.#left.open();
     };
     const waiting = { ...held, leave, sinceMs: clock.monotonicMs() };
