@@ -229,10 +229,22 @@ class Run {
     this.#workload.onHealed();
     await this.#awaitClients("clients get on");
     if (this.cluster.mayLack && this.#prng.chance(0.5)) {
-      await this.#loseOne(this.#prng.pick(this.cluster.staying));
+      const node = this.#prng.pick(this.cluster.staying);
+      if (!this.#hasLastSoundCopy(node)) await this.#loseOne(node);
     }
     this.#workload.enter("draining");
     await this.#awaitClients("clients finish");
+  }
+
+  /** Whether all other replicas of one of its partitions are damaged. They rightly wait for this node then. */
+  #hasLastSoundCopy(node: SimNode): boolean {
+    const { damage, staying } = this.cluster;
+    return node.partitions.some((partition) => {
+      const others = staying.filter((one) =>
+        one !== node && partition.state.replicas.some((id) => id === one.plan.id)
+      );
+      return others.length > 0 && others.every((one) => damage.has(one, partition));
+    });
   }
 
   /** All clients must make progress without any single node, however long it takes. */
