@@ -26,7 +26,7 @@ const MAX_HELD_FETCHES = 3;
  * The periodic timers of a node. Each partition adds one timer. So does each connection, inbound or outbound: a
  * connection to another node renews its login in time.
  */
-const MAX_TIMERS = 30;
+const MAX_TIMERS = 33;
 /** How many times the state of a partition may change between two checks. */
 const MAX_CHANGES = 25;
 /** The files of a log directory, its lock, and files that are being written. */
