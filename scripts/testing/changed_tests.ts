@@ -9,7 +9,43 @@ import { ownFiles } from "../checks/program.ts";
 const WHOLE_NODE = ["tests/harness/sluice_command.ts", "src/node/node.ts"];
 
 /** What stands for all tests that run whole nodes, which take a quarter of an hour. */
-const SAMPLE = ["protocol", "produce", "tail"].map((name) => `tests/integration/${name}_test.ts`);
+const SAMPLE = ["integration/protocol", "integration/produce", "integration/tail"];
+
+/** The tests of whole nodes that judge an area, by the beginning of its paths below `src`. The first row counts. */
+const JUDGES: readonly (readonly [area: RegExp, tests: readonly string[]])[] = [
+  [/^cli\/work\//, ["integration/work"]],
+  [/^(broker\/shares|coordinator\/share|client\/share)\//, ["simulation/share_seeds", "simulation/workers"]],
+  [/^stream\//, ["simulation/stream_programs", "simulation/stream_order", "integration/stream_runtime"]],
+  [/^(admin|client\/admin)\//, [
+    "integration/plans",
+    "integration/admin_operations",
+    "integration/cluster_file",
+  ]],
+  [/^(client|package)\//, ["simulation/client_seeds", "integration/client_library"]],
+  [/^cli\//, ["integration/cli", "integration/everyday_cli"]],
+  [/^http\//, ["integration/http", "integration/rest"]],
+  [/^(registry|schemas)\//, ["integration/schema_registry", "integration/schema_records"]],
+  [/^security\//, ["integration/rights", "integration/sasl", "integration/tls"]],
+  [/^(tier|broker\/tiering)\//, ["simulation/first_seeds", "integration/tiered"]],
+  [/^(log\/damage|broker\/repair)\//, ["simulation/sweep/sweep", "simulation/replicas_agree"]],
+  [/^broker\/(replica|replication)\//, [
+    "simulation/first_seeds",
+    "simulation/forwarding",
+    "simulation/replicas_agree",
+  ]],
+  [/^(broker|controller|coordinator|data_dir|log|metadata|node|quorum|raft)\//, ["simulation/first_seeds"]],
+];
+
+const testPath = (name: string) => `tests/${name}_test.ts`;
+
+/** The paths of the tests that judge the area of a file. */
+function judgesOf(path: string): readonly string[] {
+  if (!path.startsWith("src/")) return [];
+  return JUDGES.find(([area]) => area.test(path.slice("src/".length)))?.[1].map(testPath) ?? [];
+}
+
+/** The paths of all tests that the tables here name. */
+export const NAMED_TESTS = [...SAMPLE, ...JUDGES.flatMap(([, tests]) => tests)].map(testPath);
 
 /** `produce` for the handler `00_produce.ts` and for `produce_test.ts`. */
 const subjectOf = (path: string) => basename(path).replace(/^\d+_|(_test)?\.ts$/g, "");
@@ -40,7 +76,7 @@ export interface Sources {
 
 /**
  * The tests that a change may break: those that import what changed. Of those that run whole nodes there is only a sample,
- * what has changed itself, and what has the name of a changed file.
+ * the judges of the changed areas, what has changed itself, and what has the name of a changed file.
  */
 export function testsOf(changed: readonly string[], { paths, imports }: Sources): string[] {
   const tests = paths.filter((path) => path.endsWith("_test.ts"));
@@ -49,10 +85,10 @@ export function testsOf(changed: readonly string[], { paths, imports }: Sources)
   const ofNodes = dependents(WHOLE_NODE, imports);
   const isNodeAffected = [...affected].some((path) => ofNodes.has(path) && !tests.includes(path));
   const subjects = new Set(changed.map(subjectOf));
-  return tests.filter((test) => {
-    if (!ofNodes.has(test)) return affected.has(test);
-    return subjects.has(subjectOf(test)) || (isNodeAffected && SAMPLE.includes(test));
-  });
+  const chosen = new Set([...changed.flatMap(judgesOf), ...isNodeAffected ? SAMPLE.map(testPath) : []]);
+  return tests.filter((test) =>
+    chosen.has(test) || (ofNodes.has(test) ? subjects.has(subjectOf(test)) : affected.has(test))
+  );
 }
 
 /** What Git prints, line by line. */

@@ -138,10 +138,14 @@ function sumOf(all: readonly TestCounts[]): TestCounts {
   }), NO_TESTS);
 }
 
-/** Runs the tests in these files on two processors. */
+/** Runs the tests in these files on two processors: two halves of the busy ones, beside those that mostly wait. */
 export async function runTestFiles(paths: readonly string[]): Promise<TestCounts> {
-  const halves = [0, 1].map((half) => paths.filter((_, index) => index % 2 === half));
-  return sumOf(await Promise.all(halves.filter((half) => half.length > 0).map((half) => runOnce(half))));
+  const busy = paths.filter((path) => BUSY.test(path));
+  const parts = [
+    ...[0, 1].map((half) => busy.filter((_, index) => index % 2 === half)),
+    paths.filter((path) => !BUSY.test(path)),
+  ];
+  return sumOf(await Promise.all(parts.filter((part) => part.length > 0).map((part) => runOnce(part))));
 }
 
 /** A part of the tests: the arguments of its run, and what that may do. */

@@ -3,26 +3,9 @@
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import { type RunOptions, simulate } from "../simulator/simulation.ts";
+import { passes, testClusterSeeds } from "./passes.ts";
 
-async function passes(options: RunOptions): Promise<void> {
-  const { finding, kinds } = await simulate(realHost, options);
-  const { seed, seconds, nodes, clients = "all" } = options;
-  const replay = `deno run -A scripts/simulate.ts --replay ${seed} --nodes ${nodes} --seconds ${seconds} ` +
-    `--clients ${clients} --exactly "${kinds.join(",")}"`;
-  assert(finding === null, `${finding?.rule}: ${finding?.detail}\n${replay}`);
-}
-
-/** `deno task long` runs more seeds. */
-const SEEDS = 40;
-const BATCH = 10;
-
-for (let from = 1; from <= SEEDS; from += BATCH) {
-  Deno.test(`a cluster keeps its promises, seeds ${from} to ${from + BATCH - 1}`, async () => {
-    for (let seed = from; seed < from + BATCH; seed++) {
-      await passes({ seed, seconds: 5, nodes: 3 + seed % 5 });
-    }
-  });
-}
+for (const from of [11, 21, 31]) testClusterSeeds(from);
 
 Deno.test("groups whose partitions the broker assigns (KIP-848) keep their promises too", async () => {
   for (let seed = 1; seed <= 6; seed++) {
@@ -32,18 +15,6 @@ Deno.test("groups whose partitions the broker assigns (KIP-848) keep their promi
 
 Deno.test("a stream program counts each record once, whatever happens to it and its cluster", async () => {
   for (const nodes of [1, 3]) await passes({ seed: nodes, seconds: 8, nodes, clients: "streams" });
-});
-
-Deno.test("a share group ends every record, none early, in the order of keys and with one holder", async () => {
-  for (let seed = 1; seed <= 8; seed++) {
-    await passes({ seed, seconds: 8, nodes: 1 + 2 * (seed % 3), clients: "shares" });
-  }
-});
-
-Deno.test("programs that use sluice/client store, read and copy each record as the manual says", async () => {
-  for (let seed = 1; seed <= 6; seed++) {
-    await passes({ seed, seconds: 10, nodes: 1 + 2 * (seed % 2), clients: "library" });
-  }
 });
 
 Deno.test("damage is neither served nor spread, and is repaired from any replica", async () => {

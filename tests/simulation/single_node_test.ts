@@ -3,16 +3,7 @@
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import { type RunOptions, simulate } from "../simulator/simulation.ts";
-
-async function passes(options: RunOptions): Promise<void> {
-  const { finding, kinds } = await simulate(realHost, options);
-  const { seed, seconds } = options;
-  const replay =
-    `deno run -A scripts/simulate.ts --replay ${seed} --nodes 1 --seconds ${seconds} --exactly "${
-      kinds.join(",")
-    }"`;
-  assert(finding === null, `${finding?.rule}: ${finding?.detail}\n${replay}`);
-}
+import { passes } from "./passes.ts";
 
 /** `deno task long` runs more seeds. */
 const SEEDS = 90;

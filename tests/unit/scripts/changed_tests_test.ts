@@ -1,7 +1,8 @@
 // `deno task ok --changed` runs what a change may break, and leaves most tests that run whole nodes to the whole gate.
 
 import assert from "node:assert/strict";
-import { testsOf } from "../../../scripts/testing/changed_tests.ts";
+import { exists } from "../../../scripts/checks/check.ts";
+import { NAMED_TESTS, testsOf } from "../../../scripts/testing/changed_tests.ts";
 
 /** Files and what they import; a `type` before the path imports only types. */
 const files: Readonly<Record<string, readonly string[]>> = {
@@ -18,6 +19,7 @@ const files: Readonly<Record<string, readonly string[]>> = {
   "tests/integration/topics_test.ts": ["tests/harness/broker.ts", "src/b.ts"],
   "tests/golden/wire_test.ts": ["src/d.ts"],
   "tests/simulation/node_test.ts": ["src/node/node.ts"],
+  "tests/simulation/workers_test.ts": ["src/node/node.ts"],
   "tests/unit/a_test.ts": ["src/a.ts"],
   "tests/unit/c_test.ts": ["src/c.ts"],
 };
@@ -53,4 +55,9 @@ Deno.test("a changed test runs, and changed data runs the tests around it", () =
 
 Deno.test("a changed harness of nodes runs the sample", () => {
   assert.deepEqual(namesOf("tests/harness/broker.ts"), ["integration/produce"]);
+});
+
+Deno.test("a changed source runs the judges of its area", () => {
+  assert.deepEqual(namesOf("src/client/share/worker.ts"), ["simulation/workers"]);
+  assert.deepEqual(NAMED_TESTS.filter((path) => !exists(path)), []);
 });

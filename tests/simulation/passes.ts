@@ -1,0 +1,21 @@
+/** Runs seeds of the simulator as tests. */
+
+import assert from "node:assert/strict";
+import { realHost } from "../../scripts/simulation/simulation_host.ts";
+import { type RunOptions, simulate } from "../simulator/simulation.ts";
+
+/** Fails with the broken rule, and the command that replays the run. */
+export async function passes(options: RunOptions): Promise<void> {
+  const { finding, kinds } = await simulate(realHost, options);
+  const { seed, seconds, nodes = 1, clients = "all" } = options;
+  const replay = `deno run -A scripts/simulate.ts --replay ${seed} --nodes ${nodes} --seconds ${seconds} ` +
+    `--clients ${clients} --exactly "${kinds.join(",")}"`;
+  assert(finding === null, `${finding?.rule}: ${finding?.detail}\n${replay}`);
+}
+
+/** Declares the test of ten seeds of clusters with 3 to 7 nodes. `deno task long` runs more seeds. */
+export function testClusterSeeds(from: number): void {
+  Deno.test(`a cluster keeps its promises, seeds ${from} to ${from + 9}`, async () => {
+    for (let seed = from; seed < from + 10; seed++) await passes({ seed, seconds: 5, nodes: 3 + seed % 5 });
+  });
+}
