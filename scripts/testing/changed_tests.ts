@@ -14,7 +14,11 @@ const SAMPLE = ["integration/protocol", "integration/produce", "integration/tail
 /** The tests of whole nodes that judge an area, by the beginning of its paths below `src`. The first row counts. */
 const JUDGES: readonly (readonly [area: RegExp, tests: readonly string[]])[] = [
   [/^cli\/work\//, ["integration/work"]],
-  [/^(broker\/shares|coordinator\/share|client\/share)\//, ["simulation/share_seeds", "simulation/workers"]],
+  [/^(broker\/shares|coordinator\/share|client\/share)\//, [
+    "simulation/share_seeds",
+    "simulation/workers",
+    "integration/share_safety",
+  ]],
   [/^stream\//, ["simulation/stream_programs", "simulation/stream_order", "integration/stream_runtime"]],
   [/^(admin|client\/admin)\//, [
     "integration/plans",
