@@ -6,7 +6,7 @@ import { connect } from "../../src/package/client/client.ts";
 import { bootstrapOf, sharedBroker } from "../harness/broker.ts";
 import { runCommand } from "../harness/command.ts";
 import { becomes } from "../harness/eventually.ts";
-import { createTopic, freshTopic, readAll } from "../harness/requests.ts";
+import { createTopic, freshTopic, readAll, setConfigs } from "../harness/requests.ts";
 import {
   ACCEPT,
   newQueue,
@@ -176,7 +176,6 @@ test("a redrive sends the letters of its plan, and says which it has sent before
     (await run(`redrive ${groupId} --dry-run --limit 1`)).stderr,
     /limit of 1 letter leaves the rest/,
   );
-  // Only the broker knows that the second of these is too large.
   const large = toBase64(crypto.getRandomValues(new Uint8Array(60_000)));
   await send(client, { topic: letters }, [letter(2), letter(3, large), letter(4)]);
   await assert.rejects(kafka.admin.redriveGroup({ group: groupId }, { ifPlan: id }), /has changed since/);
@@ -198,6 +197,62 @@ test("a redrive sends the letters of its plan, and says which it has sent before
   assert.equal((await kafka.admin.redriveGroup(jump, { ifPlan: shown.id })).sent, 1);
   await assert.rejects(kafka.admin.redriveGroup(jump, { ifPlan: shown.id }), /has changed since/);
   assert.match((await run(`redrive ${groupId} --from 0 --dry-run`)).stderr, /has passed offsets 0 to 4/);
+});
+
+test("a redrive sends no letter twice when a small one is refused, and its plan knows which", async (client) => {
+  const random = toBase64(crypto.getRandomValues(new Uint8Array(4_000)));
+  const cases = [[{ "max.message.bytes": "2000" }, { key: "b", value: random }], [{
+    "cleanup.policy": "compact",
+  }, { value: "b" }]] as const;
+  for (const [configs, refused] of cases) {
+    const [letters, topic] = [`dlq.${freshTopic()}`, freshTopic()];
+    await createTopic(client, letters);
+    await createTopic(client, topic, { configs });
+    const { groupId } = await newQueue(client, { "errors.deadletterqueue.topic.name": letters });
+    const facts = (offset: number) =>
+      Object.entries({ topic, partition: "0", offset: `${offset}`, group: groupId })
+        .map(([name, value]): [string, string] => [`__dlq.errors.${name}`, value]);
+    const records = [{ key: "a", value: "a" }, refused, { key: "c", value: "c" }];
+    await send(
+      client,
+      { topic: letters },
+      records.map((one, offset) => ({ ...one, headers: facts(offset) })),
+    );
+    assert.match(
+      (await run(`redrive ${groupId}`)).stderr,
+      /cannot send back the dead letter at offset 1, after 1 others/,
+    );
+    for (const flag of [" --dry-run", ""]) {
+      const { sent, gone } = JSON.parse(await group(`redrive ${groupId} --skip-unsendable -o json${flag}`));
+      assert.deepEqual([sent, gone], [1, 1]);
+    }
+    assert.deepEqual((await readAll(client, { topic })).map(({ value }) => text(value)), ["a", "c"]);
+  }
+});
+
+test("a job that is told to run now stays ready when its group gets due times", async (client) => {
+  const queue = await newQueue(client);
+  const { groupId, topic } = queue;
+  const delayed = { value: "job", headers: [["sluice-deliver-at", `${Date.now() + 3_600_000}`]] } as const;
+  await send(client, queue, [delayed, delayed]);
+  await group(`reset ${groupId} --share --topic ${topic} --to start`);
+  await group(`run-job ${groupId} --topic ${topic} --partition 0 --offset 1`);
+  assert.equal(await setConfigs(client, { group: groupId }, { "share.delayed.delivery.enable": true }), null);
+  assert.deepEqual(await new ShareMember(client, queue).take(), ["1-1#1"]);
+});
+
+test("a delay that its header cannot hold is refused", async () => {
+  const args = [
+    "produce",
+    freshTopic(),
+    "--value",
+    "v",
+    "--delay",
+    "99999999d",
+    "-b",
+    bootstrapOf(shared.address),
+  ];
+  assert.match((await runCommand(args)).stderr, /invalid delay of \d+ ms; expected less than/);
 });
 
 test("jobs are listed with their states, and one that does not run can be cancelled or run now", async (client) => {

@@ -7,12 +7,12 @@ import { GroupAdmin } from "../../client/group/group_admin.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { murmur2 } from "../../client/murmur2.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
-import { recordBytes } from "../../client/producer/batch.ts";
 import { Producer } from "../../client/producer/producer.ts";
+import { wrongRecordCodes } from "../../client/producer/refusals.ts";
 import { storeRecords } from "../../client/producer/store_records.ts";
 import { isSameList } from "../../core/collections/lists.ts";
 import { counted } from "../../core/text/amounts.ts";
-import { messageOf } from "../../core/errors.ts";
+import { asError, messageOf } from "../../core/errors.ts";
 import { DeadLetterConfig } from "../../core/dead_letters.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { DELIVER_AT_HEADER, dueTimeOf } from "../../protocol/records/queue_headers.ts";
@@ -23,7 +23,7 @@ import { type Caller, changeOperation } from "../operation.ts";
 import { type Attempt, type Step, step } from "../plan.ts";
 import { OperationError } from "../errors.ts";
 import { boolean, integer, list, optional, string, struct, withDefault } from "../schema.ts";
-import { partitionsOf } from "../topics/partitions.ts";
+import { COMPRESSION, Destination } from "./destination.ts";
 import {
   type Content,
   contentOf,
@@ -38,16 +38,14 @@ import {
 
 /**
  * Options of the producer that resends the records. Its size limit is high, so that only the broker's limit rejects a
- * record. It compresses, because a job may fit into its topic only that way.
+ * record.
  */
 const PRODUCER = {
   createsTopics: false,
   maxRequestBytes: 104_857_600,
   deliveryTimeoutMs: 30_000,
-  compression: "gzip",
+  compression: COMPRESSION,
 } as const;
-/** A record of this size is sent alone, so that no later one is stored if the broker refuses it. */
-const ALONE_BYTES = 16_384;
 /** The position lasts a century. If it expired, the next redrive would send the old letters again. */
 const POSITION_MS = 100 * 365 * 86_400_000;
 /** How far a producer's clock may be ahead of a broker's clock. */
@@ -71,8 +69,7 @@ export const redriveGroup = changeOperation({
     ),
     skipUnsendable: withDefault(
       boolean({
-        description:
-          "Pass over letters whose topic is missing or refuses their size, and count them as gone.",
+        description: "Pass over letters whose topic is missing or refuses them, and count them as gone.",
       }),
       false,
     ),
@@ -223,6 +220,11 @@ async function send(cluster: Cluster, redrive: Redrive, range: LetterRange): Pro
   }];
 }
 
+function isRefusalOfRecord(error: Error): boolean {
+  return error instanceof BrokerError &&
+    (error.code === ErrorCode.MESSAGE_TOO_LARGE || wrongRecordCodes.has(error.code));
+}
+
 function fingerprintOf({ key, value, headers }: Content): string {
   return [key, value, ...headers.map(({ value }) => value)].map((bytes) => bytes && murmur2(bytes)).join();
 }
@@ -234,8 +236,12 @@ interface Original {
 
 /** Consecutive letters whose records are sent together. */
 interface Parcel {
-  readonly first: Letter;
-  readonly records: ProducerRecord[];
+  readonly destination: Destination;
+  /** The records, each with the offset of its letter. */
+  readonly records: { readonly at: number; readonly record: ProducerRecord }[];
+  /** Why the topic would refuse the first record. */
+  readonly refusal: string | null;
+  /** A record that may be refused is sent alone, so that no later one is stored after it. */
   readonly isAlone: boolean;
 }
 
@@ -294,18 +300,16 @@ class Redrive {
       const { letters, next } = await readLetters(this.#cluster, { ...range, begin: progress.next }, wanted);
       this.#lettersRead += letters.length;
       for (const parcel of await this.#parcelsOf(letters)) {
-        try {
-          await this.#send(parcel, producer);
-        } catch (error) {
-          await advance(parcel.first.at);
-          throw error;
-        }
+        const failure = await this.#send(parcel, producer);
+        if (failure === null) continue;
+        await advance(failure.at);
+        throw failure.error;
       }
       await advance(next);
     }
   }
 
-  #passOver({ at }: Letter): void {
+  #passOver(at: number): void {
     this.gone++;
     this.progress.goneAt.push(at);
   }
@@ -321,20 +325,21 @@ class Redrive {
 
   async #parcelsOf(letters: readonly Letter[]): Promise<Parcel[]> {
     const parcels: Parcel[] = [];
-    const counts = new Map<string, number>();
+    const destinations = new Map<string, Destination>();
     for (const letter of letters) {
       const { topic, partition, offset } = letter;
-      if (!counts.has(topic)) {
+      if (!destinations.has(topic)) {
         for (const right of [TopicRight.READ, TopicRight.WRITE]) this.#options.caller.demand(right, topic);
-        counts.set(topic, await this.#partitionCount(topic));
+        destinations.set(topic, await Destination.of(this.#cluster, topic));
       }
-      const hasPartition = partition < counts.get(topic)!;
+      const destination = destinations.get(topic)!;
+      const hasPartition = partition < destination.partitionCount;
       const content = await this.#contentOf(letter, hasPartition);
       const id = `${keyOf(letter)}@${offset} ${content && fingerprintOf(content)}`;
       if (this.#seen.has(id)) continue;
       this.#seen.add(id);
       if (content === null) {
-        this.#passOver(letter);
+        this.#passOver(letter.at);
         continue;
       }
       // A job that was run before its due time must not wait for that time again.
@@ -343,40 +348,46 @@ class Redrive {
       );
       // In a topic that was made again with fewer partitions, the key chooses one.
       const record = { ...content, headers, partition: hasPartition ? partition : undefined };
-      const [last, isAlone] = [parcels.at(-1), recordBytes(record) >= ALONE_BYTES];
-      if (last?.first.topic === topic && !last.isAlone && !isAlone) last.records.push(record);
-      else parcels.push({ first: letter, records: [record], isAlone });
+      const [last, refusal] = [parcels.at(-1), destination.whyRefused(record)];
+      const isAlone = refusal !== null || destination.isDoubtful(record);
+      const entry = { at: letter.at, record };
+      if (last?.destination === destination && !last.isAlone && !isAlone) last.records.push(entry);
+      else parcels.push({ destination, records: [entry], refusal, isAlone });
     }
     return parcels;
   }
 
-  async #send({ first, records }: Parcel, producer: Producer | null): Promise<void> {
-    const { topic, at } = first;
+  /** Sends a parcel. Returns the first letter at which the redrive must stop, with the reason. */
+  async #send(
+    { destination: { topic }, records, refusal }: Parcel,
+    producer: Producer | null,
+  ): Promise<{ readonly at: number; readonly error: unknown } | null> {
     this.progress.topics.add(topic);
-    let obstacle = await this.#partitionCount(topic) === 0 ? `topic "${topic}" does not exist` : null;
-    if (obstacle === null && producer !== null) {
-      obstacle = await storeRecords(producer, topic, records).then(() => null, (error) => {
-        if (records.length === 1 && error?.code === ErrorCode.MESSAGE_TOO_LARGE) return messageOf(error);
-        throw error;
-      });
+    const errors = await Promise.all(
+      records.map(({ record }) =>
+        refusal ?? (producer && storeRecords(producer, topic, [record]).then(() => null, asError))
+      ),
+    );
+    for (const [index, { at }] of records.entries()) {
+      const error = errors[index]!;
+      if (error === null) this.sent++;
+      else if (typeof error !== "string" && !isRefusalOfRecord(error)) return { at, error };
+      else if (this.#options.skipUnsendable) this.#passOver(at);
+      else {
+        const later = errors.slice(index).filter((one) => one === null).length;
+        const message =
+          `cannot send back the dead letter at offset ${at}, after ${this.sent} others: ${
+            messageOf(error)
+          }; ` +
+          "the next redrive begins with it, unless it is told to skip unsendable letters" +
+          (later > 0 ? `, and repeats ${counted(later, "later letter")} that this one has sent` : "");
+        return {
+          at,
+          error: later > 0 ? new OperationError("conflict", message) : new Obstacle("conflict", message),
+        };
+      }
     }
-    if (obstacle === null) this.sent += records.length;
-    else if (this.#options.skipUnsendable) records.forEach(() => this.#passOver(first));
-    else {
-      const message =
-        `cannot send back the dead letter at offset ${at}, after ${this.sent} others: ${obstacle}; ` +
-        "the next redrive begins with it, unless it is told to skip unsendable letters";
-      throw new Obstacle("conflict", message);
-    }
-  }
-
-  async #partitionCount(topic: string): Promise<number> {
-    try {
-      return (await partitionsOf(this.#cluster, topic)).length;
-    } catch (error) {
-      if (error instanceof BrokerError && error.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return 0;
-      throw error;
-    }
+    return null;
   }
 
   /**

@@ -1,0 +1,71 @@
+/** The topic that dead letters go back to, and what it is known to refuse. */
+
+import { describeConfigs, ResourceType } from "../../client/admin/configs.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { BrokerError } from "../../client/errors.ts";
+import { recordBytes } from "../../client/producer/batch.ts";
+import type { ProducerRecord } from "../../client/producer/options.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { BatchBuilder } from "../../records/batch_builder.ts";
+import { partitionsOf } from "../topics/partitions.ts";
+
+/** A job may fit into its topic only when it is compressed. */
+export const COMPRESSION = "gzip";
+/** More than a batch's header and the framing of its compression take. */
+const BATCH_BYTES = 200;
+/** The size from which a record is doubtful, even if the topic's limit is unknown. */
+const LARGE_BYTES = 16_384;
+
+export class Destination {
+  readonly topic: string;
+  /** 0 if the topic is missing. */
+  readonly partitionCount: number;
+  /** Empty if the user may not read them. */
+  readonly #configs: ReadonlyMap<string, string | null>;
+
+  private constructor(topic: string, partitionCount: number, configs: ReadonlyMap<string, string | null>) {
+    this.topic = topic;
+    this.partitionCount = partitionCount;
+    this.#configs = configs;
+  }
+
+  static async of(cluster: Cluster, topic: string): Promise<Destination> {
+    const noneIf = (...codes: number[]) => (error: unknown) => {
+      if (error instanceof BrokerError && codes.includes(error.code)) return [];
+      throw error;
+    };
+    const partitions = await partitionsOf(cluster, topic).catch(noneIf(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION));
+    const configs = await describeConfigs(cluster, { type: ResourceType.TOPIC, name: topic })
+      .catch(noneIf(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.TOPIC_AUTHORIZATION_FAILED));
+    return new Destination(
+      topic,
+      partitions.length,
+      new Map(configs.map(({ name, value }) => [name, value])),
+    );
+  }
+
+  /** Says why the topic would refuse a record; null if no reason is known. */
+  whyRefused(record: ProducerRecord): string | null {
+    const { topic } = this;
+    if (this.partitionCount === 0) return `topic "${topic}" does not exist`;
+    if (record.key === null && this.#configs.get("cleanup.policy")?.includes("compact")) {
+      return `it has no key, and topic "${topic}" is compacted`;
+    }
+    if (recordBytes(record) + BATCH_BYTES <= this.#maxBytes) return null;
+    const builder = new BatchBuilder({ compression: COMPRESSION });
+    builder.append({ ...record, timestamp: 0 });
+    const { length } = builder.build();
+    if (length <= this.#maxBytes) return null;
+    return `it takes ${length} bytes, and topic "${topic}" has max.message.bytes=${this.#maxBytes}`;
+  }
+
+  /** Whether the topic may refuse a record for a reason that only its broker knows. */
+  isDoubtful(record: ProducerRecord): boolean {
+    return recordBytes(record) + BATCH_BYTES > Math.min(LARGE_BYTES, this.#maxBytes) ||
+      ["key", "value"].some((part) => this.#configs.get(`confluent.${part}.schema.validation`) === "true");
+  }
+
+  get #maxBytes(): number {
+    return Number(this.#configs.get("max.message.bytes") ?? Infinity);
+  }
+}
