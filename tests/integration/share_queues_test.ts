@@ -47,6 +47,26 @@ test("order by key applies to released records if it is enabled while the group 
   assert.deepEqual(await member.take(), ["0-0#2", "2-2#2"]);
 });
 
+test("order by key holds for a backlog that was read before it was turned on or off", async (client) => {
+  const queue = await newQueue(client);
+  const member = new ShareMember(client, queue);
+  const set = async (isOn: boolean) =>
+    assert.equal(
+      await setConfigs(client, { group: queue.groupId }, { "share.key.order.enable": isOn }),
+      null,
+    );
+  await send(client, queue, ["a", "a", "a", "b"].map((key) => ({ key })));
+  assert.deepEqual(await member.take(), ["0-3#1"]);
+  await member.acknowledge([[1, 3, RELEASE]]);
+  await set(true);
+  assert.deepEqual(await member.poll(), [], "the first job of the key still runs");
+  assert.deepEqual(await member.take({ acknowledge: [[0, 0, ACCEPT]] }), ["1-1#2", "3-3#2"]);
+  await member.acknowledge([[3, 3, ACCEPT]]);
+  await set(false);
+  await member.acknowledge([[1, 1, RELEASE]]);
+  assert.deepEqual(await member.take(), ["1-1#3", "2-2#2"]);
+});
+
 test("a waiting fetch gets records as they are produced or released", async (client, connect) => {
   const queue = await newQueue(client);
   const [one, two] = [

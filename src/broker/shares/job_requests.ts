@@ -45,6 +45,7 @@ export function* listJobs(
     if ("errorCode" in batches) return batches;
     for (const batch of batches) {
       yield* batch.open();
+      while (share.error === null && share.isLoading) yield share.loaded;
       const view = share.stateToFetch?.jobs(share.now());
       if (view === undefined) return share.error!;
       for (const record of batch.isAborted ? [] : batch.records()) {
@@ -79,6 +80,7 @@ export function* changeJob(
     ? batch.records().find((one) => one.offset === offset)
     : undefined;
   if (record === undefined) return invalidState(`there is no job at offset ${offset}`);
+  while (share.error === null && share.isLoading) yield share.loaded;
   return yield* outcomeOf(share.change((state, now) => state.changeJob(action, record, now) ?? true));
 }
 

@@ -81,10 +81,7 @@ export class LedShare {
   #error: RequestError | null = null;
   #stateEpoch = 0;
   #storedStartOffset = -1;
-  /**
-   * The group's configs for delayed delivery and key ordering, at the time when `#state` was built. If the configs have
-   * changed since then, the next load rebuilds `#state`.
-   */
+  /** The group's configs for delayed delivery and key ordering, at the time when `#state` was built. */
   #loadedWith: Pick<ShareConfig, "delays" | "ordersKeys"> | null = null;
   /** Resolves when the running write has ended; null if no write is running. */
   #writing: Promise<void> | null = null;
@@ -110,6 +107,10 @@ export class LedShare {
     return this.#parts.config();
   }
 
+  get isLoading(): boolean {
+    return this.#phase === "loading";
+  }
+
   /** The end of the offsets that the group may read. */
   get readableEnd(): number {
     return this.config.readCommitted ? this.partition.lastStableOffset : this.partition.highWatermark;
@@ -125,7 +126,7 @@ export class LedShare {
   /** The delivery state of the records. Null before it is loaded, and after the share partition is closed. */
   get state(): SharePartition | null {
     if (this.error !== null || this.#state === null) return null;
-    this.#state.settings = this.config;
+    this.#state.settings = this.isOutdated ? { ...this.config, ...this.#loadedWith } : this.config;
     return this.#state;
   }
 
@@ -140,6 +141,16 @@ export class LedShare {
     this.onDeleted(deleted, "retention or a trim");
     this.flush();
     return state;
+  }
+
+  /**
+   * Whether the records were sorted under other configs for due times or keys. Fetches then acquire nothing, and the
+   * state is built again when the last lock has ended: only the log knows the keys of the locked records.
+   */
+  get isOutdated(): boolean {
+    const { delays, ordersKeys } = this.config;
+    return this.#loadedWith !== null &&
+      (this.#loadedWith.delays !== delays || this.#loadedWith.ordersKeys !== ordersKeys);
   }
 
   /** Counts and logs unfinished offsets whose records are gone. The next fetch of a worker tells it, too. */
@@ -157,10 +168,8 @@ export class LedShare {
 
   /** Marks the share partition as in use, and loads its state if it was idle. Call it for each fetch. */
   use(): void {
-    if (this.#phase !== "idle") return;
-    this.#idleTimer?.cancel();
-    this.#phase = "loading";
-    this.loaded = this.#load();
+    if (this.#phase === "idle") this.#beginLoad();
+    else if (this.isOutdated) this.flush();
   }
 
   /**
@@ -184,7 +193,7 @@ export class LedShare {
   change(
     apply: (state: SharePartition, now: Moment) => Refusal | boolean,
   ): RequestError | Promise<RequestError> {
-    const { state } = this;
+    const state = this.#isReading ? null : this.state;
     const outcome = (state && apply(state, this.now())) ?? this.error ??
       invalidState("The state of the share partition is not loaded yet.");
     const stored = outcome === true
@@ -219,6 +228,12 @@ export class LedShare {
     const now = this.now();
     this.#parts.broker.shares.counters.expiredLocks += state.tick(now);
     if (!this.#isReading && state.hasWrite) this.#writing ??= this.#write(state);
+    if (this.#phase === "serving" && this.isOutdated) {
+      const { acquired: running } = state.counts;
+      if (running > 0) {
+        this.warn("a share group waits for its running jobs, because its configs changed", { running });
+      } else if (this.#writing === null) this.#beginLoad();
+    }
     this.#alarm.set(Math.max(state.nextDeadlineMs(now), now.monotonicMs + MIN_TICK_MS));
     this.#wakeWaiters();
   }
@@ -240,6 +255,12 @@ export class LedShare {
   warn(message: string, fields: Readonly<Record<string, string | number>>): void {
     const { topic, index } = this.partition;
     this.#parts.broker.shares.warn(message, { group: this.key.groupId, topic, partition: index, ...fields });
+  }
+
+  #beginLoad(): void {
+    this.#idleTimer?.cancel();
+    this.#phase = "loading";
+    this.loaded = this.#load();
   }
 
   async #load(): Promise<void> {
@@ -264,10 +285,9 @@ export class LedShare {
     //   per fetch, unless their offsets are adjacent.
     const { config } = this;
     const isSame = stored.stateEpoch === this.#stateEpoch && stored.startOffset === this.#storedStartOffset &&
-      stored.stateBatches.length > 0 && this.#loadedWith?.delays === config.delays &&
-      this.#loadedWith.ordersKeys === config.ordersKeys;
+      stored.stateBatches.length > 0 && this.#state !== null && !this.isOutdated;
     if (!isSame) this.#state = new SharePartition({ ...stored, startOffset }, config, this.now());
-    this.#loadedWith = config;
+    this.#loadedWith = { delays: config.delays, ordersKeys: config.ordersKeys };
     this.#stateEpoch = stored.stateEpoch;
     this.#storedStartOffset = startOffset;
     this.#phase = "serving";
@@ -358,7 +378,7 @@ export class LedShare {
   /** Whether a waiting fetch should try again, because there may be records to acquire or an error to report. */
   get #hasNews(): boolean {
     if (this.error !== null) return true;
-    return (this.stateToFetch?.nextOffset ?? Infinity) < this.readableEnd;
+    return !this.isOutdated && (this.stateToFetch?.nextOffset ?? Infinity) < this.readableEnd;
   }
 
   #wakeWaiters(): void {

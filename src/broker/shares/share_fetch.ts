@@ -135,7 +135,7 @@ export class ShareFetch implements ShareWaiter {
       if (this.#isDone) return;
       const state = share.stateToFetch;
       if (share.error !== null) this.#resultOf(share).error = share.error;
-      if (!isEnough || state === null || state.nextOffset === null) continue;
+      if (!isEnough || state === null || share.isOutdated || state.nextOffset === null) continue;
       const fetched = this.#resultOf(share);
       const maxRecords = this.#limits.maxRecords - this.#records;
       if (maxRecords <= 0 || this.#bytes >= this.#limits.maxBytes) continue;

@@ -273,8 +273,8 @@ async function feed(
   const startMs = clock.monotonicMs();
   const delays = new Delays(cluster);
   const send = (record: ProducerRecord) => {
-    tally.underWay++;
     const timed = delayMs === undefined ? record : delays.delayed(record, delayMs);
+    tally.underWay++;
     return producer.send(topic, placed(timed, { options, cluster, oddities }));
   };
   /** The records that still have to be encoded with a schema, by line number. They are encoded together. */

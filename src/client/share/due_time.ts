@@ -1,9 +1,9 @@
 /** Gives records a due time: the time from which the workers of a share group may receive them. */
 
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
-import { messageOf } from "../../core/errors.ts";
+import { messageOf, UsageError } from "../../core/errors.ts";
 import { within } from "../../platform/time/within.ts";
-import { DELIVER_AT_HEADER } from "../../protocol/records/queue_headers.ts";
+import { DELIVER_AT_HEADER, dueTimeOf } from "../../protocol/records/queue_headers.ts";
 import { topicConfigValue } from "../admin/configs.ts";
 import type { Cluster } from "../cluster.ts";
 import type { ProducerRecord } from "../producer/options.ts";
@@ -27,6 +27,9 @@ export class Delays {
   delayed(record: ProducerRecord, delayMs: number): ProducerRecord {
     const others = record.headers?.filter(({ key }) => key !== DELIVER_AT_HEADER) ?? [];
     const value = encodeUtf8(String(Math.ceil(this.#cluster.brokerWallMs() + delayMs)));
+    if (dueTimeOf(value) < 0) {
+      throw new UsageError(`invalid delay of ${delayMs} ms; expected less than 30,000 years`);
+    }
     return { ...record, headers: [...others, { key: DELIVER_AT_HEADER, value }] };
   }
 

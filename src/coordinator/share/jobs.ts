@@ -75,8 +75,11 @@ export class Jobs {
   /** Ends the delay or back-off of a record. The caller must store the change. */
   runNow(record: OfferedRecord): Refusal | null {
     const state = this.describe(record)?.state;
-    if (state === "ready") return null;
-    if (state !== "delayed" && state !== "retrying") return wrongState(record, state);
+    // A record that is not due is marked even in a group without due times, because its first worker may turn them on.
+    if (state === "ready" && (record.dueMs <= this.#now.wallMs || this.#window.early.has(record.offset))) {
+      return null;
+    }
+    if (state !== "ready" && state !== "delayed" && state !== "retrying") return wrongState(record, state);
     const run = this.#takeOut(record);
     if ("errorCode" in run) return run;
     run.retryAtMs = 0;
