@@ -1,7 +1,9 @@
 /** Changes that the brokers accept although they do less, or more, than their user means. */
 
 import assert from "node:assert/strict";
+import { connect } from "../../src/package/client/client.ts";
 import { bootstrapOf, sharedBroker } from "../harness/broker.ts";
+import { startCluster } from "../harness/cluster.ts";
 import { runCommand } from "../harness/command.ts";
 
 const shared = sharedBroker({ configs: { "offsets.topic.num.partitions": 1 } });
@@ -144,4 +146,47 @@ Deno.test("produce says that the schema field of a line encodes nothing", async 
     0,
     'warning: 1 value not encoded, because the field "valueSchema" selects no schema here; use --schema\n',
   ]);
+});
+
+Deno.test("a reset claims no loss of records that are deleted already", async () => {
+  await sluice("produce trimmed", "a\nb\nc\nd\n");
+  await sluice("group reset behind --topic trimmed --to 1");
+  await sluice("topic trim trimmed --before 3");
+  await using kafka = await connect(bootstrapOf(shared.address));
+  const planned = async (to: string) =>
+    (await kafka.admin.plan("resetGroup", { group: "behind", to })).changes.map((
+      { details, risk },
+    ) => [details[1], risk]);
+  assert.deepEqual(await planned("earliest"), [["only deleted records skipped", undefined]]);
+  assert.deepEqual(await planned("latest"), [["1 skipped", "data"]]);
+});
+
+Deno.test("a topic that returns to a default is compared with the default that the same file sets", async () => {
+  await sluice("topic create inheriting -c retention.ms=30d");
+  const plan = (days: number) =>
+    sluice(
+      "apply - --plan",
+      `configs: {log.retention.ms: ${days}d}\ntopics: {inheriting: {configs: {retention.ms: null}}}`,
+    );
+  assert.equal((await plan(60)).stderr, "");
+  assert.match((await plan(10)).stderr, /topic inheriting: retention.ms is lowered from 30d to 10d/);
+});
+
+Deno.test({
+  name: "a plan names the loss on each broker, whichever of them has a retention of its own",
+  sanitizeOps: false,
+  sanitizeResources: false,
+  async fn() {
+    await using nodes = await startCluster();
+    const run = (line: string) => runCommand([...line.split(" "), "-b", nodes.bootstrap]);
+    await run("topic create own --replication-factor 3 -c retention.ms=5d");
+    for (const id of [1, 2, 3]) {
+      await run(`config set log.retention.ms=1d --broker ${id}`);
+      const ofAll = await run("config set log.retention.ms=2d --all-brokers --dry-run");
+      assert.match(ofAll.stderr, /^warning: [^;]* lowered from 7d to 2d[^;]*$/);
+      assert.doesNotMatch(ofAll.stdout, /86400000 ->/);
+      assert.match((await run("topic alter own -d retention.ms --dry-run")).stderr, /lowered from 5d to 1d/);
+      await run(`config set log.retention.ms --broker ${id}`);
+    }
+  },
 });

@@ -15,7 +15,7 @@ import { aclsSection } from "./acls.ts";
 import { configsSection } from "./configs.ts";
 import { Field } from "./field.ts";
 import { groupsSection } from "./groups.ts";
-import { inSafeOrder } from "./order.ts";
+import { defaultsStep, inSafeOrder } from "./order.ts";
 import { quotasSection } from "./quotas.ts";
 import { schemasSection } from "./schemas.ts";
 import { Variables } from "./secrets.ts";
@@ -69,9 +69,10 @@ export function readClusterFile(
     fields[name] ? sections[name].read(fields[name], sources) : []
   );
   return async (options) => {
-    const steps: Step[][] = [];
-    for (const plan of planners) steps.push(await plan(options));
-    return await inSafeOrder(steps.flat(), options);
+    let steps: Step[] = [];
+    const soFar = () => ({ ...options, defaults: defaultsStep(steps)?.configs ?? [] });
+    for (const plan of planners) steps = steps.concat(await plan(soFar()));
+    return await inSafeOrder(steps, soFar());
   };
 }
 

@@ -139,11 +139,11 @@ export async function planConfigs(
   resource: ConfigResource,
   options: PlanOptions,
 ): Promise<ConfigsStep[]> {
-  const { cluster, force } = options;
+  const { cluster, force, defaults } = options;
   const prune = isPruned(options, resource.name === "" ? null : resource.name);
   const configs = wanted.changesOf(await ownConfigs(cluster, resource), { ...options, prune });
   if (configs.length === 0) return [];
-  const step = await configStep(cluster, { resource, configs }, { force, hidesInherited: true });
+  const step = await configStep(cluster, { resource, configs }, { force, defaults, hidesInherited: true });
   await mustBeAccepted(cluster, [step]);
   return [{ ...step, resource, configs }];
 }

@@ -13,12 +13,17 @@ function setsConfigs(step: Step, type: number): step is ConfigsStep {
   return "resource" in step && (step as ConfigsStep).resource.type === type;
 }
 
+/** The step that changes the defaults of all brokers. */
+export function defaultsStep(steps: readonly Step[]): ConfigsStep | undefined {
+  return steps.find((one) => setsConfigs(one, ResourceType.BROKER));
+}
+
 /**
  * Moves the defaults that delete records behind the configs of topics, which may override them. The other defaults stay
  * in front, because a topic may return to them.
  */
 export async function inSafeOrder(steps: readonly Step[], options: PlanOptions): Promise<Step[]> {
-  const defaults = steps.find((one) => setsConfigs(one, ResourceType.BROKER));
+  const defaults = defaultsStep(steps);
   const end = steps.findLastIndex((one) => setsConfigs(one, ResourceType.TOPIC)) + 1;
   if (defaults === undefined || defaults.changes[0]!.risk !== "data" || end === 0) return [...steps];
   const alone = await forEach(defaults.configs, (one) => partOf(defaults, [one], options));
@@ -46,12 +51,12 @@ export async function inSafeOrder(steps: readonly Step[], options: PlanOptions):
 async function partOf(
   whole: ConfigsStep,
   configs: readonly WantedConfig[],
-  { cluster, force }: PlanOptions,
+  { cluster, force, defaults }: PlanOptions,
 ): Promise<Step[]> {
   if (configs.length === 0) return [];
   if (configs.length === whole.configs.length) return [whole];
   const { resource } = whole;
-  const part = await configStep(cluster, { resource, configs }, { force, hidesInherited: true });
+  const part = await configStep(cluster, { resource, configs }, { force, defaults, hidesInherited: true });
   const check = async () => (await whole.check!()).map((one) => ({ ...one, change: part.changes[0]! }));
   return [{ ...part, check }];
 }

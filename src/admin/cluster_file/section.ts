@@ -3,6 +3,7 @@
  * with the cluster, and exported.
  */
 
+import type { ConfigChange } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import type { Field } from "./field.ts";
 import type { SchemaStore } from "./schema_store.ts";
@@ -27,6 +28,8 @@ export interface PlanOptions extends Target {
   readonly force: boolean;
   /** Whether to overwrite stored secrets that cannot be compared with those in the file. */
   readonly resetSecrets: boolean;
+  /** The changes of the defaults of all brokers that the sections before have planned. */
+  readonly defaults?: readonly ConfigChange[];
   /** Checks whether `password` is the current password of an existing user. Returns null if that cannot be checked. */
   hasPassword(user: string, password: string, mechanism: string): Promise<boolean | null>;
 }

@@ -1,6 +1,6 @@
 /** Finds the config changes that make a cluster delete data which it keeps today. */
 
-import type { ConfigChange, ConfigEntry } from "../../client/admin/configs.ts";
+import type { ConfigChange, ConfigEntry, ConfigSource } from "../../client/admin/configs.ts";
 import { unitOf } from "../../config/definition.ts";
 import { toMs } from "../../config/units.ts";
 import { humanBytes } from "../../core/text/amounts.ts";
@@ -19,29 +19,53 @@ const POLICY_LOSSES = {
   compact: "all records but the last of each key",
 } as const;
 
-type Setting = Pick<ConfigChange, "name" | "value">;
+/** Where a config may be set; an earlier source hides the later ones. */
+const SOURCES: readonly ConfigSource[] = ["topic", "group", "broker", "cluster", "file", "default"];
 
-/**
- * Returns a sentence for each loss that `changes` cause. `now` has the effective configs with their synonyms, and
- * `replaced` the sources of the settings that the changes replace.
- */
-export function lossesOf(
-  changes: readonly ConfigChange[],
-  now: readonly ConfigEntry[],
-  replaced: readonly ConfigEntry["source"][],
-): string[] {
-  const settingsOf = (name: string) => {
-    const entry = now.find((one) => one.name === name);
-    return [entry ?? [], entry?.synonyms ?? []].flat().filter(({ value }) => value !== null);
-  };
-  const before = (name: string): Setting | undefined => settingsOf(name)[0];
-  const after = (name: string): Setting | undefined => {
-    const change = changes.find((one) => one.name === name);
-    if (change === undefined) return before(name);
-    return change.value === null ? settingsOf(name).find(({ source }) => !replaced.includes(source)) : change;
-  };
-  const isOnlyCompacted = after("cleanup.policy")?.value?.includes("delete") === false;
-  return changes.flatMap(({ name }) => {
+type Setting = Pick<ConfigEntry, "name" | "value" | "source">;
+
+/** The changes of one resource, whose own settings have this `source`. */
+export interface ConfigEdit {
+  readonly source: ConfigSource;
+  readonly changes: readonly ConfigChange[];
+  /** The changes of the defaults of all brokers that are made together with them. */
+  readonly defaults: readonly ConfigChange[];
+}
+
+/** Whether the value of a config decides which data a cluster keeps. */
+export function decidesLoss(name: string): boolean {
+  return POLICY.test(name) || LIMITS.some(([names]) => names.test(name));
+}
+
+/** The settings of a config that have a value, the effective one first. */
+function settingsOf(name: string, entries: readonly ConfigEntry[]): Setting[] {
+  const entry = entries.find((one) => one.name === name);
+  return [entry ?? [], entry?.synonyms ?? []].flat().filter(({ value }) => value !== null);
+}
+
+/** The setting of a config that is in effect after an edit. */
+function settingAfter(name: string, now: readonly ConfigEntry[], edit: ConfigEdit): Setting | undefined {
+  const changed: Setting[] = [
+    ...edit.changes.filter((one) => one.name === name).map((one) => ({ ...one, source: edit.source })),
+    ...edit.defaults.filter((one) => one.name === `log.${name}`)
+      .map((one) => ({ ...one, source: "cluster" as const })),
+  ];
+  const kept = settingsOf(name, now).find((old) => changed.every(({ source }) => source !== old.source));
+  return [...changed.filter(({ value }) => value !== null), ...kept ? [kept] : []]
+    .sort((a, b) => SOURCES.indexOf(a.source) - SOURCES.indexOf(b.source))[0];
+}
+
+/** Returns a sentence for each loss that an edit causes on one broker. `now` has its configs with their synonyms. */
+export function lossesOf(edit: ConfigEdit, now: readonly ConfigEntry[]): string[] {
+  const before = (name: string): Setting | undefined => settingsOf(name, now)[0];
+  const after = (name: string) => settingAfter(name, now, edit);
+  // The defaults may change later than the resource.
+  const isOnlyCompacted = [
+    after("cleanup.policy"),
+    settingAfter("cleanup.policy", now, { ...edit, defaults: [] }),
+  ]
+    .every((policy) => policy?.value?.includes("delete") === false);
+  return edit.changes.flatMap(({ name }) => {
     if (POLICY.test(name)) return policyLosses(before(name), after(name));
     if (name === "remote.storage.enable" && before(name)?.value === "true" && after(name)?.value !== "true") {
       return "the records in remote storage are deleted";
@@ -55,18 +79,6 @@ export function lossesOf(
       limitText(name, to)
     }, which deletes ${deletes}`;
   });
-}
-
-/** Adds a broker's retention in minutes and hours to the synonyms of the retention, which Kafka lists without them. */
-export function withCoarseRetention(
-  entries: readonly ConfigEntry[],
-  ofBroker: readonly ConfigEntry[],
-): ConfigEntry[] {
-  const coarse = ["log.retention.minutes", "log.retention.hours"]
-    .flatMap((wanted) => ofBroker.filter(({ name }) => name === wanted));
-  return entries.map((one) =>
-    /^(log\.)?retention\.ms$/.test(one.name) ? { ...one, synonyms: [...one.synonyms ?? [], ...coarse] } : one
-  );
 }
 
 /** A limit in milliseconds or bytes; NaN if it is unknown. */

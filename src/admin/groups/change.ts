@@ -117,8 +117,9 @@ export const resetGroup = changeOperation({
       return { topic, partition, before, after, startOffset, endOffset };
     }).sort(comparePlaces);
     const planned = moves.map(({ topic, partition, after }) => ({ topic, partition, offset: after }));
+    const starts = new Map(moves.map((one) => [keyOf(one), one.startOffset]));
     return {
-      steps: commitSteps(cluster, { group, type, offsets: planned, committed }),
+      steps: commitSteps(cluster, { group, type, offsets: planned, committed, starts }),
       pinnedInput: { offsets: planned, share },
       output: () => ({ groupId: group, dryRun, moves }),
     };
@@ -131,11 +132,13 @@ export const resetGroup = changeOperation({
  */
 export function commitSteps(
   cluster: Cluster,
-  { group, type, offsets: given, committed, warningOf }: {
+  { group, type, offsets: given, committed, starts, warningOf }: {
     readonly group: string;
     readonly type: string | undefined;
     readonly offsets: readonly OffsetToCommit[];
     readonly committed: readonly CommittedOffset[];
+    /** The log start offsets by `keyOf`. The group cannot skip what is deleted already. */
+    readonly starts?: ReadonlyMap<string, number>;
     readonly warningOf?: (offset: OffsetToCommit) => string | undefined;
   },
 ): Step[] {
@@ -156,12 +159,20 @@ export function commitSteps(
     };
     if (before === undefined) return { action: "create", ...subject, details: [`${one.offset}`] };
     const by = subtractLongs(one.offset, before);
-    const meaning = by > 0 ? `${by} skipped` : by < 0 ? `${-by} read again` : "no change";
+    const start = starts?.get(keyOf(one)) ?? 0;
+    const skipped = before < start ? subtractLongs(one.offset, start) : by;
+    const meaning = skipped > 0
+      ? `${skipped} skipped`
+      : by < 0
+      ? `${-by} read again`
+      : by > 0
+      ? "only deleted records skipped"
+      : "no change";
     return {
       action: "change",
       ...subject,
       details: [`${before} -> ${one.offset}`, meaning],
-      ...by > 0 && { risk: "data" },
+      ...skipped > 0 && { risk: "data" },
     };
   });
   const admin = new GroupAdmin(cluster, group);

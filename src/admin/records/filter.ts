@@ -8,13 +8,13 @@ import arrow from "@jsep-plugin/arrow";
 import regex from "@jsep-plugin/regex";
 import jsep from "jsep";
 import { messageOf, UsageError } from "../../core/errors.ts";
-import { parseMoment } from "../../core/text/moment.ts";
 import type { ReadableRecord } from "../../registry/reading/readable_records.ts";
 import {
   hasElement,
   numberOf,
   numeric,
   operators,
+  parseTime,
   plain,
   primitive,
   Scope,
@@ -273,14 +273,14 @@ class Compiler {
   #time(owner: Node, argument: Node): Evaluate {
     if (owner["name"] !== "Date") throw invalid("parse can be called only on Date, as in Date.parse(text)");
     if (argument.type === "Literal") {
-      const ms = parseMoment(String(argument["value"]));
+      const ms = parseTime(String(argument["value"]));
       if (ms === null) {
         throw invalid(`invalid time ${argument["raw"]}; expected one such as "2026-01-31T12:00:00Z"`);
       }
       return () => ms;
     }
     const text = this.compile(argument);
-    return (scope) => parseMoment(scope.textOf(text(scope)) ?? "") ?? NaN;
+    return (scope) => parseTime(scope.textOf(text(scope)) ?? "") ?? NaN;
   }
 
   /** Compiles `/pattern/.test(text)`. Uses RE2, whose run time is linear in the length of the text. */

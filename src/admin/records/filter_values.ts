@@ -3,6 +3,7 @@
 import { decodeUtf8 } from "../../core/bytes/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
 import { parseExact, printExact, WrittenNumber } from "../../core/text/exact_json.ts";
+import { parseMoment } from "../../core/text/moment.ts";
 import type { Decoded, ReadableRecord } from "../../registry/reading/readable_records.ts";
 
 /**
@@ -201,3 +202,15 @@ export const textMethods: Readonly<Record<string, (text: string, argument: strin
   toUpperCase: (text) => text.toUpperCase(),
   trim: (text) => text.trim(),
 };
+
+/** A date with the name of its month, as HTTP, mail and `Date.toString` write it, or with slashes. */
+const OTHER_DATE = /\b(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\b.*\d{4}|\d\/\d+\/\d/i;
+const ZONE = /\b(GMT|UTC?|[ECMP][SD]T)\b|\dZ|:\d\d ?[+-]\d/i;
+const MAX_TIME_LENGTH = 100;
+
+/** Reads a time as `Date.parse` does, but in UTC unless the text names a zone. Returns null for any other text. */
+export function parseTime(text: string): number | null {
+  if (text.length > MAX_TIME_LENGTH || !OTHER_DATE.test(text)) return parseMoment(text);
+  const ms = Date.parse(ZONE.test(text) ? text : `${text} UTC`);
+  return Number.isNaN(ms) ? null : ms;
+}

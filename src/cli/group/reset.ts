@@ -22,7 +22,7 @@ const flags = {
   allTopics: toggle("--all-topics", message`All partitions with a committed offset of the group.`),
   to: option("--to", resetPosition, {
     description:
-      message`The new position: start, end, an offset, -N for N records before the end, a time (in UTC unless it has a time zone), -15m for a time before now, or shift:N and shift:-N from the committed offset.`,
+      message`The new position: start, end, an offset, -N for N records before the end, a time (in UTC unless it has a time zone), -15m for a time before now, or shift:N and shift:-N for N offsets from the committed one. The marker of a transaction has an offset too.`,
   }),
   share: toggle("--share", message`If the group does not exist, create a share group.`),
   dryRun: dryRunFlag,

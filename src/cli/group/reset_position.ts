@@ -4,7 +4,7 @@ import { UsageError } from "../../core/errors.ts";
 import { valueOf } from "../shared/values/options.ts";
 import { parsePosition, type RelativePosition } from "../shared/values/position.ts";
 
-/** An ordinary position, or a shift by a number of records relative to the committed offset. */
+/** An ordinary position, or a shift by a number of offsets relative to the committed offset. */
 export type ResetPosition = RelativePosition | { readonly at: "shift"; readonly by: number };
 
 /** Parses `shift:N`, `shift:-N`, or an ordinary position such as `start`. */
@@ -12,7 +12,7 @@ export function parseResetPosition(text: string): ResetPosition {
   if (!text.startsWith("shift:")) return parsePosition(text);
   const by = /^shift:([+-]?\d{1,19})$/.exec(text)?.[1];
   if (by === undefined) {
-    throw new UsageError(`invalid shift "${text}"; expected shift:N or shift:-N with a number of records`);
+    throw new UsageError(`invalid shift "${text}"; expected shift:N or shift:-N with a number of offsets`);
   }
   return { at: "shift", by: Number(by) };
 }

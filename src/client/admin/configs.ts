@@ -59,20 +59,28 @@ export interface ConfigEntry {
   readonly synonyms?: readonly Pick<ConfigEntry, "name" | "value" | "source">[];
 }
 
+interface DescribeOptions {
+  readonly documentation?: boolean;
+  readonly synonyms?: boolean;
+  /** The broker to ask. A topic inherits from the broker that describes it. */
+  readonly brokerId?: number | undefined;
+}
+
 /** Returns the configs of a resource, sorted by name. Throws `BrokerError` if the resource does not exist. */
 export async function describeConfigs(
   cluster: Cluster,
   { type, name }: ConfigResource,
-  { documentation = false, synonyms = false } = {},
+  { documentation = false, synonyms = false, brokerId }: DescribeOptions = {},
 ): Promise<ConfigEntry[]> {
   const request = {
     includeDocumentation: documentation,
     includeSynonyms: synonyms,
     resources: [{ resourceType: type, resourceName: name, configurationKeys: null }],
   };
-  const response = isOfOneBroker({ type, name })
-    ? await cluster.send(Number(name), describeConfigsApi, request)
-    : await cluster.sendToAny(describeConfigsApi, request);
+  const askedId = isOfOneBroker({ type, name }) ? Number(name) : brokerId;
+  const response = askedId === undefined
+    ? await cluster.sendToAny(describeConfigsApi, request)
+    : await cluster.send(askedId, describeConfigsApi, request);
   const result = response.results[0] ?? { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, configs: [] };
   mustSucceed(`cannot describe the configs of ${resourceText({ type, name })}`, result);
   return result.configs.map((one): ConfigEntry => ({

@@ -1,0 +1,89 @@
+/** Reads the configs that are in effect on a resource. Brokers may have values of their own, so each may see others. */
+
+import {
+  type ConfigChange,
+  type ConfigEntry,
+  type ConfigResource,
+  describeConfigs,
+  ResourceType,
+} from "../../client/admin/configs.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { BrokerError, isConnectionError } from "../../client/errors.ts";
+import { decidesLoss } from "./losses.ts";
+
+export interface KnownConfigs {
+  /** The configs that the resource shows; null if it shows none. */
+  readonly now: readonly ConfigEntry[] | null;
+  /** The configs in effect, once for each broker whose answer matters, and at least once. Empty if it tells none. */
+  readonly effective: readonly (readonly ConfigEntry[])[];
+}
+
+const broker = (id: number): ConfigResource => ({ type: ResourceType.BROKER, name: String(id) });
+
+/** Reads what a plan of these changes needs to know. */
+export async function knownConfigs(
+  cluster: Cluster,
+  resource: ConfigResource,
+  changes: readonly ConfigChange[],
+): Promise<KnownConfigs> {
+  if (cluster.brokers.size === 0) await cluster.refresh([]);
+  const now = await readableConfigs(cluster, resource);
+  const views = await Promise.all(
+    (await brokersToAsk(cluster, resource, { now, changes })).map(async (brokerId) => {
+      const ofBroker = await readableConfigs(cluster, broker(brokerId), brokerId) ?? [];
+      const isTopic = resource.type === ResourceType.TOPIC;
+      const entries = isTopic ? await readableConfigs(cluster, resource, brokerId) ?? [] : ofBroker;
+      return withCoarseRetention(entries, ofBroker);
+    }),
+  );
+  return { now, effective: views.length > 0 ? views : [withCoarseRetention(now ?? [], now ?? [])] };
+}
+
+/**
+ * The resource "all brokers" shows only what is set for all, so each broker is asked. The replicas of a topic are asked
+ * if it inherits, before or after the change, a value that decides which records it keeps.
+ */
+async function brokersToAsk(
+  cluster: Cluster,
+  { type, name }: ConfigResource,
+  { now, changes }: Pick<KnownConfigs, "now"> & { readonly changes: readonly ConfigChange[] },
+): Promise<number[]> {
+  const brokerIds = [...cluster.brokers.keys()];
+  if (type === ResourceType.BROKER && name === "") return brokerIds;
+  if (type !== ResourceType.TOPIC || now === null) return [];
+  const inherits = ({ name, value }: ConfigChange) =>
+    decidesLoss(name) && (value === null || now.find((one) => one.name === name)?.source !== "topic");
+  if (!changes.some(inherits)) return [];
+  if (cluster.known(name) === undefined) await cluster.refresh([name]);
+  const replicas = new Set(cluster.known(name)?.partitions.flatMap(({ replicas }) => replicas));
+  return brokerIds.filter((id) => replicas.has(id));
+}
+
+/** Adds a broker's retention in minutes and hours to the synonyms of the retention, which Kafka lists without them. */
+function withCoarseRetention(
+  entries: readonly ConfigEntry[],
+  ofBroker: readonly ConfigEntry[],
+): ConfigEntry[] {
+  const coarse = ["log.retention.minutes", "log.retention.hours"]
+    .flatMap((wanted) => ofBroker.filter(({ name }) => name === wanted));
+  return entries.map((one) =>
+    /^(log\.)?retention\.ms$/.test(one.name) ? { ...one, synonyms: [...one.synonyms ?? [], ...coarse] } : one
+  );
+}
+
+/**
+ * The configs of a resource; null if the broker refuses to describe them, or if the one with `brokerId` is down. The
+ * change may succeed anyway, for example on a new topic that this broker has not heard of.
+ */
+async function readableConfigs(
+  cluster: Cluster,
+  resource: ConfigResource,
+  brokerId?: number,
+): Promise<ConfigEntry[] | null> {
+  try {
+    return await describeConfigs(cluster, resource, { synonyms: true, brokerId });
+  } catch (error) {
+    if (error instanceof BrokerError || (brokerId !== undefined && isConnectionError(error))) return null;
+    throw error;
+  }
+}
