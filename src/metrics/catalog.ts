@@ -227,7 +227,7 @@ export const throttleMetrics = labelled<ThrottleSample>(["quota"], [
     jmx: "kafka.network:type=RequestMetrics,name=ThrottleTimeMs,request=*",
   }),
   counter("sluice_throttled_bytes_total", {
-    help: "Bytes that counted against a quota.",
+    help: "Bytes that counted against a quota. Unlike in Kafka, replicas that are in sync do not count.",
     read: (one) => one.bytes,
     jmx: "kafka.server:type={Leader,Follower}Replication byte-rate",
   }),

@@ -27,17 +27,16 @@ const READ_BYTES = 1_048_576;
 const CHECKSUM_BYTES = 4;
 
 /** Returns the function that opens a database, or null if the runtime has no SQLite. */
-export async function sqliteDatabases(): Promise<OpenDatabase | null> {
-  // The name is computed so that bundlers and older runtimes do not try to resolve it.
-  const name = ["node", "sqlite"].join(":");
-  const sqlite = (process.getBuiltinModule?.(name) ?? await import(name).catch(() => null)) as
-    | typeof import("node:sqlite")
-    | null;
-  return sqlite === null ? null : async (directory) => {
-    const database = new SqliteDatabase(directory);
-    await database.open(sqlite.DatabaseSync);
-    return database;
-  };
+export function sqliteDatabases(): Promise<OpenDatabase | null> {
+  // An import would make bundlers and older runtimes try to resolve it.
+  const sqlite = process.getBuiltinModule("node:sqlite") as typeof import("node:sqlite") | undefined;
+  return Promise.resolve(
+    sqlite === undefined ? null : async (directory) => {
+      const database = new SqliteDatabase(directory);
+      await database.open(sqlite.DatabaseSync);
+      return database;
+    },
+  );
 }
 
 async function checksumOf(path: string): Promise<number> {
