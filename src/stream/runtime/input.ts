@@ -67,6 +67,11 @@ export class Input implements TopicPartition {
     return (this.#head?.offset ?? this.#fetchOffset) >= offset;
   }
 
+  /** Whether each record below `offset` has been processed. */
+  hasProcessed(offset: number): boolean {
+    return this.hasRead(offset);
+  }
+
   add(fetched: FetchedRecords): void {
     this.#chunks.pushLast(fetched);
     this.leaderEpoch = fetched.leaderEpoch;

@@ -18,7 +18,7 @@ import { markIn } from "../task/marks.ts";
 import { internalTopics, type Subtopology } from "../graph/topology.ts";
 import { isBehind, positionsIn, type ProgressParts } from "./order/progress.ts";
 import type { RunningTask } from "./running_task.ts";
-import { ancestorsOf, heldSubtopologies, upstreamOf, usesTime } from "./topics/upstream.ts";
+import { getsDelayed, heldSubtopologies, upstreamOf, usesTime } from "./topics/upstream.ts";
 
 /**
  * The delay, in milliseconds, with which idle upstream tasks follow the time of the other upstream tasks.
@@ -80,6 +80,7 @@ interface Followed {
 export class StreamTime {
   readonly #parts: StreamTimeParts;
   readonly #held: ReadonlySet<Subtopology>;
+  readonly #delayed: ReadonlySet<Subtopology>;
   readonly #internal: ReadonlySet<string>;
   readonly #followed = new WeakMap<RunningTask, Followed>();
   /** For each subtopology, recent samples of the largest timestamp of its upstream tasks, oldest first. */
@@ -88,6 +89,7 @@ export class StreamTime {
   constructor(parts: StreamTimeParts) {
     this.#parts = parts;
     this.#held = heldSubtopologies(parts.topology);
+    this.#delayed = new Set([...this.#held].filter((one) => getsDelayed(parts.topology, one)));
     this.#internal = internalTopics(parts.topology);
   }
 
@@ -124,10 +126,10 @@ export class StreamTime {
     const followed = this.#followed.get(running);
     if (followed === undefined) return;
     const { waiting, quiet, clockMs } = followed;
+    // A delayed result may be far older than its place in the order, so it must not wait in the input meanwhile.
+    const has = this.#delayed.has(running.subtopology) ? "hasProcessed" : "hasRead";
     const isRead = (ends: ReadonlyMap<string, number>) =>
-      running.inputs.every((input) =>
-        !this.#internal.has(input.topic) || input.hasRead(ends.get(input.topic)!)
-      );
+      running.inputs.every((input) => !this.#internal.has(input.topic) || input[has](ends.get(input.topic)!));
     // Does not advance the time while asynchronous steps are running, because their results may have earlier
     // timestamps.
     if (!running.task.work.isIdle) return;
@@ -150,14 +152,13 @@ export class StreamTime {
    * Upstream tasks that delay results may still have older ones, so these hold the time back.
    */
   #directLimit(running: RunningTask): number {
-    const { cluster, topology } = this.#parts;
+    const { cluster } = this.#parts;
     const followed = this.#stateOf(running);
     const { direct } = followed;
     const atMs = cluster.options.clock.monotonicMs();
     if (direct !== null && atMs - direct.atMs < IDLE_MS) return -1;
     followed.direct = { atMs, ms: running.directMs };
-    const upstream = [...ancestorsOf(topology, running.subtopology)].flatMap(({ nodes }) => nodes);
-    return direct === null || upstream.some(({ delays }) => delays) ? -1 : direct.ms;
+    return direct === null || this.#delayed.has(running.subtopology) ? -1 : direct.ms;
   }
 
   #addLimit(running: RunningTask, limitMs: number, ends: ReadonlyMap<string, number>): void {

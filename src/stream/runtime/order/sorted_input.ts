@@ -95,6 +95,10 @@ export class SortedInput extends Input {
       : null;
   }
 
+  override hasProcessed(offset: number): boolean {
+    return this.hasRead(offset) && (this.#byOffset.first()?.offset ?? Infinity) >= offset;
+  }
+
   override add(fetched: FetchedRecords): void {
     super.add(fetched);
     this.#fill();

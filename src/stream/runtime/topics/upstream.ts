@@ -12,7 +12,7 @@ function writersOf({ subtopologies }: Topology, { sources }: Subtopology): Subto
   );
 }
 
-export function ancestorsOf(topology: Topology, subtopology: Subtopology): ReadonlySet<Subtopology> {
+function ancestorsOf(topology: Topology, subtopology: Subtopology): ReadonlySet<Subtopology> {
   return reachable(writersOf(topology, subtopology), (one) => writersOf(topology, one));
 }
 
@@ -24,6 +24,11 @@ export function ancestorsOf(topology: Topology, subtopology: Subtopology): Reado
  */
 export function upstreamOf(topology: Topology, subtopology: Subtopology): Subtopology[] {
   return writersOf(topology, subtopology).filter((one) => !ancestorsOf(topology, one).has(subtopology));
+}
+
+/** Whether an operator before `subtopology` holds results back, and then emits them with their old timestamps. */
+export function getsDelayed(topology: Topology, subtopology: Subtopology): boolean {
+  return [...ancestorsOf(topology, subtopology)].some(({ nodes }) => nodes.some(({ delays }) => delays));
 }
 
 /** Whether anything in a subtopology depends on stream time. */
