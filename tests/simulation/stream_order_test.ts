@@ -5,9 +5,17 @@ import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import { alterConfigs, ResourceType, topicConfigValues } from "../../src/client/admin/configs.ts";
 import { deleteTopics } from "../../src/client/admin/topics.ts";
 import { encodeUtf8, textOf } from "../../src/core/bytes/bytes.ts";
+import { OrderPlan } from "../../src/stream/graph/order_plan.ts";
 import { declared } from "../../src/stream/graph/program.ts";
 import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
-import { globalTable, type KStream, stream, table } from "../../src/stream/index.ts";
+import {
+  globalTable,
+  type KStream,
+  stream,
+  table,
+  untilTimeLimit,
+  untilWindowCloses,
+} from "../../src/stream/index.ts";
 import type { StreamOptions } from "../../src/stream/runtime/options.ts";
 import { BEGINNING_MS } from "../simulator/machine_time.ts";
 import { StreamLab } from "../simulator/streams/stream_lab.ts";
@@ -330,3 +338,41 @@ for (const guarantee of ["exactly-once", "at-least-once"] as const) {
     );
   }
 }
+
+const closedCounts = () =>
+  stream<number>("a").groupBy((at) => `g${at % 8}`).window("2s").count().suppress(untilWindowCloses());
+
+Deno.test("windows of closed windows lose nothing of a backlog that they are slow to process", async () => {
+  const lab = new StreamLab(realHost, 1);
+  await lab.run(async () => {
+    const { produce, start, results } = await appOf(
+      lab,
+      () =>
+        closedCounts().toStream(() => "all").repartition()
+          .mapValuesAsync((count) => lab.sleep(10).then(() => count), { concurrency: 1 })
+          .groupByKey().window("10s").reduce((sum, count) => sum + count!, 0)
+          .suppress(untilWindowCloses()).toStream(() => "sum").to("out", json),
+    );
+    await produce("a", rows(1_050, (at) => [`k${at % 7}`, at, OLD_MS - OLD_MS % 10_000 + at * 100]));
+    start();
+    await results();
+    await lab.sleep(5_000);
+    assert.deepEqual([await results(), lab.warnings], [Array(10).fill(100), []]);
+  });
+});
+
+Deno.test("a join of results that were held back is told, unless it looks rows up by their time", async () => {
+  const warningsOf = async (declare: () => unknown) =>
+    new OrderPlan(topologyOf(await declared(declare), "app")).warnings().join();
+  const counts = () => closedCounts().toStream(() => "all");
+  assert.match(await warningsOf(() => counts().join(table("b"), () => 1)), /store "b-table" .* held back/);
+  assert.match(
+    await warningsOf(() => stream("a").join(table("b").suppress(untilTimeLimit("5s")), () => 1)),
+    /held back/,
+  );
+  assert.equal(await warningsOf(() => counts().join(table("b", { history: "1h" }), () => 1)), "");
+  assert.equal(
+    await warningsOf(() => stream("a").join(table("b"), () => 1).toTable().suppress(untilTimeLimit("5s"))),
+    "",
+  );
+});

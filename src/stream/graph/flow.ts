@@ -65,6 +65,18 @@ export class Flow {
     return [...new Set(written)].filter((one) => this.#topics.includes(one));
   }
 
+  subtopologyOf(node: Node): Subtopology {
+    return this.#topology.subtopologies.find(({ nodes }) => nodes.includes(node))!;
+  }
+
+  /** `nodes` and all operators that their results reach, also through topics. */
+  behind(nodes: readonly Node[]): Node[] {
+    return [...reachable(nodes, ({ children, sink }) => {
+      const topic = sink && topicOf(this.#topology.applicationId, sink);
+      return topic !== undefined && this.#topics.includes(topic) ? this.nodesOf(topic) : children;
+    })];
+  }
+
   /** The topics whose records are written to `topic` next. */
   before(topic: string): string[] {
     return this.#topics.filter((one) => this.after(one).includes(topic));

@@ -71,8 +71,32 @@ export class OrderPlan {
     return this.#flow.before(topic).flatMap((one) => this.#flow.readerOf(one).sources);
   }
 
-  /** The warnings about results that depend on timing, because records pass a loop on their way to them. */
+  /** The warnings about results that depend on timing or on the partitions. */
   warnings(): string[] {
+    return [...this.#loopWarnings(), ...this.#delayWarnings()];
+  }
+
+  /** A task releases what it holds back by its own stream time, so a join may meet that earlier or later. */
+  #delayWarnings(): string[] {
+    const flow = this.#flow;
+    const joins = [...this.#inputs.keys()].flatMap((topic) => {
+      const nodes = flow.nodesOf(topic);
+      const delayed = flow.behind(nodes.filter(({ delays }) => delays));
+      // A table with a history has the row of a record's own time, whenever the record comes.
+      const ofRecords = delayed.filter(({ looksUp, stores }) =>
+        looksUp && stores[0]?.historyMs === undefined
+      );
+      return [...ofRecords, ...delayed.flatMap((node) => lookUpsOf(node, flow.subtopologyOf(node)))];
+    });
+    return [...new Set(joins.flatMap(({ stores }) => stores.slice(0, 1)))].map(({ name }) =>
+      `the results of the join with store "${name}" depend on when the program runs and on its partitions: its ` +
+      "records or rows are held back by suppress, onClose or an outer join; join before that, or look the rows " +
+      "up in a table with a history"
+    );
+  }
+
+  /** Records that pass a loop cannot be kept in order. */
+  #loopWarnings(): string[] {
     const flow = this.#flow;
     const looped = [...this.#inputs].filter(([, { isInLoop }]) => isInLoop).map(([topic]) => topic);
     // While a stream waits for a loop, the topics that lead into the loop go ahead of it.

@@ -6,6 +6,7 @@
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { isSameList } from "../../core/collections/lists.ts";
 import { murmur3 } from "../serdes/murmur3.ts";
+import { formatOf } from "../serdes/serde.ts";
 import type { Node } from "./node.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import type { Topology } from "./topology.ts";
@@ -15,6 +16,10 @@ export interface KnownStore {
   /** The store's changelog topic. */
   readonly topic: string;
   readonly layout: string;
+  /** The formats of its keys and values, and when its windows close. Each is absent if it is not known. */
+  readonly keys?: string | undefined;
+  readonly values?: string | undefined;
+  readonly closing?: string | undefined;
   /**
    * A hash of the topics and functions upstream of the store. It distinguishes the stores of two operators of the same
    * kind.
@@ -68,6 +73,9 @@ export function knownStores({ subtopologies, families }: Topology): KnownStore[]
     name,
     topic: changelog.topic,
     layout: spec.layout,
+    keys: spec.serdes && formatOf(spec.serdes.keySerde),
+    values: spec.serdes && formatOf(spec.serdes.valueSerde),
+    closing: spec.closing,
     origin: originOf(ownerOf(spec)),
     sources: sourcesOf(ownerOf(spec)),
     family: families.find(([prefix]) => name === prefix || name.startsWith(`${prefix}-`))?.[1] ?? null,
@@ -78,7 +86,7 @@ export function knownStores({ subtopologies, families }: Topology): KnownStore[]
 export interface StoreChanges {
   /** Descriptions of the store changes that would lose state or misread it. */
   readonly conflicts: readonly string[];
-  /** Descriptions of the changes that need only a warning: added stores, removed stores, and partly changed sources. */
+  /** Descriptions of the changes that need only a warning: added stores, removed stores, partly changed sources, and windows that close otherwise. */
   readonly notes: readonly string[];
 }
 
@@ -99,6 +107,24 @@ export function storeChanges(former: readonly KnownStore[], now: readonly KnownS
     if (before.layout !== store.layout) {
       return `store "${store.name}" contains ${before.layout}, but the program would now read it as ` +
         `${store.layout}`;
+    }
+    const differs = (part: "keys" | "values" | "closing") =>
+      before[part] !== undefined && store[part] !== undefined && before[part] !== store[part];
+    // The rows of a table that is filled from its topic are the bytes of that topic.
+    const misread = (["keys", "values"] as const).find((part) =>
+      differs(part) && !(before.isFilled && store.isFilled)
+    );
+    if (misread !== undefined) {
+      return `store "${store.name}" has its ${misread} as ${
+        before[misread]
+      }, but the program would now read them as ` +
+        `${store[misread]}`;
+    }
+    if (differs("closing")) {
+      mixed.push(
+        `the windows of store "${store.name}" had ${before.closing}, and now have ${store.closing}; windows from ` +
+          "before the change may be written again with only their new records, or never",
+      );
     }
     const [had = [], has = []] = [before.sources, store.sources];
     if (had.length > 0 && !isSameList(had, has)) {

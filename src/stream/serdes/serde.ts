@@ -277,6 +277,12 @@ export function innerKeyOf(serde: AnySerde): AnySerde {
   };
 }
 
+/** The name of the built-in format in which a store's serde writes; undefined for plain bytes and for other serdes. */
+export function formatOf(serde: AnySerde): string | undefined {
+  if (isOfJson(serde)) return "json";
+  return (["text", "int", "long", "double"] as const).find((name) => named[name] === serde);
+}
+
 /** Whether the serde of a store or an internal topic writes JSON. */
 export function isOfJson(serde: AnySerde): boolean {
   return serde.serialize === storedSerde.serialize;

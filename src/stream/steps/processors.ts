@@ -123,9 +123,20 @@ class TaskContext {
     }
     return this.#task.schedule(msOf(every, "schedule", 1), clock, (nowMs) => {
       this.current = { key: null, timestamp: nowMs, headers: [] };
-      refusePromise(act(nowMs), "the result of a timer");
+      this.forwardYielded(act(nowMs), "a timer");
     });
   };
+
+  /** Forwards what a function has yielded, if it is a generator. */
+  forwardYielded(result: unknown, what: string): void {
+    if (typeof result !== "object" || result === null) return;
+    refusePromise(result, `the result of ${what}`);
+    if (Symbol.asyncIterator in result) {
+      throw new UsageError(`${what} cannot be asynchronous; use mapAsync or mapValuesAsync`);
+    }
+    if (typeOf(result) !== "Generator") return;
+    for (const made of result as Iterable<Parameters<Context["forward"]>[0]>) this.forward(made);
+  }
 }
 
 export const stepOfProcessor = (
@@ -147,14 +158,7 @@ export const stepOfProcessor = (
   return (key, value, timestamp, headers) => {
     const record = { key, value, timestamp, headers: copyOfHeaders(headers) };
     context.current = record;
-    const result = process(record);
-    if (typeof result !== "object" || result === null) return;
-    refusePromise(result, "the result of a processor");
-    if (Symbol.asyncIterator in result) {
-      throw new UsageError("a processor cannot be asynchronous; use mapAsync or mapValuesAsync");
-    }
-    if (typeOf(result) !== "Generator") return;
-    for (const made of result as Iterable<Parameters<Context["forward"]>[0]>) context.forward(made);
+    context.forwardYielded(process(record), "a processor");
   };
 };
 

@@ -82,6 +82,7 @@ export function keyValueStore<K, V>(options: KeyValueOptions): StoreSpec<KeyValu
   return {
     name: options.name,
     layout: "rows by key",
+    serdes: options,
     retentionMs: null,
     ...(options.source === undefined ? {} : { source: options.source }),
     open: (parts) => new KeyValueStore<K, V>(options, parts),

@@ -1,6 +1,7 @@
 /** The types that all stores share. */
 
 import type { KeyForm } from "../serdes/key_form.ts";
+import type { Serdes } from "../serdes/serde.ts";
 import type { TopicName } from "../graph/node.ts";
 import type { Held } from "./rows/cell.ts";
 import type { KeyCodec } from "./rows/key_codec.ts";
@@ -36,6 +37,10 @@ export interface StoreSpec<S extends Store = Store> {
   readonly name: string;
   /** The meaning of the store's rows, such as "windows of 300000 ms". Rows with another layout are unusable. */
   readonly layout: string;
+  /** The serdes of the program's keys and values in the store. */
+  readonly serdes?: Serdes;
+  /** When the store's windows close and emit, in words. Open and closed windows go wrong when it changes. */
+  readonly closing?: string | undefined;
   /** Set if stream time determines which rows the store keeps. */
   readonly isTimed?: true;
   /** How long the store keeps a row, in milliseconds of stream time. Null means forever. */

@@ -21,6 +21,7 @@ import type { Store, StoreParts, StoreSpec } from "./store.ts";
 export interface TimeStoreOptions {
   readonly name: string;
   readonly layout: string;
+  readonly closing?: string;
   readonly keySerde: AnySerde;
   readonly valueSerde: AnySerde;
   /** How long rows are kept, in milliseconds of stream time. Null keeps them until they are removed explicitly. */
@@ -282,6 +283,14 @@ export class TimeStore<K, V> implements Store {
 }
 
 export function timeStore<K, V>(options: TimeStoreOptions): StoreSpec<TimeStore<K, V>> {
-  const { name, layout, retentionMs } = options;
-  return { name, layout, retentionMs, isTimed: true, open: (parts) => new TimeStore<K, V>(options, parts) };
+  const { name, layout, closing, retentionMs } = options;
+  return {
+    name,
+    layout,
+    closing,
+    serdes: options,
+    retentionMs,
+    isTimed: true,
+    open: (parts) => new TimeStore<K, V>(options, parts),
+  };
 }

@@ -151,6 +151,7 @@ export function versionedStore<K, V>(options: VersionedOptions): StoreSpec<Versi
   return {
     name: options.name,
     layout: "rows by key",
+    serdes: options,
     retentionMs: null,
     isTimed: true,
     historyMs: options.historyMs,

@@ -85,3 +85,16 @@ Deno.test("a processor yields records, and its window store forgets old rows", a
   assert.deepEqual(app.read("out").map(({ value }) => value), ["1", "1,5", "5,12", ""]);
   assert.equal(app.lateRecords, 1);
 });
+
+Deno.test("a timer yields records", async () => {
+  const app = await testStream(() =>
+    stream("in").process(({ schedule }) => {
+      schedule("1s", "stream", function* (nowMs) {
+        yield { key: "tick", value: nowMs };
+      });
+      return () => {};
+    }).to("out")
+  );
+  for (const timestamp of [1, 5_000]) await app.send("in", { key: "a", value: 1, timestamp });
+  assert.deepEqual(app.read("out").map(({ value }) => value), [1, 5_000]);
+});

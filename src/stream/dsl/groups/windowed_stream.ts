@@ -44,6 +44,15 @@ function layoutOf(windows: Windows): Pick<TimeStoreOptions, "layout" | "windowMs
   return { layout: `${windows.kind} windows of ${windowMs} ms`, windowMs };
 }
 
+function closingOf(windows: Windows): string {
+  const spacing = windows.kind === "session"
+    ? `, gap ${windows.gapMs} ms`
+    : windows.kind === "time"
+    ? `, advance ${windows.advanceMs} ms`
+    : "";
+  return `grace ${windows.graceMs} ms${spacing}, emit ${windows.onClose ? "onClose" : "onUpdate"}`;
+}
+
 function windowView({ store }: WindowState, isSession: boolean): View {
   return {
     stores: [store],
@@ -69,6 +78,7 @@ function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<W
       keySerde: innerOf(keySerde),
       valueSerde: innerOf(valueSerde),
       ...layoutOf(windows),
+      closing: closingOf(windows),
       retentionMs: retentionOf(windows),
       secondBytes: isSession ? 8 : 4,
     }),

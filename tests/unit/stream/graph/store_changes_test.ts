@@ -68,3 +68,18 @@ Deno.test("a named store with other sources is a conflict, and a note while one 
   });
   assert.deepEqual(await changesOf(from("b", "a"), from("a", "b")), NONE);
 });
+
+Deno.test("another built-in serde is a conflict, and windows that close otherwise are noted", async () => {
+  const sum = (value: "long" | "double" | "json") => () =>
+    grouped().reduce((all, n) => all + n, 0, { value });
+  assert.match((await changesOf(sum("long"), sum("double"))).conflicts, /its values as long, .* as double$/);
+  const keyed = (key: "text" | "json") => () => grouped().count({ key });
+  assert.match((await changesOf(keyed("text"), keyed("json"))).conflicts, /its keys as text, .* as json$/);
+  const windows = (options: object) => () => grouped().window("1s", options).count();
+  for (const options of [{ grace: "1m" }, { emit: "onClose" }, { advance: 500 }]) {
+    assert.match(
+      (await changesOf(windows(options), windows({}))).notes,
+      /^the windows of store "in-count" had/,
+    );
+  }
+});
