@@ -16,9 +16,12 @@ const RUNS: readonly (readonly string[])[] = [
   ["simulate", "--seeds", String(SEEDS), "--from", String(from)],
   ["simulate", "--seeds", String(SEEDS), "--from", String(from), "--nodes", "1"],
   ["simulate", "--seeds", String(SEEDS), "--from", String(from), "--nodes", "1..5", "--clients", "library"],
+  ["simulate", "--seeds", String(SEEDS), "--from", String(from), "--nodes", "1..5", "--clients", "shares"],
+  ["programs"],
   ["crash"],
   ["chaos"],
   ["mixed"],
+  ["installers"],
   ["mutate", "--jobs", String(navigator.hardwareConcurrency), "--out", "tests/simulator/MUTATIONS.md"],
 ];
 

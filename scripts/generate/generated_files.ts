@@ -1,6 +1,7 @@
 /** Formats generated files and writes them, or with `--check` among the arguments says which are stale and fails. */
 
 import { dirname } from "node:path";
+import config from "../../deno.json" with { type: "json" };
 import { exists, root, runProgram } from "../checks/check.ts";
 
 /** The files as `deno fmt` wants them, so that they pass the format check. They are texts by path. */
@@ -11,7 +12,8 @@ export async function formatted(files: ReadonlyMap<string, string>): Promise<Map
       Array.from(files.keys(), (path) => [path, `${folder}/${path.replaceAll("/", "_")}`]),
     );
     for (const [path, copy] of copies) Deno.writeTextFileSync(copy, files.get(path)!);
-    const options = ["--quiet", "--config", `${root}deno.json`];
+    // deno.json would exclude the temporary folder that pnpm gives a build, because it is in node_modules.
+    const options = ["--quiet", "--no-config", `--line-width=${config.fmt.lineWidth}`];
     const { success, output } = await runProgram(Deno.execPath(), ["fmt", ...options, ...copies.values()]);
     if (!success) throw new Error(output);
     return new Map(Array.from(copies, ([path, copy]) => [path, Deno.readTextFileSync(copy)]));

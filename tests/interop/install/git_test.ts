@@ -44,3 +44,22 @@ Deno.test("install: npx runs a git URL without installing it", async () => {
   const clone = await cloneIn(place);
   assert.match(await run(["npx", "-y", `git+file://${clone}`, "--version"], place), /^sluice \d/);
 });
+
+// Each builds the package once more, so only `deno task long` runs them.
+for (
+  const [name, ...add] of [
+    ["pnpm", "pnpm@10.28.0", "add", "--allow-build=sluice"],
+    ["Yarn", "yarn@1.22.22", "add", "--cache-folder", "cache"],
+  ] as const
+) {
+  Deno.test(
+    `install: ${name} builds a git URL`,
+    { ignore: !Deno.env.has("SLUICE_ALL_INSTALLERS") },
+    async () => {
+      const place = emptyPlace();
+      Deno.writeTextFileSync(`${place.cwd}/package.json`, '{ "private": true }');
+      await run(["npx", "-y", ...add, `git+file://${await cloneIn(place)}`], place);
+      assert.match(await run([`${place.cwd}/node_modules/.bin/sluice`, "--version"], place), /^sluice \d/);
+    },
+  );
+}
