@@ -471,7 +471,7 @@ complete -c sluice -n '__sluice_in group delete' -s h -l help -d 'Show help for 
 complete -c sluice -n '__sluice_in group delete' -a '(__sluice_names group)'
 complete -c sluice -n '__sluice_in group redrive' -l from -x -d 'Where to begin in the dead-letter topic'
 complete -c sluice -n '__sluice_in group redrive' -l limit -x -d 'The maximum number of dead letters to read'
-complete -c sluice -n '__sluice_in group redrive' -l skip-unsendable -d 'Pass over letters whose topic is missing or refuses their size'
+complete -c sluice -n '__sluice_in group redrive' -l skip-unsendable -d 'Pass over letters whose topic is missing or refuses them'
 complete -c sluice -n '__sluice_in group redrive' -l dry-run -d 'Only count the dead letters'
 complete -c sluice -n '__sluice_in group redrive' -l context -x -a '(__sluice_names context)' -d 'Use a saved context for this command'
 complete -c sluice -n '__sluice_in group redrive' -s b -l bootstrap -x -d 'Bootstrap brokers'
