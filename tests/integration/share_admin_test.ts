@@ -113,7 +113,9 @@ for (const [copies, expected] of [[false, ["new"]], [true, ["old", "new"]]] as c
       letter("new", 30_000),
       letter("new", 31_000),
     ]);
-    const { sent, gone } = JSON.parse(await group(`redrive ${groupId} -o json`));
+    const { stdout, stderr } = await run(`redrive ${groupId} -o json`);
+    assert.match(stderr, copies ? /1 letter without headers/ : /2 letters without a copy/);
+    const { sent, gone } = JSON.parse(stdout);
     assert.deepEqual([sent, gone], [expected.length, 2 - expected.length]);
     assert.deepEqual((await readAll(client, { topic }, 1)).map(({ value }) => text(value)), expected);
   });

@@ -161,6 +161,9 @@ test("a whole dead letter has the record and the reason, and the record waits un
   assert.equal(await member.acknowledge([[0, 0, REJECT]], { reason: "no such user" }), "NONE");
   await until(() => shared.broker.stderr.includes(`${letters}\\" does not exist`), "the warning");
   assert.deepEqual(await progressOf(client, queue), [0, 1]);
+  // The state is built again, and keeps the reason.
+  assert.equal(await setConfigs(client, { group: queue.groupId }, { "share.key.order.enable": true }), null);
+  assert.deepEqual(await member.poll(), []);
   await createTopic(client, letters, { configs: { "errors.deadletterqueue.group.enable": "true" } });
   await becomes(async () => (await progressOf(client, queue))[1], 0);
   const [letter, ...more] = await readAll(client, { topic: letters });

@@ -181,6 +181,7 @@ async function placesOf(cluster: Cluster, group: string): Promise<TopicPartition
 
 /** Names the partitions of the group's topics for which the group has no state. */
 async function unseenPartitions(cluster: Cluster, places: readonly TopicPartition[]): Promise<string[]> {
+  if (places.length === 0) return ["no worker has seen a partition yet, so no jobs are listed"];
   const seen = new Set(places.map(keyOf));
   const topics = await Promise.all(
     [...new Set(places.map(({ topic }) => topic))].map((topic) => partitionsOf(cluster, topic)),

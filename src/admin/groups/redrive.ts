@@ -124,6 +124,7 @@ export const redriveGroup = changeOperation({
       const position = unsent.find(({ partition }) => partition === range.partition)?.begin ?? range.begin;
       const warning = [
         ...jumpWarning(range, position),
+        ...doubtWarnings(trial.progress),
         ...isCut ? [`the limit of ${counted(limit, "letter")} leaves the rest for another redrive`] : [],
       ].join("; ");
       if (next > range.begin) {
@@ -166,6 +167,12 @@ function jumpWarning({ begin, end }: LetterRange, position: number): string[] {
     : [`this redrive and later ones skip ${offsetsText(position, begin)}`];
 }
 
+/** Warns of letters that are not whole, and whose records may therefore come back incomplete or wrong. */
+function doubtWarnings({ doubts, next }: Progress): string[] {
+  const kinds = Map.groupBy(doubts.filter(({ at }) => at < next), ({ why }) => why);
+  return Array.from(kinds, ([why, { length }]) => `${counted(length, "letter")} without ${why}`);
+}
+
 function deletionWarning({ deleted = 0, ...range }: LetterRange): string | undefined {
   if (deleted === 0) return undefined;
   const offsets = offsetsText(range.begin - deleted, range.begin);
@@ -183,6 +190,8 @@ interface Progress {
   sent: number;
   /** The offsets of the letters that were passed over. */
   readonly goneAt: number[];
+  /** The letters that are not whole, with what they lack and what follows from that. */
+  readonly doubts: { readonly at: number; readonly why: string }[];
   /** The topics that letters go back to. */
   readonly topics: Set<string>;
 }
@@ -288,6 +297,7 @@ class Redrive {
       next: range.begin,
       sent: 0,
       goneAt: [],
+      doubts: [],
       topics: new Set<string>(),
     };
     const sentBefore = this.sent;
@@ -399,12 +409,23 @@ class Redrive {
   async #contentOf(letter: Letter, hasPartition: boolean): Promise<Content | null> {
     const { copy } = letter;
     if (copy.headers.length > 0) return copy;
-    const original = hasPartition ? await this.#original(letter) : null;
-    if (copy.key === null && copy.value === null) return original;
-    return original !== null && isSameList(original.value ?? [], copy.value ?? []) ? original : copy;
+    const original = hasPartition ? await this.#original(letter) : undefined;
+    const doubt = (why: string) => this.progress.doubts.push({ at: letter.at, why });
+    if (copy.key === null && copy.value === null) {
+      // A record that is newer than its dead letter cannot be the original record. The topic must have been recreated.
+      if (original === undefined || original.timestamp > letter.timestamp + CLOCK_SKEW_MS) return null;
+      doubt(
+        "a copy: the record at the same offset is sent, which is another one if the topic was created again",
+      );
+      return original.content;
+    }
+    const isSame = (part: "key" | "value") => isSameList(original!.content[part] ?? [], copy[part] ?? []);
+    if (original !== undefined && isSame("key") && isSame("value")) return original.content;
+    doubt("headers: the original record is gone, so only its key and value are sent");
+    return copy;
   }
 
-  async #original(letter: Letter): Promise<Content | null> {
+  async #original(letter: Letter): Promise<Original | undefined> {
     const key = keyOf(letter);
     if (this.#originals.key !== key || !this.#originals.records.has(letter.offset)) {
       const records = new Map<number, Original>();
@@ -418,8 +439,6 @@ class Redrive {
       }
       this.#originals = { key, records };
     }
-    const found = this.#originals.records.get(letter.offset);
-    // A record that is newer than its dead letter cannot be the original record. The topic must have been recreated.
-    return found === undefined || found.timestamp > letter.timestamp + CLOCK_SKEW_MS ? null : found.content;
+    return this.#originals.records.get(letter.offset);
   }
 }

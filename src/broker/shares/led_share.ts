@@ -286,7 +286,11 @@ export class LedShare {
     const { config } = this;
     const isSame = stored.stateEpoch === this.#stateEpoch && stored.startOffset === this.#storedStartOffset &&
       stored.stateBatches.length > 0 && this.#state !== null && !this.isOutdated;
-    if (!isSame) this.#state = new SharePartition({ ...stored, startOffset }, config, this.now());
+    if (!isSame) {
+      const state = new SharePartition({ ...stored, startOffset }, config, this.now());
+      if (this.#state !== null && stored.stateEpoch === this.#stateEpoch) state.keepReasons(this.#state);
+      this.#state = state;
+    }
     this.#loadedWith = { delays: config.delays, ordersKeys: config.ordersKeys };
     this.#stateEpoch = stored.stateEpoch;
     this.#storedStartOffset = startOffset;

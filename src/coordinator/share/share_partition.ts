@@ -96,6 +96,14 @@ export class SharePartition {
     }
   }
 
+  /** Takes over why records have failed from the state that this one replaces, because that is not stored. */
+  keepReasons(former: SharePartition): void {
+    for (const { first, last, reason, isRejected } of former.#window.runs) {
+      if (reason === null) continue;
+      for (const run of this.#window.within(first, last)) Object.assign(run, { reason, isRejected });
+    }
+  }
+
   get startOffset(): number {
     return this.#window.startOffset;
   }
