@@ -1,6 +1,8 @@
 /** What Sluice adds to share groups: back-off, due times, order by key and whole dead letters. */
 
 import assert from "node:assert/strict";
+import { findCoordinator } from "../../src/protocol/messages/10_find_coordinator.ts";
+import { initializeShareGroupState } from "../../src/protocol/messages/83_initialize_share_group_state.ts";
 import { sharedBroker } from "../harness/broker.ts";
 import { becomes, until } from "../harness/eventually.ts";
 import { createTopic, freshTopic, readAll, setConfigs } from "../harness/requests.ts";
@@ -65,6 +67,21 @@ test("order by key holds for a backlog that was read before it was turned on or 
   await set(false);
   await member.acknowledge([[1, 1, RELEASE]]);
   assert.deepEqual(await member.take(), ["1-1#3", "2-2#2"]);
+});
+
+test("a group that has forgotten its state, as in a power cut, goes on with it", async (client) => {
+  const queue = await newQueue(client);
+  const { groupId, topicId } = queue;
+  await send(client, queue, 4);
+  await client.send(findCoordinator, 6, { keyType: 2, coordinatorKeys: [`${groupId}:${topicId}:0`] });
+  const topics = [{ topicId, partitions: [{ partition: 0, stateEpoch: 100, startOffset: 2 }] }];
+  await until(async () => {
+    const { results } = await client.send(initializeShareGroupState, 0, { groupId, topics });
+    return results[0]!.partitions[0]!.errorCode === 0;
+  }, "the state");
+  const member = new ShareMember(client, queue);
+  await member.join();
+  assert.deepEqual(await member.take(), ["2-3#1"]);
 });
 
 test("a waiting fetch gets records as they are produced or released", async (client, connect) => {

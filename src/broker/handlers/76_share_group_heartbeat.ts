@@ -29,7 +29,7 @@ export function shareGroupHeartbeatHandler(broker: BrokerContext): Handler {
     // Initializes the share state of new partitions in the background. The response does not wait; a later heartbeat
     // assigns these partitions.
     if (response.initialize !== undefined) {
-      void broker.shares.changeStates(groupId, "initialize", response.initialize);
+      void broker.shares.changeStates(groupId, "initialize", { ...response.initialize, takesOver: true });
     }
     return response;
   });

@@ -104,11 +104,14 @@ export class Shares {
   /**
    * Initializes or deletes the state of share partitions in the share coordinator, then reports the outcome to the
    * group coordinator. Returns the response for each partition.
+   *
+   * A group that lost the end of its log, as in a power cut, asks for a state that exists already with a later epoch.
+   * `takesOver` lets the group have that state, and so its progress.
    */
   async changeStates(
     groupId: string,
     type: "initialize" | "delete",
-    { stateEpoch, partitions }: StateWork,
+    { stateEpoch, partitions, takesOver = false }: StateWork & { readonly takesOver?: boolean },
   ): Promise<StateResponse[]> {
     if (partitions.length === 0) return [];
     const responses = await Promise.all(
@@ -119,7 +122,9 @@ export class Shares {
         )
       ),
     );
-    const isDone = (index: number) => responses[index]!.errorCode === ErrorCode.NONE;
+    const isDone = (index: number) =>
+      responses[index]!.errorCode === ErrorCode.NONE ||
+      (takesOver && responses[index]!.errorCode === ErrorCode.FENCED_STATE_EPOCH);
     const failure = responses.find((_, index) => !isDone(index));
     if (failure !== undefined) {
       const reason = failure.errorMessage ?? errorInfo(failure.errorCode).name;
