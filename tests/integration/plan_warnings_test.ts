@@ -157,7 +157,7 @@ Deno.test("a reset claims no loss of records that are deleted already", async ()
     (await kafka.admin.plan("resetGroup", { group: "behind", to })).changes.map((
       { details, risk },
     ) => [details[1], risk]);
-  assert.deepEqual(await planned("earliest"), [["only deleted records skipped", undefined]]);
+  assert.deepEqual(await planned("earliest"), [["no records between them", undefined]]);
   assert.deepEqual(await planned("latest"), [["1 skipped", "data"]]);
 });
 

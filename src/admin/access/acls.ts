@@ -122,7 +122,12 @@ export function aclChange(action: "create" | "delete", acl: Acl, user: string | 
       { warning: "you may lose this permission" },
     ...permission === "deny" && action === "delete" &&
       { warning: "without this deny, the user may get access" },
-    ...unmatchable !== null && { warning: `this ACL can never match: ${unmatchable}` },
+    ...unmatchable !== null &&
+      {
+        warning: `this ACL can never match${
+          unmatchable.includes("*") ? " as a pattern" : ""
+        }: ${unmatchable}`,
+      },
   };
 }
 

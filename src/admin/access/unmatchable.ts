@@ -13,7 +13,7 @@ export function whyUnmatchable({ principal, operation, resourceType, resourceNam
     return `a ${resource} has no operation ${nameOf(AclOperation, operation)}`;
   }
   if (resourceName !== WILDCARD && resourceName.includes("*")) {
-    return 'a "*" is a wildcard only at the end of a name';
+    return 'a "*" is a wildcard only at the end of a name; elsewhere it stands for itself';
   }
   if (resourceType === ResourceType.TOPIC && !/^(\*|[\w.-]{1,249})$/.test(resourceName)) {
     return 'the name of a topic has only letters, digits, ".", "_" and "-"';

@@ -117,9 +117,9 @@ export const resetGroup = changeOperation({
       return { topic, partition, before, after, startOffset, endOffset };
     }).sort(comparePlaces);
     const planned = moves.map(({ topic, partition, after }) => ({ topic, partition, offset: after }));
-    const starts = new Map(moves.map((one) => [keyOf(one), one.startOffset]));
+    const ranges = new Map(moves.map((one) => [keyOf(one), one]));
     return {
-      steps: commitSteps(cluster, { group, type, offsets: planned, committed, starts }),
+      steps: commitSteps(cluster, { group, type, offsets: planned, committed, ranges }),
       pinnedInput: { offsets: planned, share },
       output: () => ({ groupId: group, dryRun, moves }),
     };
@@ -132,13 +132,13 @@ export const resetGroup = changeOperation({
  */
 export function commitSteps(
   cluster: Cluster,
-  { group, type, offsets: given, committed, starts, warningOf }: {
+  { group, type, offsets: given, committed, ranges, warningOf }: {
     readonly group: string;
     readonly type: string | undefined;
     readonly offsets: readonly OffsetToCommit[];
     readonly committed: readonly CommittedOffset[];
-    /** The log start offsets by `keyOf`. The group cannot skip what is deleted already. */
-    readonly starts?: ReadonlyMap<string, number>;
+    /** The offsets that the partitions have, by `keyOf`. A group can neither skip nor repeat others. */
+    readonly ranges?: ReadonlyMap<string, { readonly startOffset: number; readonly endOffset: number }>;
     readonly warningOf?: (offset: OffsetToCommit) => string | undefined;
   },
 ): Step[] {
@@ -158,21 +158,24 @@ export function commitSteps(
       ...warning !== "" && { warning },
     };
     if (before === undefined) return { action: "create", ...subject, details: [`${one.offset}`] };
-    const by = subtractLongs(one.offset, before);
-    const start = starts?.get(keyOf(one)) ?? 0;
-    const skipped = before < start ? subtractLongs(one.offset, start) : by;
-    const meaning = skipped > 0
-      ? `${skipped} skipped`
+    const { startOffset = 0, endOffset = Infinity } = ranges?.get(keyOf(one)) ?? {};
+    const by = subtractLongs(
+      one.offset,
+      before < startOffset ? startOffset : before > endOffset ? endOffset : before,
+    );
+    const isSame = subtractLongs(one.offset, before) === 0;
+    const meaning = by > 0
+      ? `${by} skipped`
       : by < 0
       ? `${-by} read again`
-      : by > 0
-      ? "only deleted records skipped"
-      : "no change";
+      : isSame
+      ? "no change"
+      : "no records between them";
     return {
       action: "change",
       ...subject,
       details: [`${before} -> ${one.offset}`, meaning],
-      ...skipped > 0 && { risk: "data" },
+      ...by > 0 && { risk: "data" },
     };
   });
   const admin = new GroupAdmin(cluster, group);

@@ -214,12 +214,13 @@ class Compiler {
   }
 
   /**
-   * Compiles one operand of a binary expression. A string literal that is compared with `timestamp` is parsed as a date
+   * Compiles one operand of a binary expression. A string literal that is compared with `timestamp` or `Date.parse` is parsed as a date
    * and time.
    */
   #operand(node: Node, operator: string, other: Node): Evaluate {
-    const isTime = /^[<>=!]=*$/.test(operator) && other["name"] === "timestamp" &&
-      !this.#parameters.includes("timestamp") && typeof node["value"] === "string" &&
+    const isOtherTime = (other["name"] === "timestamp" && !this.#parameters.includes("timestamp")) ||
+      ((other["callee"] as Node | undefined)?.["object"] as Node | undefined)?.["name"] === "Date";
+    const isTime = /^[<>=!]=*$/.test(operator) && isOtherTime && typeof node["value"] === "string" &&
       !/^\d{5,}$/.test(node["value"]);
     return isTime ? this.#time({ type: "Identifier", name: "Date" }, node) : this.compile(node);
   }

@@ -210,7 +210,8 @@ const MAX_TIME_LENGTH = 100;
 
 /** Reads a time as `Date.parse` does, but in UTC unless the text names a zone. Returns null for any other text. */
 export function parseTime(text: string): number | null {
-  if (text.length > MAX_TIME_LENGTH || !OTHER_DATE.test(text)) return parseMoment(text);
+  if (text.length > MAX_TIME_LENGTH) return null;
+  if (!OTHER_DATE.test(text)) return parseMoment(text.replace(/ ?(UTC|GMT)(?=$|[+-])/i, ""));
   const ms = Date.parse(ZONE.test(text) ? text : `${text} UTC`);
   return Number.isNaN(ms) ? null : ms;
 }

@@ -32,6 +32,7 @@ Deno.test("filters that are true, and false with a ! in front", async () => {
     'headers["trace-id"] == 7 && headers["trace-id"] !== 7 && headers.other === undefined',
     'timestamp == Date.parse("Sat, 31 Jan 2026 00:00:00 GMT") && timestamp == Date.parse("January 31, 2026")',
     'timestamp == Date.parse("31 Jan 2026 01:00:00 +0100") && timestamp == Date.parse("2026/01/31 00:00")',
+    'Date.parse("2026-01-31 01:00:00 UTC") > "2026-01-31" && Date.parse("2026-01-31 01:00 GMT+01") == timestamp',
     'timestamp == Date.parse("2026-01-31") && timestamp < Date.parse("2026-01-31T00:00:01Z")',
     'timestamp < "2026-02-01" && "2026-01-30T23:59" < timestamp && timestamp === "2026-01-31"',
     'value.tags.includes(2) && !value.tags.includes("2") && value.tags[0] == "a" && ["eu-7", "x"].includes(key)',
