@@ -121,8 +121,8 @@ export class ShippedWorker extends Client {
     const { open, hanging } = this.#plan.jobs;
     const { context, platform: { timers } } = this.options;
     const isLast = () => !context.isProducing && open.isSubsetOf(hanging);
-    hanging.add(name);
-    while (this.isBusy && !isLast() && lock.isHeld()) await timers.sleep(LOOK_MS);
+    // It is added again and again, because a worker that has lost the lock on the same job removes it.
+    while ((hanging.add(name), this.isBusy && !isLast() && lock.isHeld())) await timers.sleep(LOOK_MS);
     if (!lock.isHeld()) hanging.delete(name);
   }
 }
