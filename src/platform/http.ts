@@ -44,6 +44,16 @@ export function isEventStream(response: Response): boolean {
   return response.headers.get("content-type")?.startsWith(EVENT_STREAM) === true;
 }
 
+/** Ends a stream of events before the first event for which `goesOn` is false. Other responses stay as they are. */
+export function streamedWhile(response: Response, goesOn: () => boolean | Promise<boolean>): Response {
+  if (!isEventStream(response) || response.body === null) return response;
+  const checks = new TransformStream<Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>>({
+    transform: async (events, controller) =>
+      await goesOn() ? controller.enqueue(events) : controller.terminate(),
+  });
+  return new Response(response.body.pipeThrough(checks), response);
+}
+
 /** The client certificate and the trusted authorities for an HTTPS request. They replace the runtime's defaults. */
 export type HttpCredentials = Pick<TlsMaterial, "key" | "chain" | "trusted">;
 

@@ -3,7 +3,7 @@
  * because the node executes the request as its own principal, which has all permissions.
  */
 
-import { type HttpHandler, type HttpRequestInfo, isEventStream } from "../../platform/http.ts";
+import { type HttpHandler, type HttpRequestInfo, isEventStream, streamedWhile } from "../../platform/http.ts";
 import type { Client } from "../../security/acl/authorizer.ts";
 import { AclOperation, nameOf, ResourceType } from "../../security/acl/names.ts";
 import type { Right } from "../../security/acl/rights.ts";
@@ -83,21 +83,17 @@ export class Authorization {
    * are returned unchanged.
    */
   #endingWith(response: Response, client: Client, needs: readonly Need[]): Response {
-    if (!isEventStream(response) || response.body === null) return response;
+    if (!isEventStream(response)) return response;
     const { metadata, digestOf, allows } = this.#parts;
     const { name } = client.principal;
     const digest = digestOf(name);
     const mayRead = () => digestOf(name) === digest && needs.every((need) => allows(client, need));
     let checked = metadata();
-    const checks = new TransformStream<Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>>({
-      transform(events, controller) {
-        const latest = metadata();
-        if (latest !== checked && !mayRead()) return controller.terminate();
-        checked = latest;
-        controller.enqueue(events);
-      },
+    return streamedWhile(response, () => {
+      const isSame = checked === metadata();
+      checked = metadata();
+      return isSame || mayRead();
     });
-    return new Response(response.body.pipeThrough(checks), response);
   }
 
   #senderOf(client: Client, method: string, path: string): Sender {

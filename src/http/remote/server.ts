@@ -2,7 +2,7 @@
 
 import { BrokerConfig } from "../../config/broker_config.ts";
 import type { Logger } from "../../core/logger.ts";
-import type { HttpHandler, HttpRequestInfo } from "../../platform/http.ts";
+import { type HttpHandler, type HttpRequestInfo, streamedWhile } from "../../platform/http.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { gateOf, HttpCounters } from "../gate.ts";
 import { jsonAnswer } from "../json.ts";
@@ -55,8 +55,15 @@ interface Entrance {
   enter(
     request: Request,
     info: HttpRequestInfo,
-  ): Promise<Response | { readonly site: Site; readonly user: string | null }>;
+  ): Promise<Response | Entered>;
   close(): void;
+}
+
+interface Entered {
+  readonly site: Site;
+  readonly user: string | null;
+  /** Whether the cluster still accepts the user's login. Omitted where there is none. */
+  readonly isLoggedIn?: () => Promise<boolean>;
 }
 
 export class RemoteServer {
@@ -104,7 +111,8 @@ export class RemoteServer {
     if (alwaysChanges(request.method, path, url.searchParams)) sender.demandChange();
     const clusters = names.map((name) => ({ name, href: `${prefix === "" ? "clusters" : ".."}/${name}/` }));
     const session = { isReadOnly, cluster: name, clusters, user: entered.user };
-    return await entered.site.answer(request, { remote: info.remote, sender }, session);
+    const response = await entered.site.answer(request, { remote: info.remote, sender }, session);
+    return entered.isLoggedIn === undefined ? response : streamedWhile(response, entered.isLoggedIn);
   }
 
   /**
@@ -147,7 +155,11 @@ export class RemoteServer {
         if (principal instanceof Response) return principal;
         const site = await logins.siteOf(principal.name);
         if (site === null) throw new Problem(401, "the cluster no longer accepts this login; log in again");
-        return { site, user: principal.name };
+        return {
+          site,
+          user: principal.name,
+          isLoggedIn: async () => await logins.siteOf(principal.name) === site,
+        };
       },
       close: () => logins.close(),
     };

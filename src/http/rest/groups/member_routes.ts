@@ -261,7 +261,7 @@ export const commitRoute = route({
   }),
   success: { status: 204, description: "The position is committed." },
   problems: [404, 409, 413, 422],
-  async handle({ params: { group, topic, partition }, body }, { grouping, seats }) {
+  async handle({ params: { group, topic, partition }, body, sender }, { grouping, seats }) {
     const coordinator = new CoordinatorClient(grouping, group, { shared: true });
     const seat = seats.find(group, body.consumerId) ?? body;
     const committer = {
@@ -280,6 +280,8 @@ export const commitRoute = route({
         : null;
       throw new BrokerError(`cannot commit ${topic}-${partition} for group "${group}"`, errorCode, detail);
     }
+    // Without a member, a commit moves the group as a reset does.
+    if (committer.memberId === "") sender.noteChange();
     return { body: undefined };
   },
 });
