@@ -79,13 +79,14 @@ function parserOf(name: string, schema: Schema<unknown>, isArgument: boolean): P
 /** Prints the first list in the output as a table. An output that has no list is printed as a single row. */
 async function printOutput(output: Row, context: CliContext): Promise<void> {
   if (context.isJson) return await printJson(context, output);
-  const rows: readonly Row[] = Object.values(output).find(Array.isArray) ?? [output];
+  const { warnings, ...result } = output;
+  const rows: readonly Row[] = Object.values(result).find(Array.isArray) ?? [result];
   const columns = Object.keys(rows[0] ?? {}).map((name) => [
     dashed(name).replaceAll("-", " ").toUpperCase(),
     (row: Row) => cellOf(row[name]),
   ]);
   await printResult(context, rows, Object.fromEntries(columns));
-  await warn(context, output["warnings"] as string[] | undefined);
+  await warn(context, warnings as string[] | undefined);
   if (output["hasMore"] === true) {
     await sayLine(context, `only the first ${rows.length} are shown; raise --limit for more`);
   }

@@ -199,6 +199,15 @@ test("a redrive sends the letters of its plan, and says which it has sent before
   assert.equal((await kafka.admin.redriveGroup(jump, { ifPlan: shown.id })).sent, 1);
   await assert.rejects(kafka.admin.redriveGroup(jump, { ifPlan: shown.id }), /has changed since/);
   assert.match((await run(`redrive ${groupId} --from 0 --dry-run`)).stderr, /has passed offsets 0 to 4/);
+  assert.match(
+    (await run(`redrive ${groupId} --from 0 --limit 1 --dry-run`)).stderr,
+    /next redrive sends offsets 1 to 4 again/,
+  );
+  await deleteBelow(client, letters, 1);
+  const other = await newQueue(client, { "errors.deadletterqueue.topic.name": letters });
+  await group(`reset ${other.groupId}.redrive --topic ${letters} --to start`);
+  await deleteBelow(client, letters, 2);
+  assert.equal(await group(`redrive ${other.groupId}`), `${letters}\t0\t0\t0\n`, "a warning is no row");
 });
 
 test("a redrive sends no letter twice when a small one is refused, and its plan knows which", async (client) => {
@@ -241,6 +250,12 @@ test("a job that is told to run now stays ready when its group gets due times", 
   await group(`run-job ${groupId} --topic ${topic} --partition 0 --offset 1`);
   assert.equal(await setConfigs(client, { group: groupId }, { "share.delayed.delivery.enable": true }), null);
   assert.deepEqual(await new ShareMember(client, queue).take(), ["1-1#1"]);
+  for (const command of ["run-job", "cancel-job"]) {
+    const { code, stderr } = await run(
+      `${command} ${groupId} --topic ${topic} --partition 0 --offset 1 --dry-run`,
+    );
+    assert.deepEqual([code, /it is running/.test(stderr)], [1, true]);
+  }
 });
 
 test("a delay that its header cannot hold is refused", async () => {

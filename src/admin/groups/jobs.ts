@@ -67,7 +67,7 @@ export const listJobs = operation({
   tag: "Consumer groups",
   summary: "Lists the waiting, running and failed jobs of a share group",
   description:
-    "Dead letters are listed until a redrive has sent them back. The user needs READ on the topics.",
+    "Dead letters are listed until a redrive has sent them back. The user needs READ on the topics, DESCRIBE_CONFIGS on the group, and DESCRIBE on the group `GROUP.redrive`.",
   needs: [GroupRight.DESCRIBE, GroupRight.DESCRIBE_CONFIGS],
   input: {
     group: groupId,
@@ -158,8 +158,18 @@ function jobChange<const Name extends string>(
         ? { action: "delete", details: [`of group ${group}`], risk: "data" } as const
         : { action: "change", ...effect } as const;
       const { topicId } = await cluster.topic(topic);
+      const check = () =>
+        (action === "cancel" ? ["running"] : ["running", "blocked", "failed"]).includes(found.state)
+          ? Promise.reject(
+            new BrokerError(
+              `cannot change job ${name}`,
+              ErrorCode.INVALID_RECORD_STATE,
+              `it is ${found.state}`,
+            ),
+          )
+          : Promise.resolve();
       return planOf({
-        ...step({ ...change, details: [...change.details], kind: "job", name }, () => ask(action)),
+        ...step({ ...change, details: [...change.details], kind: "job", name }, () => ask(action), check),
         needs: () => [[GroupRight.READ, group]],
         ground: topicId,
       });

@@ -58,7 +58,7 @@ export const redriveGroup = changeOperation({
   summary: "Sends the dead letters of a share group back to their topics",
   description: "Each is appended as a new record, which all readers of the topic see. The consumer group " +
     "`GROUP.redrive` keeps the position in the dead-letter topic. The user needs READ on that group and on " +
-    "both topics, and WRITE on the original topic. It stops with an error at a letter that it cannot send.",
+    "both topics, WRITE on the original topic, and DESCRIBE_CONFIGS on the share group. It stops with an error at a letter that it cannot send.",
   needs: [GroupRight.DESCRIBE_CONFIGS],
   input: {
     group: groupId,
@@ -124,6 +124,9 @@ export const redriveGroup = changeOperation({
       const position = unsent.find(({ partition }) => partition === range.partition)?.begin ?? range.begin;
       const warning = [
         ...jumpWarning(range, position),
+        ...next < position
+          ? [`the next redrive sends ${offsetsText(next, position)} again, unless it begins at ${position}`]
+          : [],
         ...doubtWarnings(trial.progress),
         ...isCut ? [`the limit of ${counted(limit, "letter")} leaves the rest for another redrive`] : [],
       ].join("; ");
