@@ -42,6 +42,9 @@ export class Decimal {
 
   /** Rounds to `scale` digits after the point. A half goes away from zero. */
   round(scale: number): Decimal {
+    if (!Number.isInteger(scale) || scale < 0) {
+      throw new SchemaError(`invalid scale ${scale}; expected an integer from 0`);
+    }
     const { unscaled } = this.plus(`${this.unscaled < 0n ? "-" : ""}5e-${scale + 1}`);
     return new Decimal(`${unscaled / 10n ** BigInt(Math.max(1, this.scale - scale))}e-${scale}`);
   }

@@ -376,3 +376,10 @@ Deno.test("a join of results that were held back is told, unless it looks rows u
     "",
   );
 });
+
+Deno.test("a join of windows is told", async () => {
+  const counts = (topic: string) =>
+    stream(topic).groupByKey().window("1m").count().suppress(untilWindowCloses());
+  const topology = topologyOf(await declared(() => counts("a").join(counts("b"), () => 1)), "app");
+  assert.match(new OrderPlan(topology).warnings().join(), /looks up the windows of store "a-count"/);
+});

@@ -73,7 +73,18 @@ export class OrderPlan {
 
   /** The warnings about results that depend on timing or on the partitions. */
   warnings(): string[] {
-    return [...this.#loopWarnings(), ...this.#delayWarnings()];
+    return [...this.#loopWarnings(), ...this.#delayWarnings(), ...this.#windowWarnings()];
+  }
+
+  /** A store drops a window when its own operator has closed it, however far the other side of a join has come. */
+  #windowWarnings(): string[] {
+    const read = [...this.#inputs.keys()].flatMap((topic) => this.#flow.nodesOf(topic)).flatMap((
+      { reads = [] },
+    ) => reads);
+    return [...new Set(read)].filter(({ closing }) => closing !== undefined).map(({ name }) =>
+      `a join looks up the windows of store "${name}", which drops them when they close; results are missing or ` +
+      "wrong if the other side comes later than the grace; use cogroup, or a grace that covers the delay"
+    );
   }
 
   /** A task releases what it holds back by its own stream time, so a join may meet that earlier or later. */

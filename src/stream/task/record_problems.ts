@@ -8,6 +8,9 @@ export const NULL_KEY = "a record with a null key is dropped by a grouping, a ta
   "filter such records first, or give them a key";
 export const NO_AGGREGATE = "an aggregator returned undefined, which deletes the row; " +
   "return the new aggregate, or null to delete the row without this warning";
+export const EMPTY_SLIDING =
+  "an aggregator returned null in a sliding window, so later windows may begin from an older " +
+  "aggregate; return the initial value instead";
 /** How far the times of two topics may be apart without a warning, in milliseconds. Producers and clocks differ. */
 export const TOLERANCE_MS = 1_000;
 

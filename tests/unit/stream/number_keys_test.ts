@@ -1,7 +1,7 @@
 /** Numbers keep their meaning as the bounds of a range and as the initial value of an aggregate. */
 
 import assert from "node:assert/strict";
-import { Decimal, store, stream, testStream } from "../../../src/stream/index.ts";
+import { Decimal, sliding, store, stream, testStream } from "../../../src/stream/index.ts";
 
 const INTEGERS = [-100, -9, -1, 0, 1, 2, 9, 10, 11, 50, 99, 100, 300];
 
@@ -33,4 +33,35 @@ Deno.test("the initial value of reduce keeps its decimals, and each key has its 
   );
   for (const key of ["a", "b", "a"]) await app.send("in", { key, value: "0.10" });
   assert.deepEqual(app.read("out").map(({ value }) => value), ["0.10", "0.10", "0.20"]);
+});
+
+Deno.test("a range of texts in JSON has exactly the texts between its bounds", async () => {
+  const keys = ["", "1", "10", "2", "a", "a\n", "a b", "a!", 'a"', "aA", "a\\", "az", "aü", "b", "b c"];
+  const app = await testStream(() =>
+    stream<string[]>("in").process(({ stores: { rows }, forward }) => ({ key, value }) => {
+      for (const one of keys) rows.put(one, 1);
+      forward({ key, value: Array.from(rows.range(value[0]!, value[1]!), ([found]) => found) });
+    }, { stores: { rows: store<number, string>({ key: "json" }) } }).to("out")
+  );
+  const ranges = keys.flatMap((from) => keys.map((to) => [from, to] as const));
+  for (const value of ranges) await app.send("in", { key: "k", value });
+  assert.deepEqual(
+    app.read("out").map(({ value }) => (value as string[]).sort()),
+    ranges.map(([from, to]) => keys.filter((key) => from <= key && key <= to)),
+  );
+});
+
+Deno.test("a sliding window whose aggregate becomes null is told", async () => {
+  const app = await testStream(() =>
+    stream<number>("in").groupByKey().windowedBy(sliding(10))
+      .aggregate<number | null>(() => 0, (sum, one) => one === 0 ? null : sum! + one).toStream(() => "k").to(
+        "out",
+      )
+  );
+  for (const value of [1, 0]) await app.send("in", { key: "k", value, timestamp: 101 - value });
+  assert.match(app.warnings.join(), /returned null in a sliding window/);
+});
+
+Deno.test("a decimal refuses a negative scale by name", () => {
+  assert.throws(() => new Decimal("125").round(-1), /invalid scale -1/);
 });

@@ -14,6 +14,7 @@ import {
   type StoreQuery,
 } from "../../../client/stream_queries.ts";
 import { messageOf, UsageError } from "../../../core/errors.ts";
+import { parseMoment } from "../../../core/text/moment.ts";
 import type { Timer } from "../../../platform/platform.ts";
 import type { GlobalTables } from "../../task/global_tables.ts";
 import { type KeyOfText, rowsOf } from "../../store_queries.ts";
@@ -179,27 +180,41 @@ const keyOfJson: KeyOfText = (text, keys) => {
   }
 };
 
+/** What a key that is shown as JSON may be: 42 may mean a number, a string or a bigint. The first that has rows counts. */
+const JSON_READINGS: readonly KeyOfText[] = [
+  keyOfJson,
+  (text) => text,
+  (text) => /^-?\d{1,100}$/.test(text) ? BigInt(text) : text,
+  (text) => {
+    const ms = parseMoment(text.replaceAll('"', ""));
+    return ms === null ? text : new Date(ms);
+  },
+];
+
 /** Runs `query` on all `stores`, and keeps the first `limit` rows overall. Returns the rows grouped by partition. */
 function find(stores: readonly (readonly [number, Store])[], query: StoreQuery) {
   const { limit, isTyped } = query;
   if (!Number.isInteger(limit) || limit < 1 || limit > MAX_QUERY_ROWS) {
     throw new UsageError(`invalid query limit ${limit}; expected 1 to ${MAX_QUERY_ROWS}`);
   }
+  const isOfKeys = (query.key ?? query.from ?? query.to) !== undefined;
   const write = isTyped ? storedText : jsonOf;
   const scan = (store: Store, keyOf: KeyOfText) => {
     const rows: FoundRow[] = [];
     for (const row of rowsOf(store, query, keyOf)) {
-      if (rows.push({ ...row, key: write(row.key), value: write(row.value) }) === limit) break;
+      const key = write(row.key);
+      try {
+        if (rows.push({ ...row, key, value: write(row.value) }) === limit) break;
+      } catch (error) {
+        throw new UsageError(`the row of key ${key.slice(0, 200)}: ${messageOf(error)}`);
+      }
     }
     return rows;
   };
   const all = stores.flatMap(([partition, store]) => {
-    const rows = scan(store, isTyped ? valueOfStored : keyOfJson);
-    // If nothing was found, retries with the key as a string. In a store with JSON keys, a query for 42 may mean the
-    // number 42 or the string "42".
-    const found = rows.length === 0 && !isTyped && query.key !== undefined && store.keys?.isJson
-      ? scan(store, (text) => text)
-      : rows;
+    const readings = isTyped ? [valueOfStored] : isOfKeys && store.keys?.isJson ? JSON_READINGS : [keyOfJson];
+    let found: FoundRow[] = [];
+    for (const keyOf of readings) if (found.length === 0) found = scan(store, keyOf);
     return found.map((row) => ({ partition, row }));
   }).sort((one, other) => one.row.order < other.row.order ? -1 : 1).slice(0, limit);
   if (JSON.stringify(all).length > MAX_RESPONSE_LENGTH) {

@@ -11,7 +11,7 @@
 
 import type { SlidingWindows } from "../../dsl/groups/windows.ts";
 import type { MakeStep } from "../../graph/node.ts";
-import { NULL_KEY } from "../../task/record_problems.ts";
+import { EMPTY_SLIDING, NULL_KEY } from "../../task/record_problems.ts";
 import type { Header } from "../../records.ts";
 import type { Timed } from "../../stores/rows/cell.ts";
 import type { TimeStore } from "../../stores/time_store.ts";
@@ -106,6 +106,7 @@ export const aggregatingSlidingWindows = (
     add(record, start, former) {
       if (start + differenceMs < observed.ms - graceMs) return;
       const value = added(unshared(former.value), unshared(record.value), record.key);
+      if (value === null) task.warn(EMPTY_SLIDING);
       const timestamp = former.value === null
         ? record.timestamp
         : Math.max(record.timestamp, former.timestamp);

@@ -1,6 +1,7 @@
 /** Turns a range of keys into a range of ids. Ids sort like bytes, in which 10 comes before 9, and -1 may come last. */
 
-import type { KeyCodec } from "./key_codec.ts";
+import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
+import { idOfBytes, type KeyCodec } from "./key_codec.ts";
 
 export interface KeyRange<K> {
   /** The first id to read. */
@@ -19,6 +20,9 @@ export function keyRange<K>(keys: KeyCodec<K>, from: K | null, to: K | null): Ke
   const first = from === null ? "" : keys.idOf(from);
   const last = to === null ? null : keys.idOf(to);
   const end = last === null ? null : `${last}\0`;
+  if (keys.isJson && first !== last && [from ?? to, to ?? from].every((one) => typeof one === "string")) {
+    return quotedRange(from as string | null, to as string | null);
+  }
   const [low, high] = [from ?? -Infinity, to ?? Infinity];
   const isByValue = (keys.isJson || keys.isBinaryNumber) && (from ?? to) !== null && first !== last;
   if (!isByValue || !isNumber(low) || !isNumber(high)) return { first, end, has: () => true };
@@ -28,4 +32,16 @@ export function keyRange<K>(keys: KeyCodec<K>, from: K | null, to: K | null): Ke
     ? low >= 0
     : low >= 1 && first.length === last?.length && [low, high].every(Number.isSafeInteger);
   return isInOrder ? { first, end, has } : { first: "", end: null, has };
+}
+
+/** The texts between two others, in a store of JSON. Its quotes and escapes sort "a b" before "a". */
+function quotedRange<K>(from: string | null, to: string | null): KeyRange<K> {
+  const idOf = (text: string) => idOfBytes(encodeUtf8(text));
+  const [low, high] = [idOf(from ?? ""), to === null ? null : idOf(to)];
+  // All of them begin as both bounds do, and JSON writes these letters as they are.
+  let length = 0;
+  while (low[length] === high?.[length] && /[ !#-[\]-~]/.test(low.charAt(length))) length++;
+  const first = `"${low.slice(0, length)}`;
+  const isBetween = (id: string) => low <= id && (high === null || id <= high);
+  return { first, end: `${first}\xff`, has: (key) => typeof key === "string" && isBetween(idOf(key)) };
 }

@@ -89,7 +89,7 @@ Deno.test("each operator that drops a record with a null key reports it once", a
   assert.equal((await run(() => stream("in").leftJoin(table("other"), () => 1), [null, "1"])).warned, "");
 });
 
-Deno.test("an aggregator that returns undefined is reported, and one that returns null is not", async () => {
+Deno.test("an aggregator that returns undefined is reported, and one that returns null only in sliding windows", async () => {
   for (const result of [undefined, null] as unknown as number[]) {
     const broken = () => result;
     for (
@@ -102,7 +102,8 @@ Deno.test("an aggregator that returns undefined is reported, and one that return
       ]
     ) {
       const { warned } = await run(declare, ["k", "1"], ["k", "2"]);
-      assert.match(warned, result === null ? /^$/ : /returned undefined/, `${declare}`);
+      const ofNull = `${declare}`.includes("sliding") ? /^an aggregator returned null in a sliding/ : /^$/;
+      assert.match(warned, result === null ? ofNull : /returned undefined/, `${declare}`);
     }
   }
 });
