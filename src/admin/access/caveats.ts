@@ -25,7 +25,7 @@ async function caveatsOf(
   const has = cluster && await rightsFor(cluster, items.flatMap(({ needs }) => needs));
   return items.map(({ needs, caveat }) => {
     const missing = needs.find((one) => has?.(one) === false);
-    if (missing !== undefined) return `a run would be refused: this user lacks ${needText(missing)}`;
+    if (missing !== undefined) return `this change would be refused: this user lacks ${needText(missing)}`;
     const unknown = needs.find((one) => has?.(one) !== true);
     return unknown
       ? `not checked: the brokers do not say whether this user has ${needText(unknown)}`

@@ -136,7 +136,7 @@ export async function sayObstacles(
   await sayRisks(results, context);
   await sayCaveats(
     results.map((one) =>
-      one.error ? { ...one, caveat: `a run would be refused: ${one.error.message}` } : one
+      one.error ? { ...one, caveat: `this change would be refused: ${one.error.message}` } : one
     ),
     context,
   );

@@ -13,6 +13,8 @@ import { pathOf, withUrl } from "../origin/url.ts";
 import { Problem } from "../../admin/problem.ts";
 import { matchRoute } from "../rest/routes.ts";
 import { anybody, type Sender } from "../sender.ts";
+import { isRegistryChange } from "./guarded_registry.ts";
+import { isRegistryPath } from "../registry/paths.ts";
 import { type AccessFor, Logins } from "./logins.ts";
 import { type RemoteAccess, Site, type SiteOptions } from "./site.ts";
 import { type ChangeResult } from "../../admin/change.ts";
@@ -185,6 +187,7 @@ function sharedEntrance(access: RemoteAccess, siteOptions: SiteOptions): Entranc
  *   body has been read.
  */
 function alwaysChanges(method: string, path: string, query: URLSearchParams): boolean {
+  if (isRegistryPath(path)) return isRegistryChange(method, path);
   const route = matchRoute(method, path)?.entry;
   if (route?.hasPlan && query.get("plan") === "true") return false;
   return method === "GET" ? route?.operationId === "queryStore" : route?.isDryRun === undefined;

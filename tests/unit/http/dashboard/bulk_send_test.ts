@@ -47,6 +47,14 @@ Deno.test("whatever fails, trying again stores no record twice, and the counts a
   );
 });
 
+Deno.test("a record of a topic that was created again is not taken for the counted one at its offset", async () => {
+  const matches = new CountedMatches();
+  matches.add({ ...recordAt(0), timestamp: 1 });
+  const bulk = new BulkSend(matches);
+  await bulk.send([{ ...recordAt(0), timestamp: 2 }], (some) => Promise.resolve(some.map(() => null)));
+  assert.deepEqual([bulk.sent, bulk.left], [0, 1]);
+});
+
 Deno.test("the lines that an edit keeps also keep their ends", () => {
   const original = "a\r\nb\nc\r\nd\r";
   assert.equal(withLineEnds("a\nb\nc\nd\n", original), original);

@@ -111,7 +111,7 @@ function useCountedMatches(search: RecordSearch) {
   useEffect(() => {
     if (search.isEdited) return;
     const matches = new CountedMatches();
-    forEach((records) => records.forEach((one) => matches.add(one)))
+    forEach((records) => records.forEach((one) => matches.add(storedRecord(one))))
       .then(() => counted.value = matches, (error) => problem.value = messageOf(error));
   }, []);
   const shown = <>{status}{problem.value !== null && <Note tone="bad">{problem.value}</Note>}</>;
@@ -193,6 +193,8 @@ function BulkResult({ bulk: { sent, refused, unknown, left, problem } }: { bulk:
   return (
     <Note tone="bad">
       {`Sent ${plural(sent, "record")}; ${rest.join("; ")}. ${problem ?? ""} Send continues with the rest.`}
+      {sent > 0 && refused.size + unknown.size > 0 &&
+        " It may then store an older record of a key after a newer one."}
     </Note>
   );
 }

@@ -21,22 +21,30 @@ export interface Failure {
  */
 export type Store = (records: readonly StoredRecord[]) => Promise<readonly (Failure | null)[]>;
 
-/** The matches that the user has seen counted. Records that arrive later, such as the copies, are not among them. */
-export class CountedMatches {
-  count = 0;
-  readonly #last = new Map<number, number>();
+type Match = Pick<StoredRecord, "partition" | "offset" | "timestamp">;
 
-  add({ partition, offset }: Pick<StoredRecord, "partition" | "offset">): void {
-    this.count++;
-    this.#last.set(partition, offset);
+const placeOf = ({ partition, offset }: Match) => `${partition}/${offset}`;
+
+/**
+ * The matches that the user has seen counted. Records that arrive later, such as the copies, are not among them. Nor
+ * are those of a topic that was created again, which have other timestamps.
+ */
+export class CountedMatches {
+  readonly #timestamps = new Map<string, Match["timestamp"]>();
+
+  get count(): number {
+    return this.#timestamps.size;
   }
 
-  has({ partition, offset }: StoredRecord): boolean {
-    return offset <= (this.#last.get(partition) ?? -1);
+  add(match: Match): void {
+    this.#timestamps.set(placeOf(match), match.timestamp);
+  }
+
+  has(match: Match): boolean {
+    return this.#timestamps.get(placeOf(match)) === match.timestamp;
   }
 }
 
-const placeOf = ({ partition, offset }: StoredRecord) => `${partition}/${offset}`;
 const isRefusal = ({ status }: Failure) => status >= 400 && status < 500;
 
 export class BulkSend {
