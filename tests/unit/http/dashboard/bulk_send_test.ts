@@ -15,6 +15,7 @@ const recordAt = (offset: number) =>
     topic: "t",
     partition: offset % 2,
     offset,
+    timestamp: 1,
     value: "x".repeat(100_000),
     headers: [],
   }) as unknown as StoredRecord;
