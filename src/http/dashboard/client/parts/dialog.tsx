@@ -3,7 +3,7 @@
 
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import { useEffect, useRef } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { messageOf } from "../../../../core/errors.ts";
 import { visible } from "../../../../core/text/visible.ts";
 import { goTo } from "../state/route.ts";
@@ -34,7 +34,8 @@ export function FormDialog(
   },
 ) {
   const element = useRef<HTMLDialogElement>(null);
-  useEffect(() => {
+  // An ordinary effect ends a frame after the dialog has gone, and would then take the focus from the next button.
+  useLayoutEffect(() => {
     const opener = document.activeElement as HTMLElement | null;
     element.current?.showModal();
     return () => opener?.isConnected && opener.focus();

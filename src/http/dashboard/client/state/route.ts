@@ -1,6 +1,7 @@
 /** The user's location in the dashboard, kept in the URL fragment so that links and the back button work. */
 
-import { type Signal, signal, useSignal, useSignalEffect } from "@preact/signals";
+import { type Signal, signal, useSignal } from "@preact/signals";
+import { useLayoutEffect } from "preact/hooks";
 
 export interface Route {
   /** The path segments. For example, `#/topics/orders/records` gives `["topics", "orders", "records"]`. */
@@ -84,11 +85,14 @@ function useNoted<T>(
   { read, write }: { read(text: string | null): T; write(value: T): string },
 ): Signal<T> {
   const value = useSignal(read(route.peek().query.get(name)));
-  // The order of the two effects matters. The first updates the value after a navigation. The second writes the user's
-  // choice to the URL.
-  useSignalEffect(() => {
-    value.value = read(route.value.query.get(name));
-  });
-  useSignalEffect(() => noteInAddress({ [name]: value.value === usual ? null : write(value.value) }));
+  // Subscriptions act at once. An effect would wait for the next frame, and another change of the URL before that frame
+  // would undo what the user has typed.
+  useLayoutEffect(() => {
+    const stops = [
+      route.subscribe(({ query }) => value.value = read(query.get(name))),
+      value.subscribe((now) => noteInAddress({ [name]: now === usual ? null : write(now) })),
+    ];
+    return () => stops.forEach((stop) => stop());
+  }, []);
   return value;
 }
