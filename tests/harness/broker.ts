@@ -89,6 +89,9 @@ export async function startBroker(options: BrokerOptions = {}): Promise<BrokerPr
   return broker;
 }
 
+/** Tests write records with old timestamps, which retention would delete in the middle of a test file. */
+export const LATE_RETENTION = { "log.initial.task.delay.ms": "300000" };
+
 /**
  * One broker for all tests of a file, started before the first and stopped after the last. Its address may be asked
  * for inside tests only.
@@ -99,7 +102,8 @@ export function sharedBroker(
   let started: BrokerProcess | undefined;
   const external = Deno.env.get("SLUICE_TEST_BROKER");
   Deno.test.beforeAll(async () => {
-    if (external === undefined) started = await startBroker(options);
+    if (external !== undefined) return;
+    started = await startBroker({ ...options, configs: { ...LATE_RETENTION, ...options.configs } });
   });
   Deno.test.afterAll(async () => {
     await started?.[Symbol.asyncDispose]();

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { Address } from "../../src/platform/network/network.ts";
+import { LATE_RETENTION } from "./broker.ts";
 import { startNode, type TestNode } from "./node.ts";
 
 /** What a request was answered with. */
@@ -84,6 +85,6 @@ export interface RestNode extends TestNode {
 
 /** Starts a node with HTTP on a free port. */
 export async function startRestNode(settings: Parameters<typeof startNode>[0] = {}): Promise<RestNode> {
-  const started = await startNode({ "http.listen": "127.0.0.1:0", ...settings });
+  const started = await startNode({ "http.listen": "127.0.0.1:0", ...LATE_RETENTION, ...settings });
   return { ...started, rest: new Rest(started.node.httpAddress!) };
 }

@@ -70,8 +70,6 @@ integration(
   "a topic is copied with keys, headers, timestamps, tombstones and bytes that are no text",
   async () => {
     const [from, to] = [freshTopic(), freshTopic()];
-    // The records are older than the default retention.
-    await done(["topic", "create", from, to, "-c", "retention.ms=-1"]);
     const records = [
       `{"key":"k","value":"v","headers":{"h":"x"},"timestamp":1767225600000}`,
       `{"key":"k","value":null,"timestamp":1767225600001}`,
