@@ -1,6 +1,12 @@
-/** Creates and deletes topics while a cluster is hurt: what was acknowledged is there, or gone, in the end. */
+/**
+ * Creates and deletes topics while a cluster is hurt: what was acknowledged is there, or gone, in the end.
+ *
+ * Topics are compared by id. A request to create one may wait in a cut link while its repetition succeeds. If it arrives
+ * after the deletion, it creates another topic of that name, as in Kafka.
+ */
 
 import assert from "node:assert/strict";
+import type { Outcome } from "../../src/client/admin/call.ts";
 import { createTopics, deleteTopics, listTopics } from "../../src/client/admin/topics.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { eventually } from "../harness/eventually.ts";
@@ -11,8 +17,9 @@ const PREFIX = "made-";
 
 export class Administrator {
   readonly #nodes: TestCluster;
-  readonly #there = new Set<string>();
-  readonly #gone = new Set<string>();
+  /** The names of topics, by id. */
+  readonly #there = new Map<string, string>();
+  readonly #gone = new Map<string, string>();
   readonly #working: Promise<void>;
   #isStopping = false;
 
@@ -36,9 +43,9 @@ export class Administrator {
     this.#isStopping = true;
     await this.#working;
     await eventually(async () => {
-      const names = new Set((await listTopics(this.#nodes.client())).map((one) => one.name));
-      for (const name of this.#there) assert.ok(names.has(name), `${name} was created`);
-      for (const name of this.#gone) assert.ok(!names.has(name), `${name} was deleted`);
+      const ids = new Set((await listTopics(this.#nodes.client())).map((one) => one.topicId));
+      for (const [id, name] of this.#there) assert.ok(ids.has(id), `${name} was created`);
+      for (const [id, name] of this.#gone) assert.ok(!ids.has(id), `${name} was deleted`);
     });
   }
 
@@ -47,22 +54,17 @@ export class Administrator {
     for (let index = 0; !this.#isStopping; index++) {
       const name = `${PREFIX}${index}`;
       const topic = { name, partitions: 1, replicationFactor: -1, configs: [] };
-      if (!await isDone(async () => (await createTopics(client, [topic]))[0]?.errorCode)) continue;
-      if (index % 3 === 2) {
-        // Until the answer comes it may be there or not.
-        if (await isDone(async () => (await deleteTopics(client, [name]))[0]?.errorCode)) {
-          this.#gone.add(name);
-        }
-      } else this.#there.add(name);
+      const created = await acknowledged(createTopics(client, [topic]));
+      if (created === null) continue;
+      const id = created.topicId;
+      if (index % 3 !== 2) this.#there.set(id, name);
+      else if (await acknowledged(deleteTopics(client, [name], [id]))) this.#gone.set(id, name);
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     }
   }
 }
 
-async function isDone(attempt: () => Promise<number | undefined>): Promise<boolean> {
-  try {
-    return await attempt() === ErrorCode.NONE;
-  } catch {
-    return false;
-  }
+/** The outcome of a request for one topic if it has succeeded. Otherwise null: the change may be made or not. */
+function acknowledged<T extends Outcome>(request: Promise<readonly T[]>): Promise<T | null> {
+  return request.then(([one]) => one?.errorCode === ErrorCode.NONE ? one : null, () => null);
 }

@@ -4,6 +4,8 @@ import assert from "node:assert/strict";
 import { freePort } from "../../scripts/testing/free_ports.ts";
 import { addAcls } from "../../src/admin/access/acls.ts";
 import { parseResource } from "../../src/admin/access/resource.ts";
+import { carryOut } from "../../src/admin/plan.ts";
+import { deleteTopic } from "../../src/admin/topics/delete.ts";
 import { connect } from "../../src/package/client/client.ts";
 import { AclOperation } from "../../src/security/acl/names.ts";
 import { bootstrapOf } from "../harness/broker.ts";
@@ -226,6 +228,18 @@ Deno.test("a plan whose ground has changed is shown again, and not run", async (
   await done("topic create stale");
   await assert.rejects(kafka.admin.deleteTopic({ topic: "stale" }, { ifPlan: id }), /has changed since/);
   await node.rest.done("GET", "/topics/stale");
+});
+
+Deno.test("a deletion that arrives late spares a newer topic of the same name", async () => {
+  await done("topic create late");
+  using cluster = clientOf([node.address]);
+  const plan = await deleteTopic.plan(cluster, { topic: "late" });
+  await done("topic delete late");
+  await done("produce late", "kept\n");
+  const [result] = await carryOut(cluster, plan);
+  assert.equal(result!.outcome, "refused");
+  assert.match(result!.error!.message, /there is no such topic/);
+  await node.rest.done("GET", "/topics/late");
 });
 
 Deno.test("a change that is made in part says what was done, and the log has its old and new value", async () => {

@@ -52,10 +52,11 @@ async function planDeletion(
     details,
     risk: "data",
   }));
-  const steps = batch(changes, async () => errorsOf(await client.deleteTopics(cluster, names)), {
+  const ids = names.map((name) => cluster.known(name)?.topicId ?? null);
+  const steps = batch(changes, async () => errorsOf(await client.deleteTopics(cluster, names, ids)), {
     check: () => Promise.resolve(errorsOf(topics)),
     needs: (index) => [[TopicRight.DELETE, names[index]!]],
-    ground: names.map((name) => cluster.known(name)?.topicId ?? null),
+    ground: ids,
     isIndependent: true,
   });
   return planOf(...steps);

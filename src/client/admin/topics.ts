@@ -26,7 +26,7 @@ export async function createTopics(
   cluster: Cluster,
   topics: readonly NewTopic[],
   options: { readonly validateOnly?: boolean } = {},
-): Promise<(Outcome & { readonly partitions: number; readonly replicationFactor: number })[]> {
+): Promise<(Outcome & Pick<NewTopic, "partitions" | "replicationFactor"> & { readonly topicId: string })[]> {
   const request = {
     topics: topics.map(({ name, partitions, replicationFactor, configs }) => ({
       name,
@@ -39,8 +39,11 @@ export async function createTopics(
     validateOnly: options.validateOnly ?? false,
   };
   const response = await callController(cluster, createTopicsApi, request);
-  return response.topics.map(({ name, errorCode, errorMessage, numPartitions, replicationFactor }) => ({
+  return response.topics.map((
+    { name, topicId, errorCode, errorMessage, numPartitions, replicationFactor },
+  ) => ({
     name,
+    topicId,
     errorCode,
     errorMessage,
     partitions: numPartitions,
@@ -56,18 +59,27 @@ export async function createMissingTopics(cluster: Cluster, topics: readonly New
   }
 }
 
-/** Deletes topics with everything in them. */
-export async function deleteTopics(cluster: Cluster, names: readonly string[]): Promise<Outcome[]> {
+/**
+ * Deletes topics with everything in them. A topic whose id is given is deleted by that id: a request that was sent
+ * twice may arrive late, and must not delete a newer topic of the same name.
+ */
+export async function deleteTopics(
+  cluster: Cluster,
+  names: readonly string[],
+  ids: readonly (string | null)[] = [],
+): Promise<Outcome[]> {
+  const topics = names.map((name, index) => ({ name, topicId: ids[index] ?? ZERO_UUID }));
   const request = {
-    topics: names.map((name) => ({ name, topicId: ZERO_UUID })),
+    topics: topics.map(({ name, topicId }) => ({ name: topicId === ZERO_UUID ? name : null, topicId })),
     topicNames: names,
     timeoutMs: cluster.options.requestTimeoutMs,
   };
   const response = await callController(cluster, deleteTopicsApi, request);
   for (const name of names) cluster.forget(name);
-  return response.responses.map(({ name, errorCode, errorMessage }) => ({
-    name: name ?? "",
-    errorCode,
+  const namesById = new Map(topics.map(({ name, topicId }) => [topicId, name]));
+  return response.responses.map(({ name, topicId, errorCode, errorMessage }) => ({
+    name: name ?? namesById.get(topicId) ?? "",
+    errorCode: errorCode === ErrorCode.UNKNOWN_TOPIC_ID ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : errorCode,
     errorMessage,
   }));
 }
