@@ -5,8 +5,8 @@ import type { Process } from "../../../platform/process.ts";
 
 /** How often to check whether the node is idle. */
 const INTERVAL_MS = 2_000;
-/** A node counts as idle if it uses less than this fraction of a processor. Housekeeping alone takes about 0.4 %. */
-const IDLE_SHARE = 0.01;
+/** A node counts as idle if it uses less than this fraction of a processor. Housekeeping alone takes up to 1 %. */
+const IDLE_SHARE = 0.02;
 
 /**
  * While the process is idle, periodically frees the memory that holds the program's code. Code that runs again must

@@ -18,7 +18,7 @@ Deno.test("code is let go of while the process is idle, and not while it works",
   time.advance(2000);
   assert.equal(asked, 0, "a busy process is not even prepared");
   time.advance(2000);
-  usedMs += 10;
+  usedMs += 25;
   time.advance(2000);
   assert.equal(released, 2);
   usedMs += 1000;
