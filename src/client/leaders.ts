@@ -63,6 +63,8 @@ export async function askLeaders<Place extends TopicPartition, Result>(
     // starts with fresh metadata.
     for (const { topic } of open) cluster.forget(topic);
     if (isOver) throw problem;
+    // The old leader may have made a change before it failed or resigned.
+    cluster.lostResponses++;
   }
 }
 

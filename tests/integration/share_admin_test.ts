@@ -307,11 +307,23 @@ test("jobs are listed with their states, and one that does not run can be cancel
   ) {
     assert.equal((await change(verb, offset)).code, 0);
   }
+  assert.deepEqual((await jobs(" --state ready")).map(({ offset }) => offset), [2, 4]);
   assert.deepEqual(await member.take(), ["2-2#2", "4-4#1"]);
   await member.close([[0, 0, ACCEPT], [2, 2, ACCEPT], [4, 4, ACCEPT]]);
   assert.deepEqual([await states(), (await progressOf(client, queue))[1]], ["3 dead broken", 0]);
   await runCommand(["topic", "alter", queue.topic, "-p", "2", "-b", bootstrapOf(shared.address)]);
   assert.match((await run(`jobs ${queue.groupId}`)).stderr, /warning: no worker has seen .*-1 yet/);
+});
+
+test("a reset says that finished jobs after its offset run again", async (client) => {
+  const queue = await newQueue(client);
+  await send(client, queue, ["stuck", "done", "done"]);
+  const member = new ShareMember(client, queue);
+  await member.take();
+  await member.close([[0, 0, RELEASE], [1, 2, ACCEPT]]);
+  const reset = async (to: string) => (await run(`reset ${queue.groupId} --all-topics --to ${to}`)).stderr;
+  assert.match(await reset("1"), /jobs from offset 1 on that are finished or cancelled will run again/);
+  assert.doesNotMatch(await reset("2"), /run again/);
 });
 
 test("the doctor names dead-letter topics that cannot be written", async (client) => {

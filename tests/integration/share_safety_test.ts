@@ -6,7 +6,7 @@ import { clientAccess } from "../../src/package/client/access.ts";
 import { connect, connectWith } from "../../src/package/client/client.ts";
 import { bootstrapOf, sharedBroker } from "../harness/broker.ts";
 import { runCommand } from "../harness/command.ts";
-import { becomes, until } from "../harness/eventually.ts";
+import { becomes, eventually, until } from "../harness/eventually.ts";
 import { createTopic, freshTopic, readAll, setConfigs } from "../harness/requests.ts";
 import {
   ACCEPT,
@@ -73,6 +73,34 @@ test("a group that exists keeps its settings, and its worker says what it drops"
     "the broker's warning",
   );
   assert.match(kafka.warnings[0]!, /reach the delivery limit are dropped; failed jobs are retried at once/);
+});
+
+test("a worker says that its dead-letter topic is missing", async (wire) => {
+  const topic = freshTopic("lost");
+  await createTopic(wire, topic);
+  await setConfigs(wire, { group: topic }, { "errors.deadletterqueue.topic.name": "dlq.absent" });
+  await using kafka = await client();
+  kafka.work(topic, { group: topic }, () => {});
+  await until(
+    () => kafka.warnings.some((one) => /are dropped.*dlq.absent.* does not exist/.test(one)),
+    "a warning",
+  );
+});
+
+test("the redrive of a dead letter's dead letter keeps the headers of the first", async (wire) => {
+  const topic = freshTopic("twice");
+  const [letters, alerts] = [`dlq.${topic}-workers`, `${topic}-alerts`];
+  await createTopic(wire, topic);
+  await using kafka = await client();
+  await kafka.send(topic, { value: "bad", headers: { own: "x" } });
+  const first = kafka.work(topic, {}, ({ reject }) => reject());
+  await eventually(async () => assert.equal((await readAll(wire, { topic: letters })).length, 1));
+  const second = kafka.work(letters, { group: alerts }, ({ reject }) => reject());
+  await eventually(async () => assert.equal((await readAll(wire, { topic: `dlq.${alerts}` })).length, 1));
+  await Promise.all([first.close(), second.close()]);
+  await kafka.admin.redriveGroup({ group: alerts });
+  const [letter, again] = await readAll(wire, { topic: letters });
+  assert.deepEqual(again!.headers, letter!.headers);
 });
 
 test("a worker says that compaction may delete its jobs", async (wire) => {

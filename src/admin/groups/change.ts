@@ -142,14 +142,19 @@ export function commitSteps(
     readonly warningOf?: (offset: OffsetToCommit) => string | undefined;
   },
 ): Step[] {
-  const now = new Map(committed.map((one) => [keyOf(one), one.offset]));
+  const now = new Map(committed.map((one) => [keyOf(one), one]));
   const byPartition = Map.groupBy(given, keyOf);
   const offsets = [...byPartition.values()].map((same) => same.at(-1)!);
   const changes = offsets.map((one): Change => {
-    const before = now.get(keyOf(one));
+    const { offset: before, lag = 0 } = now.get(keyOf(one)) ?? {};
+    const { startOffset = 0, endOffset = Infinity } = ranges?.get(keyOf(one)) ?? {};
+    // A lag that is shorter than the rest of the log shows that some jobs there are finished.
+    const forgets = type === SHARE_PROTOCOL && before !== undefined && one.offset < endOffset &&
+      Number(before) + lag < endOffset;
     const { size } = new Set(byPartition.get(keyOf(one))!.map(({ offset }) => offset));
     const warning = [
       size > 1 && `the input has ${size} different offsets, and the last one counts`,
+      forgets && `jobs from offset ${one.offset} on that are finished or cancelled will run again`,
       warningOf?.(one),
     ].filter(Boolean).join("; ");
     const subject = {
@@ -158,7 +163,6 @@ export function commitSteps(
       ...warning !== "" && { warning },
     };
     if (before === undefined) return { action: "create", ...subject, details: [`${one.offset}`] };
-    const { startOffset = 0, endOffset = Infinity } = ranges?.get(keyOf(one)) ?? {};
     const by = subtractLongs(
       one.offset,
       before < startOffset ? startOffset : before > endOffset ? endOffset : before,

@@ -131,7 +131,7 @@ function letterOf(record: FetchedRecord, group: string): Letter | null {
     topic: topic!,
     partition: Number(partition),
     offset: Number(offset),
-    copy: contentOf(record),
+    copy: copyIn(record),
     timestamp: Number(record.timestamp),
     deliveryCount: Number(text(DeadLetterHeader.deliveryCount)) || 0,
     reason: text(DeadLetterHeader.reason) || text(DeadLetterHeader.message),
@@ -139,15 +139,21 @@ function letterOf(record: FetchedRecord, group: string): Letter | null {
   };
 }
 
-/**
- * Copies the key, value and headers of a record, without the dead-letter headers. The copy stays valid after the record
- * cursor advances.
- */
+/** Copies the key, value and headers of a record. The copy stays valid after the record cursor advances. */
 export function contentOf({ key, value, headers }: FetchedRecord): Content {
   return {
     key: key?.slice() ?? null,
     value: value?.slice() ?? null,
-    headers: headers.filter(({ key }) => !LETTER_HEADERS.has(key))
-      .map(({ key, value }) => ({ key, value: value?.slice() ?? null })),
+    headers: headers.map(({ key, value }) => ({ key, value: value?.slice() ?? null })),
+  };
+}
+
+/** What a letter has of its record. That record may be a letter too, so only the last set of such headers is removed. */
+function copyIn(letter: FetchedRecord): Content {
+  const { headers, ...content } = contentOf(letter);
+  const first = headers.findLastIndex(({ key }) => key === DeadLetterHeader.topic);
+  return {
+    ...content,
+    headers: headers.filter(({ key }, index) => index < first || !LETTER_HEADERS.has(key)),
   };
 }

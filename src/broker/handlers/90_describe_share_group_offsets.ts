@@ -100,7 +100,7 @@ async function offsetsOf(
   if (errorCode !== ErrorCode.NONE) return { ...offsets, errorCode, errorMessage };
   if (startOffset === -1 || deliveryCompleteCount === -1) return { ...offsets, startOffset, leaderEpoch };
   const end = await shares.leaders.offsetAt(topic, key.partition, LATEST);
-  if (typeof end !== "number") return { ...offsets, ...end };
+  if (typeof end !== "number") return { ...offsets, startOffset, leaderEpoch, ...end };
   return {
     ...offsets,
     startOffset,

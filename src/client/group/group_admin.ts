@@ -179,7 +179,9 @@ export class GroupAdmin {
 
   /** All committed offsets of the group, or the start offsets of a share group. */
   committed(protocolType = CONSUMER_PROTOCOL): Promise<CommittedOffset[]> {
-    if (protocolType === SHARE_PROTOCOL) return fetchStartOffsets(this.#coordinator, this.#groupId);
+    if (protocolType === SHARE_PROTOCOL) {
+      return askUntilServed(this.#cluster, () => fetchStartOffsets(this.#coordinator, this.#groupId));
+    }
     return fetchOffsets(this.#cluster, this.#coordinator, this.#groupId, null, { requireStable: false });
   }
 

@@ -14,10 +14,14 @@ import type { CommitResult, CommittedOffset, OffsetToCommit } from "./group_offs
 /** The string that is both the group type and the protocol type of a share group. */
 export const SHARE_PROTOCOL = "share";
 
+/** The errors for a partition that was deleted. */
+const GONE: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID]);
+
 /**
  * Fetches a share group's start offsets and lags. Omits partitions from which no member has fetched yet.
  *
- * If `places` is given, fetches only those partitions, and throws if any of them has an error.
+ * If `places` is given, fetches only those partitions, and throws if any of them has an error. Otherwise it throws if a
+ * start offset cannot be told, and omits a lag that cannot.
  */
 export async function fetchStartOffsets(
   coordinator: CoordinatorClient,
@@ -29,7 +33,9 @@ export async function fetchStartOffsets(
   const { groups } = await coordinator.ask(describeShareGroupOffsets, {
     groups: [{ groupId, topics: topics ?? null }],
   });
-  const checked = places === undefined ? [] : groups[0]!.topics.flatMap(({ partitions }) => partitions);
+  const checked = groups[0]!.topics.flatMap(({ partitions }) => partitions).filter((one) =>
+    places !== undefined || (one.startOffset < 0 && !GONE.has(one.errorCode))
+  );
   for (const one of [groups[0]!, ...checked]) {
     mustSucceed(`cannot fetch the offsets of group "${groupId}"`, one);
   }

@@ -13,7 +13,7 @@ import type { Cluster } from "../cluster.ts";
 import { BrokerError, isConnectionError, mustSucceed } from "../errors.ts";
 import { featureLevel } from "../features.ts";
 import type { CoordinatorClient } from "../group/coordinator_client.ts";
-import { ensureLetterTopic, letterTopicName } from "./letter_topic.ts";
+import { ensureLetterTopic, letterTopicName, letterTopicProblem } from "./letter_topic.ts";
 
 export const OFFSET_RESET = "share.auto.offset.reset";
 export const DELAYED_DELIVERY = "share.delayed.delivery.enable";
@@ -64,6 +64,7 @@ export class GroupSettings {
       if (!(error instanceof BrokerError) || error.code !== ErrorCode.GROUP_AUTHORIZATION_FAILED) throw error;
       obstacle = error.message;
     }
+    await this.#checkLetterTopic();
     if (obstacle === null) return;
     const harms = [
       !this.has(DeadLetterConfig.topic) && "jobs that are rejected or reach the delivery limit are dropped",
@@ -76,6 +77,16 @@ export class GroupSettings {
     if (harms.length === 0) return;
     const doubt = this.#configs.size === 0 ? "unless the group was configured otherwise, " : "";
     this.#cluster.options.logger.warn(doubt + harms.join("; "), { reason: obstacle });
+  }
+
+  async #checkLetterTopic(): Promise<void> {
+    const name = this.valueOf(DeadLetterConfig.topic);
+    const reason = name ? await letterTopicProblem(this.#cluster, name) : null;
+    if (reason === null) return;
+    const fate = this.valueOf(WHOLE_LETTERS) === "true" ? "wait for their dead letters" : "are dropped";
+    this.#cluster.options.logger.warn(`jobs that are rejected or reach the delivery limit ${fate}`, {
+      reason,
+    });
   }
 
   /** Returns why the group lacks a part of its protection, or null. */

@@ -1,4 +1,4 @@
-/** Creates the dead-letter topic of a group that a worker begins. */
+/** Creates the dead-letter topic of a group that a worker begins, and checks that of any other. */
 
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { DeadLetterConfig, deadLetterTopicProblem } from "../../core/dead_letters.ts";
@@ -23,6 +23,20 @@ export async function letterTopicName(cluster: Cluster, groupId: string): Promis
   const name = groupId.replaceAll(/[^\w.-]/g, "-").slice(0, MAX_GROUP_LENGTH);
   const hash = name === groupId ? "" : `-${(murmur2(encodeUtf8(groupId)) >>> 0).toString(16)}`;
   return `${prefix ?? DEFAULT_PREFIX}${name}${hash}`;
+}
+
+/** Returns why the brokers cannot write dead letters to a topic; null if they can, or if this user may not see it. */
+export async function letterTopicProblem(cluster: Cluster, name: string): Promise<string | null> {
+  const enabled = await topicConfigValue(cluster, name, DeadLetterConfig.enabled);
+  if (enabled === undefined) {
+    const { errorCode } = (await cluster.refresh([name])).topics[0]!;
+    if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) return null;
+  }
+  return deadLetterTopicProblem(name, {
+    prefix: await anyBrokerConfigValue(cluster, DeadLetterConfig.prefix) ?? "",
+    createsTopics: await anyBrokerConfigValue(cluster, DeadLetterConfig.createsTopics) === "true",
+    enabled,
+  });
 }
 
 /**

@@ -59,7 +59,8 @@ export class Jobs {
     if (run.state === RecordState.ACQUIRED) return { ...facts, state: "running" };
     if (run.state === RecordState.ARCHIVING) return { ...facts, state: "failed" };
     if (run.count === 0) return waiting;
-    return { ...facts, state: "retrying", dueMs: Math.ceil(wallMs + Math.max(0, run.dueMs - monotonicMs)) };
+    if (run.dueMs <= monotonicMs) return { ...facts, state: "ready" };
+    return { ...facts, state: "retrying", dueMs: Math.ceil(wallMs + run.dueMs - monotonicMs) };
   }
 
   /** Finishes a record without a delivery or a dead letter. The caller must store the change. */
