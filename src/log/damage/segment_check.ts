@@ -24,6 +24,11 @@ export interface Gap extends OffsetRange {
    * after a compaction.
    */
   readonly fault: string | null;
+  /**
+   * Where a repair begins to write. It replaces the placeholders of deleted records that stand directly before the gap,
+   * because the batch that it copies may begin below the log start offset.
+   */
+  readonly start: { readonly offset: number; readonly position: number };
 }
 
 /** A run of consecutive batches whose leader epoch differs from the epoch in the log's leader epoch cache. */
@@ -70,6 +75,7 @@ export function* checkSegment(
   let position = 0;
   let lastCrc = 0;
   let fault: string | null = null;
+  let start = { offset: from, position };
   const endGap = (to: number, endPosition: number) => {
     if (misplaced.mayFill({ from, to })) {
       if (log.integrity.hasGivenUp({ from, to })) placeholders.push({ from, to });
@@ -77,9 +83,9 @@ export function* checkSegment(
     }
     // Batches that only repeat earlier offsets (KAFKA-3919) are not a fault, because no records are missing. A repair
     // leaves such batches in the file.
-    if (fault !== null) gaps.push({ from, to, position, endPosition, fault });
+    if (fault !== null) gaps.push({ from, to, position, endPosition, fault, start });
     else if (from < to && isWanted({ from, to })) {
-      gaps.push({ from, to, position, endPosition: position, fault });
+      gaps.push({ from, to, position, endPosition: position, fault, start });
     }
     fault = null;
   };
@@ -91,6 +97,7 @@ export function* checkSegment(
     onBatch: (batch, at) => {
       const { baseOffset, nextOffset, partitionLeaderEpoch: epoch } = batch;
       endGap(firstOffsetOf(batch, from), at);
+      if (at > position || baseOffset > from) start = { offset: baseOffset, position: at };
       const recorded = batch.isMessage ? -1 : log.epochs.epochAt(batch.lastOffset);
       if (recorded >= 0 && epoch !== recorded) {
         const last = oddEpochs.at(-1);
@@ -105,8 +112,11 @@ export function* checkSegment(
       if (isPlaceholder(batch)) {
         const range = { from: baseOffset, to: nextOffset };
         placeholders.push(range);
-        if (isReplaced(range)) gaps.push({ ...range, position: at, endPosition: position, fault: null });
+        if (isReplaced(range)) {
+          gaps.push({ ...range, position: at, endPosition: position, fault: null, start });
+        }
       }
+      if (!isPlaceholder(batch) || nextOffset > log.logStartOffset) start = { offset: from, position };
       onProgress?.(position);
     },
   });

@@ -242,8 +242,8 @@ class SegmentRepair {
     if (repaired.file().size > 0) repaired.file().truncate(0);
     let position = 0;
     for (const gap of gaps) {
-      yield* this.#copy(repaired, { from: position, to: gap.position });
-      yield* this.#fill(repaired, gap);
+      yield* this.#copy(repaired, { from: position, to: gap.start.position });
+      yield* this.#fill(repaired, { from: gap.start.offset, to: gap.to });
       position = gap.endPosition;
     }
     yield* this.#copy(repaired, { from: position, to: this.#old.sizeBytes });

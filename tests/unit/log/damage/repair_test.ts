@@ -131,6 +131,31 @@ Deno.test("a flipped offset among deleted records is repaired without a copy, an
   assert.equal(await damage(), null);
 });
 
+Deno.test("a copy that comes late may begin below the log start offset", async () => {
+  for (const meanwhile of ["unknown", "lost"] as const) {
+    const disk = new CrashDisk();
+    const { log: first } = await openTinyLog(disk, { isRepairable: true });
+    appended(first.append(batchOf(["a", "b", "c", "d"]), { leaderEpoch: 0 }));
+    appendValues(first, 30);
+    const all = (await readAll(first)).map(({ view }) => view);
+    await first.close();
+    disk.open(offsetPath(DIRECTORY, 0, ".log")).write(Uint8Array.of(0xee), all[0]!.length - 2);
+    const recoveryPoint = first.logEndOffset;
+    const { log } = await openTinyLog(disk, { isRepairable: true, cleanShutdown: true, recoveryPoint });
+    log.highWatermark = log.logEndOffset;
+    log.raiseLogStartOffset(1);
+    log.noteDamage("a flipped byte", 1);
+    await repairSegments(log, answer(meanwhile));
+    log.integrity.add({ kind: "missing", from: 1, to: 4 });
+    await repairSegments(
+      log,
+      () => Promise.resolve({ kind: "found", to: 4, batches: all[0]!, origin: "the test" }),
+    );
+    const file = disk.readFile(offsetPath(DIRECTORY, 0, ".log"));
+    assert.deepEqual(file.subarray(0, all[0]!.length), all[0], meanwhile);
+  }
+});
+
 Deno.test("a time index that is too old does not make its records expire", async () => {
   const { disk, bases, reopen } = await closedLog();
   const path = offsetPath(DIRECTORY, bases[0]!, ".timeindex");
