@@ -225,6 +225,30 @@ Deno.test("topics that are joined but were partitioned by different hashes are w
   await run.says(/use different partitioners.*\.in" by murmur2 .*\.other" by CRC32/);
 });
 
+Deno.test("topics that are joined but have different key serdes are warned of", async () => {
+  using w = await world(3);
+  const other = `${w.id}.other`;
+  await createStreamTopics(w.cluster, { [other]: 3 });
+  await store(w.cluster, w.input, [["a", "1"]]);
+  await using run = await w.start(() =>
+    stream<number>(w.input).repartition({ key: "json" }).join(table(other), () => 1).to(w.output)
+  );
+  await run.says(/have different key serdes.*-repartition" and ".*\.other"/);
+});
+
+Deno.test("a record whose time its topic would refuse is a dead letter", async () => {
+  using w = await world();
+  const deadLetterTopic = `${w.id}.failed`;
+  await createStreamTopics(w.cluster, { [deadLetterTopic]: 1 });
+  await store(w.cluster, w.input, [["a", "1"], ["a", "4102444800000"], ["a", "2"]]);
+  await using _ = await w.start(
+    () => stream<number>(w.input, { timestamp: (ms) => ms }).to(w.output),
+    { deadLetterTopic },
+  );
+  await eventually(async () => assert.deepEqual(await w.values(), ["1", "2"]));
+  assert.deepEqual(await w.values(deadLetterTopic), ["4102444800000"]);
+});
+
 Deno.test("stores of two instances are queried by either, by the command and over HTTP", async () => {
   using w = await world(4);
   const declare = () => {

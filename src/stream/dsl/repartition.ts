@@ -26,7 +26,7 @@ export function repartition(former: StreamParts, options: RepartitionOptions): S
   const topic: TopicName = {
     name,
     repartition: { partitions, ...partitioner && { hasPartitioner: true } },
-    keySchemaId: options.keySerde.writerId,
+    keySerde: options.keySerde,
   };
   const serdes = {
     keySerde: innerKeyOf(options.keySerde),

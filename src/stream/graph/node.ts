@@ -1,7 +1,7 @@
 /** The graph of operators that a program declares, and the steps that tasks compile from it. */
 
 import type { Header, SourceRecord } from "../records.ts";
-import type { Serdes } from "../serdes/serde.ts";
+import type { AnySerde, Serdes } from "../serdes/serde.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import type { TaskParts } from "../task/task_parts.ts";
 
@@ -33,8 +33,8 @@ export interface TopicName {
   readonly name: string;
   /** Set for a repartition topic; its full name contains the application id. */
   readonly repartition?: { readonly partitions: number | null; readonly hasPartitioner?: true };
-  /** Set for a repartition topic whose keys are placed as if they had a schema. Resolves with the id of that schema. */
-  readonly keySchemaId?: (() => Promise<number | undefined>) | undefined;
+  /** For a repartition topic: the serde that chooses the partitions of its keys. */
+  readonly keySerde?: AnySerde;
   /** Set if the source reads all topics that match this pattern. `name` is then the text of the pattern. */
   readonly pattern?: RegExp;
 }

@@ -6,7 +6,7 @@
 import type { KeyForm } from "../serdes/key_form.ts";
 import type { Node, TopicName } from "./node.ts";
 import type { ProgramSchemas } from "../serdes/schemas.ts";
-import type { Serdes } from "../serdes/serde.ts";
+import type { AnySerde, Serdes } from "../serdes/serde.ts";
 import type { KeyValueStore } from "../stores/key_value_store.ts";
 import type { StoreSpec } from "../stores/store.ts";
 
@@ -108,6 +108,20 @@ export function readersOf(topology: Topology, { nodes }: Subtopology, topic: str
 export function serdesOfSource(topology: Topology, topic: string): Serdes | undefined {
   return topology.globalTables.find((table) => table.topic === topic) ??
     topology.subtopologies.flatMap((one) => readersOf(topology, one, topic))[0]?.serdes;
+}
+
+/** Returns the repartition topic with this full name; undefined for any other topic. */
+export function repartitionOf(
+  { subtopologies, applicationId }: Topology,
+  topic: string,
+): TopicName | undefined {
+  return subtopologies.flatMap(({ nodes }) => nodes)
+    .find(({ source }) => source?.repartition && topicOf(applicationId, source) === topic)?.source;
+}
+
+/** Returns the serde whose bytes have chosen the partitions of the keys in a topic that the program reads. */
+export function placingSerdeOf(topology: Topology, topic: string): AnySerde | undefined {
+  return (repartitionOf(topology, topic) ?? serdesOfSource(topology, topic))?.keySerde;
 }
 
 export function hasStores({ subtopologies, globalTables }: Topology): boolean {

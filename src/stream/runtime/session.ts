@@ -32,6 +32,7 @@ import { OrderPlan } from "../graph/order_plan.ts";
 import { WaitingTasks } from "./order/waiting_tasks.ts";
 import { Outbox } from "./output/outbox.ts";
 import { KeySchemas } from "./topics/key_schemas.ts";
+import { KeySerdes } from "./topics/key_serdes.ts";
 import { Partitioners } from "./topics/partitioners.ts";
 import type { RunningTask, Stall } from "./running_task.ts";
 import { Standbys } from "./state/standbys.ts";
@@ -103,6 +104,7 @@ export class Session {
   readonly #waiting: WaitingTasks;
   #writesOrder = false;
   readonly #partitioners: Partitioners;
+  readonly #keySerdes: KeySerdes;
   readonly #keySchemas: KeySchemas;
   #timeTimer: Timer | null = null;
   #hasGlobals = false;
@@ -160,6 +162,7 @@ export class Session {
       onWatermarks: () => void this.#workOnAll().catch((error) => this.#fail(error)),
     });
     this.#partitioners = new Partitioners(clusters.writes, topology);
+    this.#keySerdes = new KeySerdes(clusters.writes, topology);
     this.#keySchemas = new KeySchemas(clusters.writes, topology);
     this.#globals = new GlobalTables(topology, memory);
     this.#standbys = options.standbyReplicas === 0 ? null : new Standbys({
@@ -356,6 +359,7 @@ export class Session {
     if (running === undefined) return;
     this.#keySchemas.check(fetched);
     this.#partitioners.examine(fetched);
+    this.#keySerdes.examine(fetched);
     running.add(fetched);
     // Records can arrive for a task that is still restoring its stores. A fetch may have been in flight when the task's
     // sources were paused.

@@ -20,14 +20,25 @@ export class KeyNumbers {
   readonly #warn: (text: string) => void;
   /** The first type at each place in the keys of a store, or null after the warning. */
   readonly #types = new Map<string, string | null>();
+  #isIgnoring = false;
 
   constructor(warn: (text: string) => void) {
     this.#warn = warn;
   }
 
+  /** Runs `act` without noting its keys. Those of a query are not the program's. */
+  ignoring<T>(act: () => T): T {
+    this.#isIgnoring = true;
+    try {
+      return act();
+    } finally {
+      this.#isIgnoring = false;
+    }
+  }
+
   /** Notes a key that is written to a store or looked up. `place` is the store's name, followed by field names. */
   note(value: unknown, place: string): void {
-    if (typeof value === "string") return;
+    if (typeof value === "string" || this.#isIgnoring) return;
     const type = numberTypeOf(value);
     if (type === null) {
       if (isRecord(value)) { for (const name in value) this.note(value[name], `${place}.${name}`); }

@@ -24,12 +24,17 @@ export interface TableState {
   sendsPrevious: boolean;
 }
 
-/** Returns a view that looks up table rows in `store`. */
+/** Returns a view that looks up table rows in `store`. A record that asks for a row before its history is late. */
 export const storeView = (store: TableStore): View => ({
   stores: [store],
   open: (task) => {
     const rows = task.store(store);
-    return (key, asOfMs) => rows.get(key, asOfMs);
+    if (!("hasForgotten" in rows)) return (key) => rows.get(key);
+    return (key, asOfMs = Infinity) => {
+      const row = rows.get(key, asOfMs);
+      if (row === null && rows.hasForgotten(asOfMs)) task.late(store.name, task.streamTimeMs);
+      return row;
+    };
   },
 });
 

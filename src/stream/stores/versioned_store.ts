@@ -80,6 +80,11 @@ export class VersionedStore<K, V> implements Store {
     return { value: this.#values.valueOf(version.held), timestamp: version.timestamp };
   }
 
+  /** Whether `asOfMs` is older than the retained history. */
+  hasForgotten(asOfMs: number): boolean {
+    return asOfMs < this.#earliestMs;
+  }
+
   /** Adds a version of `key` that is valid from `timestamp` on. A null value removes the row from that time on. */
   put(key: K, value: V | null, timestamp: number): Placed {
     const keyId = this.keys.idOf(key);

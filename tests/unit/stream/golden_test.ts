@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { decodeUtf8, encodeUtf8, textOf } from "../../../src/core/bytes/bytes.ts";
+import { isSameList } from "../../../src/core/collections/lists.ts";
 import { LocalRun } from "../../../src/stream/local_run.ts";
 import { declared } from "../../../src/stream/graph/program.ts";
 import type { SinkRecord } from "../../../src/stream/records.ts";
@@ -31,6 +32,13 @@ const hasTimers = (name: string) => name === "process-wall-clock-time";
 /** After `suppress`, Kafka Streams subtracts values that it has never added. suppress_test.ts checks ours. */
 const comparedValue = (name: string, value: string | null) =>
   name === "suppress-groupBy" ? value?.replace(/-i\d+/g, "") ?? null : value;
+
+/**
+ * Kafka Streams may emit an unmatched record some records after its window has closed. We emit it at once, so that the
+ * order does not depend on other keys.
+ */
+const mayBeEarlier = (name: string, [, , value]: Line) =>
+  /^stream-(left|outer)Join/.test(name) && /null/.test(value ?? "");
 
 const all = Object.entries(goldenCases).flatMap(([name, declare]) => [
   { name, declare, how: "", Run: LocalRun },
@@ -66,6 +74,8 @@ for (const { name, declare, how, Run } of all) {
       stores.some(({ spec }) => spec.retentionMs !== null)
     );
     const lines = decodeUtf8File(`${folder}/${name}.jsonl`);
+    /** What we have written, and Kafka Streams has yet to. */
+    let earlier: Line[] = [];
     for (const [index, [[topic, key, value, timestamp], ...expected]] of lines.entries()) {
       written.length = 0;
       if (topic === null) await run.tick(run.wallMs + timestamp);
@@ -86,12 +96,18 @@ for (const { name, declare, how, Run } of all) {
           [one],
           [other],
         ) => one < other ? -1 : one > other ? 1 : 0);
+      const without = (lines: Line[], others: Line[]) =>
+        lines.filter((line) => !others.some((other) => isSameList(other, line)));
+      const ahead = without(written, expected).filter((line) => mayBeEarlier(name, line));
+      const due = without(expected, earlier);
+      earlier = [...without(earlier, expected), ...ahead];
       assert.deepEqual(
-        ofTopic(written),
-        ofTopic(expected),
+        ofTopic(without(written, ahead)),
+        ofTopic(due),
         `record ${index} of ${name}: ${topic} ${key} ${value}`,
       );
     }
+    assert.deepEqual(earlier, []);
   });
 }
 

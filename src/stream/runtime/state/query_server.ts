@@ -155,7 +155,7 @@ export class QueryServer {
       return {
         instance,
         taskCount: global !== undefined ? 1 : this.#parts.taskCountOf(subtopology!),
-        tasks: find(stores, query),
+        tasks: this.#parts.topology.keyForm.numbers.ignoring(() => find(stores, query)),
       };
     } catch (error) {
       if (endsTask(error)) throw error;

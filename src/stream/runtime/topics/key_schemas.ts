@@ -9,7 +9,7 @@ import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
 import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { Flow } from "../../graph/flow.ts";
-import { serdesOfSource, topicOf, type Topology } from "../../graph/topology.ts";
+import { placingSerdeOf, repartitionOf, serdesOfSource, type Topology } from "../../graph/topology.ts";
 import { idInKey } from "../../serdes/schemas.ts";
 import { HASH_NAMES, hashesFitting } from "./partitioners.ts";
 
@@ -50,9 +50,7 @@ export class KeySchemas {
         !copartitioned.flat().includes(topic) && flow.nodesOf(topic).some(({ stores }) => stores.length > 0)
       ).map((topic) => [topic]),
     ]);
-    const hasSchema = (topic: string) =>
-      (this.#repartitionOf(topic)?.keySchemaId ?? serdesOfSource(topology, topic)?.keySerde.writerId) !==
-        undefined;
+    const hasSchema = (topic: string) => placingSerdeOf(topology, topic)?.writerId !== undefined;
     this.#groups = groups.filter((group) =>
       group.some(hasSchema) && group.every((topic) => (cluster.known(topic)?.partitions.length ?? 0) > 1)
     );
@@ -64,25 +62,21 @@ export class KeySchemas {
   /** Looks at the oldest and the newest keys. Throws {@link UsageError} if a join cannot find its rows. */
   async checkAtStart(): Promise<void> {
     for (const [topic, seen] of this.#seen) {
-      const internal = this.#repartitionOf(topic);
+      const internal = repartitionOf(this.#topology, topic);
       if (internal === undefined) await this.#sample(topic);
-      else if (!internal.repartition!.hasPartitioner) seen.ids.add(await internal.keySchemaId?.() ?? null);
+      else if (!internal.repartition!.hasPartitioner) {
+        seen.ids.add(await internal.keySerde!.writerId?.() ?? null);
+      }
     }
     this.#judge();
   }
 
   /** Like {@link checkAtStart}, for records that the program is about to process. */
   check(fetched: FetchedRecords): void {
-    if (this.#seen.has(fetched.topic) && this.#repartitionOf(fetched.topic) === undefined) {
+    if (this.#seen.has(fetched.topic) && repartitionOf(this.#topology, fetched.topic) === undefined) {
       this.#note(fetched);
       this.#judge();
     }
-  }
-
-  #repartitionOf(topic: string) {
-    const { subtopologies, applicationId } = this.#topology;
-    return subtopologies.flatMap(({ nodes }) => nodes)
-      .find(({ source }) => source?.repartition && topicOf(applicationId, source) === topic)?.source;
   }
 
   async #sample(topic: string): Promise<void> {

@@ -24,7 +24,14 @@ const BATCH_BYTES = 61;
 const ROW_BYTES = 128;
 const DEFAULT_DELETE_RETENTION_MS = 86_400_000;
 
-const CONFIGS = ["max.message.bytes", "cleanup.policy", "delete.retention.ms"] as const;
+const CONFIGS = [
+  "max.message.bytes",
+  "cleanup.policy",
+  "delete.retention.ms",
+  "message.timestamp.type",
+  "message.timestamp.before.max.ms",
+  "message.timestamp.after.max.ms",
+] as const;
 
 type Values = ReadonlyMap<string, string>;
 
@@ -38,6 +45,9 @@ export class TopicLimits {
   #messageBytes = new Map<string, number>();
   #compacted = new Set<string>();
   #deleteRetentions: Values = new Map();
+  /** How far the timestamps of a topic's records may be from the brokers' clocks. */
+  #timeLimits = new Map<string, { readonly beforeMs: number; readonly afterMs: number }>();
+  #nowMs = () => 0;
 
   constructor({ maxRequestBytes = MAX_RECORD_BYTES, compression = "none" }: Partial<ProducerOptions> = {}) {
     this.#maxRequestBytes = maxRequestBytes;
@@ -46,7 +56,7 @@ export class TopicLimits {
 
   /** Reads the configs of topics. The limits stay unknown for topics that the user may not describe. */
   async read(cluster: Cluster, topics: readonly string[]): Promise<void> {
-    const [sizes, policies, retentions] = await Promise.all(
+    const [sizes, policies, retentions, types, befores, afters] = await Promise.all(
       CONFIGS.map((config) => topicConfigValues(cluster, topics, config)),
     );
     this.#messageBytes = new Map([...sizes!].map(([topic, bytes]) => [topic, Number(bytes)]));
@@ -59,6 +69,13 @@ export class TopicLimits {
       [...policies!].flatMap(([topic, policy]) => /compact/.test(policy) ? topic : []),
     );
     this.#deleteRetentions = retentions!;
+    this.#timeLimits = new Map(
+      [...types!].filter(([, type]) => type === "CreateTime").map(([topic]) => [topic, {
+        beforeMs: Number(befores!.get(topic) ?? Infinity),
+        afterMs: Number(afters!.get(topic) ?? Infinity),
+      }]),
+    );
+    this.#nowMs = () => cluster.brokerWallMs();
   }
 
   maxRowBytes(topic: string): number {
@@ -78,12 +95,25 @@ export class TopicLimits {
     if (record.key === null && this.#compacted.has(topic)) {
       throw new UsageError(`a record without a key cannot be written to the compacted topic "${topic}"`);
     }
+    this.#checkTime(topic, record.timestamp);
     if (this.fits(topic, record)) return;
     const bytes = recordBytes(record);
     const limit = bytes > this.#maxRequestBytes
       ? `max.request.size is ${this.#maxRequestBytes}`
       : `its max.message.bytes is ${this.#maxBatchBytes(topic)}`;
     throw new UsageError(`a record of about ${bytes} bytes is too large for topic "${topic}": ${limit}`);
+  }
+
+  #checkTime(topic: string, timestamp: number): void {
+    const limits = this.#timeLimits.get(topic);
+    if (limits === undefined) return;
+    const aheadMs = timestamp - this.#nowMs();
+    const [side, limitMs] = aheadMs > 0 ? ["after", limits.afterMs] : ["before", limits.beforeMs];
+    if (Math.abs(aheadMs) <= limitMs) return;
+    throw new UsageError(
+      `the timestamp ${timestamp} is too far from the present for topic "${topic}": its ` +
+        `message.timestamp.${side}.max.ms is ${limitMs}`,
+    );
   }
 
   #maxBatchBytes(topic: string): number {

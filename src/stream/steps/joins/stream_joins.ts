@@ -40,63 +40,35 @@ interface Unmatched {
   readonly row: TimeRow<unknown[]>;
 }
 
-/** The unmatched records in time order; for equal times, the right side comes first. */
-function* unmatchedRecords(join: StreamJoin, task: TaskParts): Generator<Unmatched> {
-  const [right, left] = [join.right, join.left].map((side) => {
-    const rows = side.unmatched && task.store(side.unmatched);
-    const found = rows?.between(0, Infinity);
-    const next = (): Unmatched | null => {
-      const one = found?.next();
-      return one === undefined || one.done === true
-        ? null
-        : { side, rows: rows!, key: one.value[0], row: one.value[1] };
-    };
-    return { next, first: next() };
-  });
-  while (true) {
-    const [one, other] = [right!.first, left!.first];
-    const from = one !== null && (other === null || one.row.time <= other.row.time) ? right! : left!;
-    if (from.first === null) return;
-    yield from.first;
-    from.first = from.next();
-  }
-}
-
 /**
  * Returns a function that emits the records that found no match before their join window closed.
  *
- * The function goes through the unmatched records in time order. For each stream, it stops at the first record whose
- * window is still open. As in Kafka Streams, it does not scan again until the window at which it stopped has closed.
- * This saves work, but some records are emitted slightly late.
+ * It must run before each record that advances the time. An unmatched record that came later could replace a newer
+ * match of its key in a table, depending on the records of other keys.
  */
 function releasing(join: StreamJoin, task: TaskParts, next: Step) {
+  /** No unmatched record is older than this. */
   const due = task.mark(`${join.left.store.name}.due`);
-  const isOver = ({ afterMs }: JoinSide, time: number, nowMs: number) =>
-    time + afterMs + join.graceMs < nowMs;
-  return (by: JoinSide, nowMs: number): void => {
-    if (!isOver(by, due.ms, nowMs)) return;
+  const shortestMs = Math.min(
+    ...[join.left, join.right].map((one) => one.unmatched ? one.afterMs : Infinity),
+  );
+  return (nowMs: number): void => {
+    if (due.ms + shortestMs + join.graceMs >= nowMs) return;
     due.ms = Infinity;
-    const waiting = new Set<JoinSide>();
     const released: Unmatched[] = [];
-    for (const one of unmatchedRecords(join, task)) {
-      due.ms = one.row.time;
-      if (waiting.size === 2) break;
-      if (isOver(one.side, one.row.time, nowMs)) released.push(one);
-      else waiting.add(one.side);
+    for (const side of [join.right, join.left]) {
+      const rows = side.unmatched && task.store(side.unmatched);
+      for (const [key, row] of rows?.between(0, Infinity) ?? []) {
+        if (row.time + side.afterMs + join.graceMs >= nowMs) {
+          due.ms = Math.min(due.ms, row.time);
+          break;
+        }
+        released.push({ side, rows: rows!, key, row });
+      }
     }
-    for (const one of released) passOn(one, next);
+    const closingMs = ({ side, row }: Unmatched) => row.time + side.afterMs;
+    for (const one of released.sort((a, b) => closingMs(a) - closingMs(b))) passOn(one, next);
   };
-}
-
-/** Emits all unmatched records whose join window has closed. Called when stream time advances without a record. */
-function releaseAll(join: StreamJoin, task: TaskParts, { nowMs, next }: { nowMs: number; next: Step }): void {
-  for (const side of [join.right, join.left]) {
-    if (side.unmatched === null) continue;
-    const rows = task.store(side.unmatched);
-    for (const [key, row] of rows.between(0, nowMs - side.afterMs - join.graceMs - 1)) {
-      passOn({ side, rows, key, row }, next);
-    }
-  }
 }
 
 function passOn({ side, rows, key, row }: Unmatched, next: Step): void {
@@ -123,7 +95,7 @@ export const joiningStreams = (join: StreamJoin, side: JoinSide): MakeStep => (t
   const alone = task.separate(each);
   const due = task.mark(`${join.left.store.name}.due`);
   const release = releasing(join, task, alone);
-  if (side.isLeft) observed.onAdvance = () => releaseAll(join, task, { nowMs: observed.ms, next: alone });
+  if (side.isLeft) observed.onAdvance = () => release(observed.ms);
 
   return (key, value, timestamp, headers) => {
     observed.see(timestamp);
@@ -136,7 +108,7 @@ export const joiningStreams = (join: StreamJoin, side: JoinSide): MakeStep => (t
     if (!isKept || timestamp + side.afterMs + join.graceMs < observed.ms) {
       task.late(side.store.name, observed.ms);
     }
-    if (timestamp >= observed.ms) release(side, observed.ms);
+    if (timestamp >= observed.ms) release(observed.ms);
     const last = timestamp + side.afterMs;
     const partners = others.fetch(key, Math.max(0, timestamp - side.beforeMs), last);
     for (const partner of partners) {
