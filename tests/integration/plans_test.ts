@@ -98,7 +98,11 @@ Deno.test("a lower retention is made, with a warning and a mark in the plan", as
     (await done("config set log.retention.ms=6d --all-brokers --dry-run")).stderr,
     /lowered from 7d to 6d/,
   );
+  const setLag = async (lag: string) =>
+    (await done(`config set min.compaction.lag.ms=${lag} --topic kept`)).stderr;
+  assert.deepEqual([await setLag("60d"), await setLag("30d")], ["", ""]);
   assert.match((await done("topic alter kept -c cleanup.policy=compact")).stderr, /gains compact/);
+  assert.match(await setLag("1h"), /lowered from 30d to 1h, which deletes the replaced records/);
 });
 
 Deno.test("a password that looks like a variable, and an ACL that can never match, are warned of", async () => {
@@ -110,6 +114,14 @@ Deno.test("a password that looks like a variable, and an ACL that can never matc
     const file = `acls: [{ user: dave, operations: ${operation}, resources: "${resource}" }]`;
     assert.match((await done("apply - --plan", file)).stderr, /this ACL can never match/);
   }
+});
+
+Deno.test("a plan refuses an invalid range of hosts, and an export names a topic that it leaves out", async () => {
+  const file = "acls: [{ user: x, operations: read, resources: 'topic:t', host: 10.0.0.0/33 }]";
+  assert.match((await sluice("apply - --plan", file)).stderr, /invalid host "10.0.0.0\/33"/);
+  await done("topic create __mine");
+  assert.match((await done("export")).stderr, /topic "__mine" is not exported/);
+  await done("topic delete __mine");
 });
 
 Deno.test("a difference that apply leaves is named, and --prune resets a subject's compatibility", async () => {
@@ -224,10 +236,13 @@ Deno.test("a plan whose ground has changed is shown again, and not run", async (
 
   await using kafka = await connect(bootstrapOf(node.address));
   const { id } = await kafka.admin.plan("deleteTopic", { topic: "stale" });
+  const configs = { configs: { "retention.ms": 1_000 } };
+  const ofConfigs = await node.rest.done("PATCH", "/topics/stale?plan=true", configs);
   await done("topic delete stale");
   await done("topic create stale");
   await assert.rejects(kafka.admin.deleteTopic({ topic: "stale" }, { ifPlan: id }), /has changed since/);
   await node.rest.done("GET", "/topics/stale");
+  await node.rest.refused(409, "PATCH", `/topics/stale?ifPlan=${ofConfigs.id}`, { body: configs });
 });
 
 Deno.test("a deletion that arrives late spares a newer topic of the same name", async () => {

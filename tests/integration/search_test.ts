@@ -95,6 +95,16 @@ Deno.test("the end is fixed at the start, and records that are deleted meanwhile
   }
 });
 
+Deno.test("a search says that records were deleted before it came to them", async () => {
+  await rest().done("POST", "/topics/cut/produce", {
+    records: [0, 1, 2, 3].map((value) => ({ value, partition: 0 })),
+  });
+  const first = await rest().done("GET", "/topics/cut/records?limit=1");
+  await rest().done("POST", "/topics/cut/trim", { before: "3" });
+  const next = await rest().done("GET", `/topics/cut/records?continuation=${first.continuation}`);
+  assert.deepEqual([first.hasMissed, next.hasMissed, next.records.length], [undefined, true, 1]);
+});
+
 Deno.test("an exact key is searched in its partition first, and then in the others", async () => {
   await rest().done("POST", "/topics/keyed", { partitions: 4 });
   const { partition: home } = await rest().done("POST", "/topics/keyed/produce", { key: "alice", value: 1 });
@@ -133,6 +143,7 @@ Deno.test("since and until take times as text", async () => {
   await rest().done("POST", "/topics/timed/produce", { records });
   const found = await search("timed", { since: "2126-01-31T12:00+01:00", until: "2126-01-31T12:00:00Z" });
   assert.deepEqual(found.records.map(({ key }) => key), ["11"]);
+  assert.deepEqual((await search("timed", { from: "latest", since: "2020-01-01T00:00:00Z" })).records, []);
   for (const since of ["soon", "-1", "1969-01-01", "2026-02-31"]) {
     const { detail } = await rest().refused(400, "GET", `/topics/timed/records?since=${since}`);
     assert.match(detail, /"since": .* is not a time/);

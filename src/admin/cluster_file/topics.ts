@@ -117,7 +117,12 @@ export const topicsSection: Section = {
   },
   async export(target, variables) {
     const { cluster } = target;
-    const topics = (await listTopics(cluster)).filter(isUsersTopic);
+    const all = await listTopics(cluster);
+    const topics = all.filter(isUsersTopic);
+    for (const { name, isInternal } of all) {
+      if (isInternal || holdsOwnState(name) || !name.startsWith("__")) continue;
+      target.note(`topic "${name}" is not exported, because its name begins with "__"`);
+    }
     const own = await forEach(topics, ({ name }) => ownConfigs(cluster, { type: ResourceType.TOPIC, name }));
     const factorsOf = await notedFactors(topics, target);
     return new Map(topics.map((topic, index) => {

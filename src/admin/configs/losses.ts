@@ -6,12 +6,16 @@ import { toMs } from "../../config/units.ts";
 import { humanBytes } from "../../core/text/amounts.ts";
 import { inWords } from "../../core/text/durations.ts";
 
+const COMPACTION_LAG = /^(log\.cleaner\.)?min\.compaction\.lag\.ms$/;
+const TOMBSTONE_LAG = /^(log\.cleaner\.)?delete\.retention\.ms$/;
 /** The limits on what is kept, with what a lower limit deletes. A negative value is no limit. */
 const LIMITS: readonly (readonly [names: RegExp, deletes: string])[] = [
   [/^(log\.)?retention\.(ms|minutes|hours)$/, "older records"],
   [/^(log\.)?retention\.bytes$/, "the oldest records of larger partitions"],
   [/^(log\.)?retention\.disk\.percent$/, "the oldest records beyond that share of a disk"],
   [/^offsets\.retention\.minutes$/, "the offsets of groups that were idle for longer"],
+  [COMPACTION_LAG, "the replaced records of each key sooner"],
+  [TOMBSTONE_LAG, "tombstones sooner"],
 ];
 const POLICY = /^(log\.)?cleanup\.policy$/;
 const POLICY_LOSSES = {
@@ -37,6 +41,11 @@ export function decidesLoss(name: string): boolean {
   return POLICY.test(name) || LIMITS.some(([names]) => names.test(name));
 }
 
+/** Whether a config says only when compaction deletes what it would delete in any case. */
+export function delaysCompaction(name: string): boolean {
+  return COMPACTION_LAG.test(name) || TOMBSTONE_LAG.test(name);
+}
+
 /** The settings of a config that have a value, the effective one first. */
 function settingsOf(name: string, entries: readonly ConfigEntry[]): Setting[] {
   const entry = entries.find((one) => one.name === name);
@@ -60,18 +69,15 @@ export function lossesOf(edit: ConfigEdit, now: readonly ConfigEntry[]): string[
   const before = (name: string): Setting | undefined => settingsOf(name, now)[0];
   const after = (name: string) => settingAfter(name, now, edit);
   // The defaults may change later than the resource.
-  const isOnlyCompacted = [
-    after("cleanup.policy"),
-    settingAfter("cleanup.policy", now, { ...edit, defaults: [] }),
-  ]
-    .every((policy) => policy?.value?.includes("delete") === false);
+  const policies = [after("cleanup.policy"), settingAfter("cleanup.policy", now, { ...edit, defaults: [] })];
+  const lacks = (policy: string) => policies.every((one) => one?.value?.includes(policy) === false);
   return edit.changes.flatMap(({ name }) => {
     if (POLICY.test(name)) return policyLosses(before(name), after(name));
     if (name === "remote.storage.enable" && before(name)?.value === "true" && after(name)?.value !== "true") {
       return "the records in remote storage are deleted";
     }
     const deletes = LIMITS.find(([names]) => names.test(name))?.[1];
-    if (deletes === undefined || isOnlyCompacted) return [];
+    if (deletes === undefined || lacks(delaysCompaction(name) ? "compact" : "delete")) return [];
     const [from, to] = [limitOf(before(name)), limitOf(after(name))];
     if (to === Infinity || to >= from) return [];
     if (Number.isNaN(from + to)) return `${name} may become lower, which would delete ${deletes}`;

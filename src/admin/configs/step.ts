@@ -16,7 +16,7 @@ import type { Change } from "../change.ts";
 import { type Step, step } from "../plan.ts";
 import { guardOwnState } from "../topics/own_state.ts";
 import { type KnownConfigs, knownConfigs } from "./known_configs.ts";
-import { lossesOf } from "./losses.ts";
+import { delaysCompaction, lossesOf } from "./losses.ts";
 import { sentValue, tableOf } from "./values.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 
@@ -55,13 +55,18 @@ export async function configStep(
   const sent = asSent(tableOf(resource), configs);
   const source = ownSource(resource);
   const known = await knownConfigs(cluster, resource, sent);
+  const topic = source === "topic" ? (await cluster.refresh([resource.name])).topics[0] : undefined;
   // A topic that the broker does not know has no old records.
-  const isNew = source === "topic" && known.now === null && !await isKnownTopic(cluster, resource.name);
+  const isNew = known.now === null && topic?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   const futile = sent.map((config) => whyFutile(config, { ...known, resource }));
   const acting = sent.filter((_, index) => futile[index] === null);
-  const edit = { source, changes: acting, defaults: asSent(brokerTable, options.defaults ?? []) };
-  const losses = isNew ? [] : [...new Set(known.effective.flatMap((entries) => lossesOf(edit, entries)))];
-  if (source === "topic" && losses.length > 0) guardOwnState("delete records of", resource.name, options);
+  const edit = { source, defaults: asSent(brokerTable, options.defaults ?? []) };
+  const lossesBy = (changes: readonly ConfigChange[]) =>
+    isNew ? [] : [...new Set(known.effective.flatMap((entries) => lossesOf({ ...edit, changes }, entries)))];
+  const losses = lossesBy(acting);
+  if (source === "topic" && lossesBy(acting.filter(({ name }) => !delaysCompaction(name))).length > 0) {
+    guardOwnState("delete records of", resource.name, options);
+  }
   const warnings = [...losses, ...futile.filter((reason) => reason !== null)];
   const change: Change = {
     action: "change",
@@ -77,7 +82,7 @@ export async function configStep(
       `cannot ${options.action ?? "set the configs of"} ${resourceText(resource)}`,
       await alterConfigs(cluster, resource, sent, { validateOnly }),
     );
-  return step(change, () => send(false), () => send(true));
+  return { ...step(change, () => send(false), () => send(true)), ground: topic?.topicId };
 }
 
 function asSent<T extends ConfigChange>(table: Table, configs: readonly T[]): T[] {
@@ -101,10 +106,6 @@ function whyFutile(
   }
   const isAbsent = now !== null && !now.some((one) => one.name === name) && listed === undefined;
   return value === null && isAbsent ? `unknown config ${name}; nothing is reset` : null;
-}
-
-async function isKnownTopic(cluster: Cluster, topic: string): Promise<boolean> {
-  return (await cluster.refresh([topic])).topics[0]?.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 }
 
 /** Formats the old and the new value of a config, unless they are secrets. */

@@ -98,6 +98,8 @@ export class SearchStep {
   scanned = 0;
   /** The records among them that the filter could not test. */
   unreadable: UnreadableRecords | undefined;
+  /** Whether records of a range were deleted before the step came to them. */
+  hasMissed = false;
   readonly #cluster: Cluster;
   readonly #options: SearchOptions;
   readonly #deadlineMs: number;
@@ -243,6 +245,7 @@ export class SearchStep {
       // An empty response does not mean the end: quotas and remote storage also cause empty responses.
       const [bounds] = await startingPoints(this.#cluster, [place], { at: "start" }, isolation);
       if (range.next < bounds!.startOffset || range.next >= bounds!.endOffset) {
+        this.hasMissed ||= range.next < bounds!.startOffset;
         range.next = range.next < bounds!.startOffset ? Math.min(bounds!.startOffset, range.end) : range.end;
         return true;
       }

@@ -44,6 +44,9 @@ export const searchProgress = {
         "Records that may match, but could not be decoded; with the place and the problem of the first.",
     }),
   ),
+  hasMissed: optional(
+    boolean({ description: "True if records were deleted before the search came to them." }),
+  ),
   total: integer({ description: "The number of offsets that were left to read before this request." }),
   remaining: integer({ description: "The number of offsets that are left now." }),
   isDone: boolean({ description: "Whether the search has read all records." }),
@@ -62,7 +65,9 @@ export async function searchTopic(
 ): Promise<ShapeOf<typeof searchProgress>> {
   const { topic, since, until, partitions, isolation, continuation } = input;
   const { matches, exactKey } = await recordFilter(input);
-  const from = since === undefined ? input.from : { at: "time" as const, timestampMs: since };
+  const from = since === undefined || input.from.at !== "start"
+    ? input.from
+    : { at: "time" as const, timestampMs: since };
   const ranges = continuation === undefined
     ? await searchRanges(cluster, topic, { from, partitions, isolation })
     : rangesOf(continuation);
@@ -89,6 +94,7 @@ export async function searchTopic(
   return {
     ...{ scanned: step.scanned, total, remaining: offsetsIn(left), isDone: left.length === 0 },
     ...step.unreadable && { unreadable: step.unreadable },
+    ...step.hasMissed && { hasMissed: true },
     ...left.length > 0 && { continuation: continuationOf(left) + mark },
   };
 }

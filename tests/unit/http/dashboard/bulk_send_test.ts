@@ -54,6 +54,8 @@ Deno.test("a record of a topic that was created again is not taken for the count
   const bulk = new BulkSend(matches);
   await bulk.send([{ ...recordAt(0), timestamp: 2 }], (some) => Promise.resolve(some.map(() => null)));
   assert.deepEqual([bulk.sent, bulk.left], [0, 1]);
+  bulk.endPass();
+  assert.deepEqual([bulk.gone, bulk.left], [1, 0]);
 });
 
 Deno.test("the lines that an edit keeps also keep their ends", () => {

@@ -12,7 +12,7 @@ import { Note } from "../parts/basics.tsx";
 import { FormDialog } from "../parts/dialog.tsx";
 import { Check, Choice } from "../parts/fields.tsx";
 import { exportFormats } from "./export_text.ts";
-import type { RecordSearch } from "./record_search.ts";
+import { MISSED, type RecordSearch } from "./record_search.ts";
 import { useTarget } from "./send_again.tsx";
 import { storedRecord } from "./stored_record.ts";
 import { BulkSend, CountedMatches, type Store } from "./bulk_send.ts";
@@ -27,6 +27,7 @@ function useAllMatches(search: RecordSearch, isolation: Isolation) {
   useEffect(() => () => stop.abort(), []);
   const status = useSignal("");
   const unreadable = useSignal<UnreadableRecords | undefined>(undefined);
+  const hasMissed = useSignal(false);
   const forEach = async (
     take: (records: readonly RecordJson[]) => void,
   ) => {
@@ -34,6 +35,7 @@ function useAllMatches(search: RecordSearch, isolation: Isolation) {
     for await (const { records, progress } of search.allMatches(isolation, stop.signal)) {
       take(records);
       unreadable.value = progress.unreadable;
+      hasMissed.value = progress.hasMissed;
       matches += records.length;
       status.value = `${plural(matches, "match", "matches")}; read ${count(progress.covered)} of ${
         count(progress.total)
@@ -44,9 +46,11 @@ function useAllMatches(search: RecordSearch, isolation: Isolation) {
     <>
       <p class="quiet" role="status">{status.value}</p>
       {unreadable.value && <Note tone="warn">{`Left out: ${unreadableText(unreadable.value)}`}</Note>}
+      {hasMissed.value && <Note tone="warn">{MISSED}</Note>}
     </>
   );
-  return { forEach, stop: stop.signal, unreadable, status: shown };
+  const isPartial = () => hasMissed.value || unreadable.value !== undefined;
+  return { forEach, stop: stop.signal, isPartial, status: shown };
 }
 
 /** Shows the conditions of the search that the dialog will run again. */
@@ -60,7 +64,7 @@ export function ExportDialog(
   { search, columns, onClose }: { search: RecordSearch; columns: readonly string[]; onClose: () => void },
 ) {
   const ending = useSignal("jsonl");
-  const { forEach, status, unreadable } = useAllMatches(search, "read_uncommitted");
+  const { forEach, status, isPartial } = useAllMatches(search, "read_uncommitted");
   const save = async () => {
     const name = `${search.topic}.${ending.value}`;
     const { mediaType, head, line } = exportFormats[ending.value]!;
@@ -77,7 +81,7 @@ export function ExportDialog(
     Object.assign(document.createElement("a"), { href, download: name }).click();
     setTimeout(() => URL.revokeObjectURL(href), 60_000);
     // The dialog stays to say what the file lacks.
-    return unreadable.value && "stay" as const;
+    return isPartial() ? "stay" as const : undefined;
   };
   return (
     <FormDialog
@@ -134,17 +138,20 @@ export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClo
     unfinished.set(key, sending);
     isBusy.value = true;
     try {
-      for await (const { records } of search.allMatches("read_committed", stop)) {
+      for await (const { records, progress } of search.allMatches("read_committed", stop)) {
         const goesOn = await sending.send(records.map(storedRecord), store, {
           repeatsUnknown: repeatsUnknown.value,
         });
         steps.value++;
         if (!goesOn) break;
+        if (progress.isDone && progress.unreadable === undefined) sending.endPass();
       }
     } finally {
       isBusy.value = repeatsUnknown.value = false;
     }
-    if (sending.sent >= sending.matches.count && unfinished.delete(key)) finished.value = sending;
+    if (sending.sent + sending.gone >= sending.matches.count && unfinished.delete(key)) {
+      finished.value = sending;
+    }
     return "stay" as const;
   };
   const open = bulk
@@ -182,17 +189,20 @@ export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClo
   );
 }
 
-function BulkResult({ bulk: { sent, refused, unknown, left, problem } }: { bulk: BulkSend }) {
+function BulkResult({ bulk: { sent, gone, refused, unknown, left, problem } }: { bulk: BulkSend }) {
   const [first] = unknown;
   const rest = [
     refused.size > 0 && `${count(refused.size)} refused`,
     unknown.size > 0 && `${count(unknown.size)} may be stored, from partition/offset ${first} on`,
     left > 0 && `${count(left)} not sent`,
   ].filter(Boolean);
-  if (rest.length === 0) return <Note tone="good">Sent {plural(sent, "record")}.</Note>;
+  const done = `Sent ${plural(sent, "record")}${
+    gone > 0 ? `; ${count(gone)} deleted before they could be sent` : ""
+  }`;
+  if (rest.length === 0) return <Note tone={gone > 0 ? "warn" : "good"}>{done}.</Note>;
   return (
     <Note tone="bad">
-      {`Sent ${plural(sent, "record")}; ${rest.join("; ")}. ${problem ?? ""} Send continues with the rest.`}
+      {`${done}; ${rest.join("; ")}. ${problem ?? ""} Send continues with the rest.`}
       {sent > 0 && refused.size + unknown.size > 0 &&
         " It may then store an older record of a key after a newer one."}
     </Note>

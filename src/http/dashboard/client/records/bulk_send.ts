@@ -49,6 +49,8 @@ const isRefusal = ({ status }: Failure) => status >= 400 && status < 500;
 
 export class BulkSend {
   sent = 0;
+  /** The number of matches that were deleted from their topic before they were tried. */
+  gone = 0;
   /** The records that were not stored, and those that may have been, each as `partition/offset`. */
   readonly refused = new Set<string>();
   readonly unknown = new Set<string>();
@@ -64,7 +66,7 @@ export class BulkSend {
 
   /** The number of matches that were not tried. */
   get left(): number {
-    return this.matches.count - this.sent - this.refused.size - this.unknown.size;
+    return this.matches.count - this.sent - this.gone - this.refused.size - this.unknown.size;
   }
 
   /**
@@ -93,6 +95,11 @@ export class BulkSend {
       if (failures.some((one) => one !== null && one.status !== 413 && one.status !== 422)) return false;
     }
     return true;
+  }
+
+  /** Called after all records that still match were given to {@link send}. */
+  endPass(): void {
+    this.gone += this.left;
   }
 
   #note(record: StoredRecord, failure: Failure | null): void {

@@ -38,7 +38,11 @@ export interface Progress {
   readonly isDone: boolean;
   /** The records that the filter could not test. */
   readonly unreadable: UnreadableRecords | undefined;
+  readonly hasMissed: boolean;
 }
+
+/** What the user reads if a search {@link Progress.hasMissed} records. */
+export const MISSED = "Some records were deleted before the search came to them, and are missing here.";
 
 /** Runs one search on the server as a series of paged requests. */
 class SearchSteps {
@@ -68,6 +72,7 @@ class SearchSteps {
       total,
       isDone,
       unreadable,
+      hasMissed: (this.progress?.hasMissed || step.hasMissed) ?? false,
     };
     if (continuation !== undefined) this.#query = { ...this.#query, continuation };
     return records;
@@ -198,6 +203,14 @@ export class RecordSearch {
         });
       }
     });
+  }
+
+  /** Resumes the search, and draws from its first new match on. That may be older than the last one so far. */
+  async continue(): Promise<void> {
+    const known = new Set(this.found.value);
+    await this.resume();
+    const first = this.found.value.findIndex((one) => !known.has(one));
+    if (first >= 0) this.drawFrom(first);
   }
 
   /** Draws the matches starting at `index`. If `index` is near the end, draws the last matches. */

@@ -12,7 +12,7 @@ import { Choice, TextField, TimeField } from "../parts/fields.tsx";
 import { hrefOf, noteInAddress, route, useAddress } from "../state/route.ts";
 import type { TopicView } from "../state/view.ts";
 import { ExportDialog, SendAllDialog } from "./bulk.tsx";
-import { ALL, FOLLOW, MAX_DRAWN, RecordSearch } from "./record_search.ts";
+import { ALL, FOLLOW, MAX_DRAWN, MISSED, RecordSearch } from "./record_search.ts";
 import { RecordTable } from "./record_table.tsx";
 import { columnsIn } from "./stored_record.ts";
 import { unreadableText } from "../../../../admin/records/unreadable.ts";
@@ -163,6 +163,7 @@ export function Records({ topic }: { topic: TopicView }) {
       <SearchForm search={search} topic={topic} columns={columns} />
       {search.problem.value !== null && <Note tone="bad">{search.problem.value}</Note>}
       {search.unreadable.value && <Note tone="warn">{unreadableText(search.unreadable.value)}</Note>}
+      {progress?.hasMissed && <Note tone="warn">{MISSED}</Note>}
       {dialog.value === "export" && (
         <ExportDialog search={search} columns={columnsIn(columns.value)} onClose={close} />
       )}
@@ -182,7 +183,7 @@ export function Records({ topic }: { topic: TopicView }) {
               <button
                 type="button"
                 class="button"
-                onClick={() => void search.resume().then(() => search.drawFrom(Infinity))}
+                onClick={() => void search.continue()}
               >
                 Continue the search
               </button>
