@@ -215,7 +215,9 @@ export class StateShard {
       const whole = { startOffset, deliveryCompleteCount, checkpoint, stateBatches: state.batches.toArray() };
       const cut = cutToLog({ ...state, ...whole }, log);
       if (cut !== null) this.#cut = { key, offset: cut.offset };
-      if (cut !== null || log.epochs.at(-1)?.epoch !== state.epochs.at(-1)?.epoch) {
+      const [latest, known] = [log.epochs.at(-1), state.epochs.at(-1)];
+      // An epoch begins later than before if its leader has got the lost end of its log back from another replica.
+      if (cut !== null || latest?.epoch !== known?.epoch || latest?.startOffset !== known?.startOffset) {
         const epochs = log.epochs.slice(-KEPT_EPOCHS);
         return this.#snapshotOf({ ...state, epochs }, { ...cut?.state ?? whole, leaderEpoch });
       }

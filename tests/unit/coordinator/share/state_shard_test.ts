@@ -130,3 +130,18 @@ Deno.test("a start offset that an operator has set skips no record of a later le
   ask({ type: "read", leaderEpoch: 4, log: { endOffset: 30, epochs } });
   assert.equal(step({ type: "appended", appendId: 100 }).replies.at(-1)!.response.startOffset, 5);
 });
+
+Deno.test("records that a leader has got back from another replica stay finished under the next one", () => {
+  const partition = { leaderEpoch: 3 };
+  const { step, ask } = initialized(partition);
+  const read = (startOffset: number) => {
+    const epochs = [{ epoch: 0, startOffset: 0 }, { epoch: 3, startOffset }];
+    const { replies } = ask({ type: "read", ...partition, log: { endOffset: startOffset, epochs } });
+    return [...replies, ...step({ type: "appended", appendId: 1e6 }).replies].at(-1)!.response.startOffset;
+  };
+  read(20);
+  read(23);
+  ask({ ...accept(0), leaderEpoch: 3, startOffset: 23, stateBatches: [] } as StateOperation);
+  partition.leaderEpoch = 4;
+  assert.equal(read(23), 23);
+});
