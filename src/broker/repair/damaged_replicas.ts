@@ -73,6 +73,8 @@ interface Care {
   triedMs: number;
   /** The last logged failure. */
   failure: string | null;
+  /** The offset at which the log was emptied to be copied again; -1 if it was not. */
+  emptiedAt: number;
 }
 
 export class DamagedReplicas {
@@ -88,6 +90,7 @@ export class DamagedReplicas {
   /** Whether the controller should treat a replica as lost. */
   isLost(partition: Partition): boolean {
     if (!this.#cares.has(partition)) return false;
+    if (this.#isEmptied(partition)) return true;
     const { state, localId, log } = partition;
     const isHeld = state.isr.some((id) => id !== localId && this.#parts.isAlive(id));
     // A log that lacks only its last records needs no repair, because normal replication restores them. But the replica
@@ -119,7 +122,7 @@ export class DamagedReplicas {
     // Clients wait for a handover, so it does not wait for the back-off of a repair.
     if (partition.role.predecessor !== null && !partition.role.isCutting) this.#cares.get(partition)?.wake();
     if (this.#cares.has(partition) || !this.#needsCare(partition)) return;
-    const care: Care = { wake() {}, offlineSinceMs: null, triedMs: -Infinity, failure: null };
+    const care: Care = { wake() {}, offlineSinceMs: null, triedMs: -Infinity, failure: null, emptiedAt: -1 };
     this.#cares.set(partition, care);
     void this.#run(partition, care);
   }
@@ -146,11 +149,21 @@ export class DamagedReplicas {
     await partition.log.saveInventory();
   }
 
-  #needsCare({ closed, log, role }: Partition): boolean {
+  /**
+   * Whether the log was emptied and has fetched nothing since. Until it does, the leader may act on a fetch from before,
+   * and would add the replica to the ISR.
+   */
+  #isEmptied(partition: Partition): boolean {
+    return !partition.isLeader && partition.log.logEndOffset <= (this.#cares.get(partition)?.emptiedAt ?? -1);
+  }
+
+  #needsCare(partition: Partition): boolean {
+    const { closed, log, role } = partition;
     if (closed) return false;
     // An offline log can be repaired only if it can be reopened. Other code reports a disk that has failed completely.
     if (log.offline !== null) return this.#parts.logs.mayReopen(log);
-    return role.awaitsEndCheck || log.integrity.needsRepair || log.integrity.expectedEnd > 0;
+    return role.awaitsEndCheck || log.integrity.needsRepair || log.integrity.expectedEnd > 0 ||
+      this.#isEmptied(partition);
   }
 
   async #run(partition: Partition, care: Care): Promise<void> {
@@ -194,7 +207,7 @@ export class DamagedReplicas {
           });
         }
       }
-      if (log.integrity.needsRepair) await this.#repairs.run(() => this.#repair(partition));
+      if (log.integrity.needsRepair) await this.#repairs.run(() => this.#repair(partition, care));
       if (!log.isShort && log.integrity.expectedEnd > 0) endShortage(log);
       if (!log.isBusy) await log.saveInventory();
     } catch (error) {
@@ -207,7 +220,7 @@ export class DamagedReplicas {
     }
   }
 
-  async #repair(partition: Partition): Promise<void> {
+  async #repair(partition: Partition, care: Care): Promise<void> {
     const { log } = partition;
     const isAlone = partition.state.replicas.length === 1;
     const { others } = this.#parts;
@@ -216,7 +229,7 @@ export class DamagedReplicas {
       mustCopyAgain ||= await hasMissedDeletions(others, partition, range);
       return mustCopyAgain ? { kind: "unknown", to: range.to } : await findCopy(others, partition, range);
     }, { isAlone });
-    if (mustCopyAgain) return await this.#copyAgain(partition);
+    if (mustCopyAgain) return await this.#copyAgain(partition, care);
     if (partition.isLeader && partition.tier !== null) leaveToStore(log);
     const isReadable = () =>
       !log.isBusy && log.integrity.needsRepair && !log.integrity.ranges.some(isUnreadable);
@@ -224,7 +237,7 @@ export class DamagedReplicas {
   }
 
   /** Empties the log, so that its fetcher fills it again. It waits until the controller counts on this replica no more. */
-  #copyAgain(partition: Partition): Promise<void> {
+  #copyAgain(partition: Partition, care: Care): Promise<void> {
     const { log, localId } = partition;
     return partition.role.pause(async () => {
       if (log.isBusy || directoryOf(partition.state, localId) !== LOST_DIRECTORY) return;
@@ -234,6 +247,7 @@ export class DamagedReplicas {
           partition: log.name,
         },
       );
+      care.emptiedAt = log.logStartOffset;
       await log.truncateTo(log.logStartOffset);
     });
   }
