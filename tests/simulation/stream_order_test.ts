@@ -11,6 +11,7 @@ import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
 import {
   globalTable,
   type KStream,
+  store,
   stream,
   table,
   untilTimeLimit,
@@ -89,6 +90,28 @@ for (
     },
   );
 }
+
+test(
+  "a timer behind a repartition topic runs during a backlog",
+  () =>
+    stream<number>("a").selectKey((id) => `${id}`).repartition().process(
+      ({ stores: { seen }, schedule, forward }) => {
+        schedule("5s", "stream", (now) => {
+          for (const [id, ms] of [...seen.all()]) if (ms < now - 10_000) seen.delete(id);
+        });
+        return (record) => {
+          if (seen.get(record.key) === null) forward(record);
+          seen.put(record.key, record.timestamp);
+        };
+      },
+      { stores: { seen: store<number>() } },
+    ).to("out", json),
+  async ({ produce, start, results }) => {
+    await produce("a", rows(300, (at) => [`user${at % 2}`, at % 60, OLD_MS + at * 1_000]));
+    start();
+    assert.equal((await results()).length, 300);
+  },
+);
 
 const timed = { timestamp: (at: number) => at };
 

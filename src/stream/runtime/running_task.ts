@@ -11,6 +11,8 @@ import type { Lane } from "./order/lane.ts";
 import { Merge } from "./order/merge.ts";
 import { mayOvertake, type OrderPlan } from "../graph/order_plan.ts";
 import { SortedInput } from "./order/sorted_input.ts";
+import { TimeWait } from "./order/time_wait.ts";
+import { TIME_BEHIND } from "../task/record_problems.ts";
 import type { LocalState } from "./state/local_state.ts";
 import type { TableFill } from "./state/table_fill.ts";
 
@@ -28,6 +30,8 @@ export interface RunningTaskParts {
   readonly plan: OrderPlan;
   /** Whether all records come from one partition, so that no other partition can hold stream time back. */
   readonly hasOneSource?: boolean;
+  /** Whether an operator before the task holds results back. */
+  readonly isDelayed?: boolean;
   /**
    * Whether the initial offsets must be committed even if no record is processed. This is needed when the task starts
    * at the end of its topics. Otherwise a restart would begin at the new end and skip records.
@@ -72,9 +76,14 @@ export class RunningTask {
   readonly #hasOneSource: boolean;
   /** The largest time that the merge has passed in the topics that the program does not write itself. */
   readonly #direct: Mark | null;
+  /** Null unless the upstream tasks alone limit stream time, and do so whatever this task has processed. */
+  readonly #timeWait: TimeWait | null;
+  /** Whether the next record has waited for stream time in vain. */
+  #isOverdue = false;
   #isPrepared = false;
 
-  constructor({ task, local, fill, inputs, plan, hasOneSource, mustCommit, clock, busy }: RunningTaskParts) {
+  constructor(parts: RunningTaskParts) {
+    const { task, local, fill, inputs, plan, hasOneSource, isDelayed, mustCommit, clock, busy } = parts;
     this.local = local;
     this.#fill = fill;
     this.#committedMarks = mustCommit ? "" : task.marks;
@@ -91,6 +100,8 @@ export class RunningTask {
     const plans = this.merge.lanes.map(({ plan }) => plan);
     const isInOrder = plans.every(({ isInLoop, isAfterLoop }) => !isInLoop && !isAfterLoop);
     const hasDirect = plans.some(({ upstream }) => upstream.length === 0);
+    const isLimited = local.state.isTimeHeld && isInOrder && !hasDirect && !hasOneSource && !isDelayed;
+    this.#timeWait = isLimited ? new TimeWait(clock) : null;
     this.#direct = local.state.isTimeHeld && isInOrder && hasDirect ? local.state.marks.of("direct") : null;
   }
 
@@ -142,6 +153,8 @@ export class RunningTask {
         if (pending !== undefined) await pending;
         const problem = lane === this.#plainLane ? null : this.merge.pass(lane);
         if (problem !== null) this.task.warn(problem);
+        if (this.#isOverdue) this.task.warn(TIME_BEHIND);
+        this.#isOverdue = false;
         this.#lastOffset = input.head!.offset;
         input.advance();
         last = input;
@@ -231,12 +244,19 @@ export class RunningTask {
     this.task.raiseTimeLimit(Math.min(this.#timeLimitMs, this.merge.earliestMs));
   }
 
+  #awaitsTime(lane: Lane): boolean {
+    if (this.#timeWait === null || !this.task.isTimeWatched) return false;
+    const verdict = this.#timeWait.verdictOn(lane.timeMs, this.#timeLimitMs);
+    this.#isOverdue ||= verdict === "overdue";
+    return verdict === "waits";
+  }
+
   /** Returns the lane whose head goes next; null if there is none for now, or a promise to wait for first. */
   #next(): Lane | Promise<void> | null {
     if (this.#plainLane !== null) return this.#plainLane.input.head === null ? null : this.#plainLane;
     const lane = this.merge.next();
     if (lane instanceof Promise) return lane;
-    if (lane === null) {
+    if (lane === null || this.#awaitsTime(lane)) {
       if (this.task.work.isIdle) this.raiseTimeLimit(-1);
       return null;
     }

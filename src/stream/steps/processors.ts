@@ -74,6 +74,7 @@ class TaskContext {
     this.stores = Object.fromEntries(
       Object.entries(stores).map(([name, spec]) => {
         const rows = task.store<ReturnType<typeof spec.open>>(spec);
+        if (rows instanceof TimeStore) task.watchTime();
         const now = () => this.current.timestamp;
         const late = () => task.late(spec.name, task.streamTimeMs);
         return [
@@ -85,6 +86,7 @@ class TaskContext {
   }
 
   get streamTimeMs(): number {
+    this.#task.watchTime();
     return this.#task.streamTimeMs;
   }
 

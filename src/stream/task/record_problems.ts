@@ -29,6 +29,9 @@ export const TIED =
 export const SORT_FULL =
   "records of a repartition topic were processed out of the order of their times, because the buffer that " +
   "sorts them was full; raise repartition.sort.max.bytes";
+export const TIME_BEHIND =
+  "stream time stays behind the records of a repartition topic, because a partition before it has older ones, " +
+  "so timers and window stores may act later than in a test";
 export const SPLIT_SESSION =
   "a record is within the gap of a session that has already closed, so it begins another session; " +
   "give the sessions a longer grace";

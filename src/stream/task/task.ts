@@ -119,6 +119,8 @@ export class Task implements TaskParts {
   readonly #state: TaskState;
   readonly #time: OperatorTime;
   /** The stream times of the operators, by name. The map is ordered from downstream to upstream. */
+  /** Set by {@link watchTime}. */
+  isTimeWatched = false;
   readonly #times = new Map<string, OperatorTime>();
   /** The topics that only the application reads. */
   readonly #internal: ReadonlySet<string>;
@@ -351,6 +353,10 @@ export class Task implements TaskParts {
     return this.#state.journal.watch(this.#state.marks.of(name));
   }
 
+  watchTime(): void {
+    this.isTimeWatched = true;
+  }
+
   time(name: string): OperatorTime {
     const held = this.#state.isTimeHeld
       ? { seen: this.mark(`${name}Seen`), limit: this.mark("limit") }
@@ -402,6 +408,7 @@ export class Task implements TaskParts {
   }
 
   schedule(everyMs: number, clock: "stream" | "wall", act: (nowMs: number) => void): () => void {
+    if (clock === "stream") this.watchTime();
     return this.#timers[clock].add(
       clock === "stream" ? (Math.floor(this.#resumedAtMs / everyMs) + 1) * everyMs : this.wallMs + everyMs,
       everyMs,

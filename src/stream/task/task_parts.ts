@@ -42,6 +42,8 @@ export interface TaskParts {
   mark(name: string): Mark;
   /** Returns the stream time of the operator `name`. This time is committed together with the task's offsets. */
   time(name: string): OperatorTime;
+  /** Says that user code depends on the stream time at each record, and not only on which records are late. */
+  watchTime(): void;
   /** Observes the timestamp of the record that a source has read. Throws when the timestamp is invalid. */
   see(timestamp: number): void;
   /**

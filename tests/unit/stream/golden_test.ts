@@ -74,6 +74,10 @@ for (const { name, declare, how, Run } of all) {
       stores.some(({ spec }) => spec.retentionMs !== null)
     );
     const lines = decodeUtf8File(`${folder}/${name}.jsonl`);
+    // After a quiet time, Kafka Streams expires the windows of `emit: "onClose"` before it has emitted them.
+    const emitted = new Set(lines.flatMap(([, ...expected]) => expected.map(([, key]) => key)));
+    const isLostThere = ([topic, key]: Line) =>
+      name.includes("-final") && topic === "out" && !emitted.has(key);
     /** What we have written, and Kafka Streams has yet to. */
     let earlier: Line[] = [];
     for (const [index, [[topic, key, value, timestamp], ...expected]] of lines.entries()) {
@@ -102,7 +106,7 @@ for (const { name, declare, how, Run } of all) {
       const due = without(expected, earlier);
       earlier = [...without(earlier, expected), ...ahead];
       assert.deepEqual(
-        ofTopic(without(written, ahead)),
+        ofTopic(without(written, ahead).filter((line) => !isLostThere(line))),
         ofTopic(due),
         `record ${index} of ${name}: ${topic} ${key} ${value}`,
       );

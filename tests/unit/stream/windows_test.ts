@@ -1,7 +1,7 @@
 /** What the golden data of Kafka Streams does not have: groups of windows, and windows without length. */
 
 import assert from "node:assert/strict";
-import { session, sliding, stream, tumbling } from "../../../src/stream/index.ts";
+import { hopping, session, sliding, stream, testStream, tumbling } from "../../../src/stream/index.ts";
 import { tolerantRun } from "./tolerant_run.ts";
 
 const grouped = () => stream("in").groupByKey();
@@ -28,3 +28,11 @@ Deno.test("records of the same time are joined in a window without length", asyn
   await run.give("right", "a", "z", 6);
   assert.deepEqual(run.written("out"), ['a "xy"']);
 });
+
+for (const windows of [hopping("10s", "5s", { emit: "onClose" }), sliding("10s", { emit: "onClose" })]) {
+  Deno.test(`${windows.kind} windows that are emitted on close outlast a quiet time`, async () => {
+    const app = await testStream(() => stream("in").groupByKey().windowedBy(windows).count().to("out"));
+    for (const timestamp of [100_000, 900_000]) await app.send("in", { key: "k", value: 1, timestamp });
+    assert.deepEqual(app.read("out").map(({ value }) => value), windows.kind === "time" ? [1, 1] : [1]);
+  });
+}

@@ -123,7 +123,7 @@ export const aggregatingSlidingWindows = (
     if (timestamp + differenceMs < closedMs) return late();
     const record = { key, value, timestamp, headers };
     if (timestamp < differenceMs) return takeEarly(writer, record);
-    take(writer, record);
     if (onClose) close(closedMs, headers);
+    take(writer, record);
   };
 };

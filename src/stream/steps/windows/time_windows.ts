@@ -25,6 +25,8 @@ export const aggregatingWindows = (
     if (key === null) return task.warn(NULL_KEY);
     observed.see(recordTimestamp);
     const closedMs = observed.ms - graceMs;
+    // Before any write, because that may expire the windows of a partition that was quiet.
+    if (onClose) close(closedMs, headers);
     const first = Math.max(0, recordTimestamp - startMs - sizeMs + advanceMs);
     for (let start = startMs + first - first % advanceMs; start <= recordTimestamp; start += advanceMs) {
       if (start + sizeMs <= closedMs) {
@@ -41,6 +43,5 @@ export const aggregatingWindows = (
       const change = { next: aggregate, previous };
       next({ key, start, end: start + sizeMs }, change, timestamp, headers);
     }
-    if (onClose) close(closedMs, headers);
   };
 };

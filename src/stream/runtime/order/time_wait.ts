@@ -1,0 +1,30 @@
+/**
+ * Lets a record wait until stream time may reach it. Behind a repartition topic, that limit comes up to a second after
+ * the records. A whole backlog would pass in that second, and a processor's timers would not run meanwhile.
+ */
+
+import type { Clock } from "../../../platform/platform.ts";
+
+/** The longest wait. The limit never reaches a record whose timestamp is in the future. */
+const MAX_WAIT_MS = 5_000;
+
+export class TimeWait {
+  readonly #clock: Clock;
+  #waiting: { readonly timeMs: number; readonly sinceMs: number } | null = null;
+  /** The time of the last record that waited in vain. No record waits until the limit has reached it. */
+  #missedMs = -1;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** What the next record does. It is "overdue" once, when its wait has been in vain. */
+  verdictOn(timeMs: number, limitMs: number): "goes" | "waits" | "overdue" {
+    if (timeMs <= limitMs || limitMs < this.#missedMs) return "goes";
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#waiting?.timeMs !== timeMs) this.#waiting = { timeMs, sinceMs: nowMs };
+    if (nowMs - this.#waiting.sinceMs < MAX_WAIT_MS) return "waits";
+    this.#missedMs = timeMs;
+    return "overdue";
+  }
+}
