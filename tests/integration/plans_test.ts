@@ -231,7 +231,9 @@ Deno.test("a plan whose ground has changed is shown again, and not run", async (
   await done("produce stale", "e\n");
   const { plan: newer } = await node.rest.refused(409, "POST", `${path}?ifPlan=${plan.id}`, { body });
   assert.deepEqual([newer.changes[0].details[0], await offsetsOf("staler")], ["1 -> 5", ["stale-0@1"]]);
+  const deletion = await node.rest.done("DELETE", "/consumer-groups/staler?plan=true");
   await node.rest.done("POST", `${path}?ifPlan=${plan.id}`, plan.input);
+  await node.rest.refused(409, "DELETE", `/consumer-groups/staler?ifPlan=${deletion.id}`);
   assert.deepEqual(await offsetsOf("staler"), ["stale-0@4"]);
 
   await using kafka = await connect(bootstrapOf(node.address));

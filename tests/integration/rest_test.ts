@@ -434,6 +434,12 @@ Deno.test("a stream tells of records as they come, and goes on after an event", 
   const [, record, end] = await events(later);
   assert.match(record!, /event: record\ndata: .*"value":"3"/);
   assert.match(end!, /^event: end/);
+  await done("POST", `/topics/${topic}/trim`, { before: "2", partitions: [0] });
+  const cut = await node.rest.request("GET", `/topics/${topic}/stream`, {
+    headers: { "last-event-id": ids.at(-1)! },
+  });
+  const [, reset] = await events(cut, (text) => text.includes("event: reset"));
+  assert.equal(reset, 'event: reset\ndata: {"partition":0,"from":1,"to":2}');
 });
 
 Deno.test("a stream filters, and ends with the reason when its topic goes", async () => {

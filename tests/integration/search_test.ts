@@ -176,6 +176,8 @@ Deno.test("a copy through JSON leaves aborted records out, and says so", async (
   await rest().done("POST", "/topics/partly", { partitions: 1 });
   using cluster = clientOf([shared.address]);
   await writeTransactions(cluster, "partly", "copier");
+  const committed = await sluice(["consume", "partly", "--exit", "--committed"]);
+  assert.match(committed.stderr, /ends early, at an open transaction in partly-0/);
   const { stdout } = await sluice(["consume", "partly", "--exit", "--format", "json"]);
   const { stderr } = await sluice(["produce", "partly-copy", "--format", "json"], stdout);
   assert.match(

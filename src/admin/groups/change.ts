@@ -219,7 +219,7 @@ export const deleteGroup = changeOperation({
   needs: [GroupRight.DELETE],
   input: { group: groupId },
   waitsFor: "coordinator",
-  plan(cluster, { group }) {
+  async plan(cluster, { group }) {
     const admin = new GroupAdmin(cluster, group);
     const action = `cannot delete group "${group}"`;
     const refuseMembers = ({ members }: GroupDescription) =>
@@ -236,9 +236,20 @@ export const deleteGroup = changeOperation({
     };
     const details = ["with all its offsets"];
     const change: Change = { action: "delete", kind: "group", name: group, details, risk: "data" };
-    return Promise.resolve(
-      planOf({ ...needing([GroupRight.DELETE, group], step(change, run, check)), isIndependent: true }),
+    // A group has no id of its own, so its offsets tell it from a later one of the same name.
+    const ground = await admin.describe().then(({ protocolType }) => admin.committed(protocolType)).then(
+      (all) => all.map((one) => `${keyOf(one)}@${one.offset}`).sort(),
+      (error) => {
+        // The step meets the same refusal, and reports it for this group alone.
+        if (error instanceof BrokerError) return null;
+        throw error;
+      },
     );
+    return planOf({
+      ...needing([GroupRight.DELETE, group], step(change, run, check)),
+      ground,
+      isIndependent: true,
+    });
   },
 });
 

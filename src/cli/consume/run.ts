@@ -6,10 +6,11 @@ import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import { type StartingPoint, startingPoints } from "../../client/consumer/positions.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
+import { findOffsets, LATEST } from "../../client/offsets.ts";
 import { type Long, nearestLong } from "../../core/bytes/long.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { withCluster } from "../shared/connection/connect.ts";
-import { type CliContext, ExitCode, say } from "../context.ts";
+import { type CliContext, ExitCode, say, warn } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { type Interrupts, withInterrupts } from "../shared/terminal/interrupt.ts";
 import { chosenPartitions, matchingTopics } from "../shared/values/partitions.ts";
@@ -37,14 +38,15 @@ export async function runConsume(options: ConsumeOptions, context: CliContext): 
 async function whereToBegin(
   cluster: Cluster,
   options: ConsumeOptions,
-  { platform }: CliContext,
+  context: CliContext,
 ): Promise<StartingPoint[]> {
   const topics = await matchingTopics(cluster, options.topics, { mayCome: !hasEnds(options) });
   const places = await chosenPartitions(cluster, topics, options.partitions);
-  const nowMs = platform.clock.wallMs();
+  const nowMs = context.platform.clock.wallMs();
   const from = absolutePosition(options.from ?? defaultPosition(options), nowMs);
   const points = await startingPoints(cluster, places, from, isolationOf(options));
   refuseMissingOffset(points);
+  if (options.exit && options.committed) await warnOfOpenTransactions(cluster, places, context);
   const isAwaited = endOfWaiting(options, nowMs) !== Infinity;
   const stops = options.until === undefined
     ? points.map((one) => one.endOffset)
@@ -58,6 +60,21 @@ async function whereToBegin(
     // --exit, the command waits for new records until it reaches the --until position.
     endOffset: options.exit ? Math.min(stops[index]!, one.endOffset) : stops[index]!,
   }));
+}
+
+/** With --exit and --committed, a partition is read only up to its first open transaction. */
+async function warnOfOpenTransactions(
+  cluster: Cluster,
+  places: readonly TopicPartition[],
+  context: CliContext,
+): Promise<void> {
+  // In this order, records that arrive meanwhile do not look like held ones.
+  const ends = await findOffsets(cluster, places, { timestamp: LATEST });
+  const stable = await findOffsets(cluster, places, { timestamp: LATEST, isolation: "read_committed" });
+  const held = places.filter((_, index) => stable[index]! < ends[index]!).map(keyOf);
+  if (held.length > 0) {
+    await warn(context, [`reading ends early, at an open transaction in ${held.join(", ")}`]);
+  }
 }
 
 /**

@@ -48,7 +48,8 @@ export const streamRoute = route({
   summary: "Follows a topic: records as server-sent events",
   description:
     "Each record is an event `record` with the same JSON as in other answers. An event `problem` tells " +
-    "why a stream ends early, an event `end` that `limit` is reached. `Last-Event-ID` resumes after an event.",
+    "why a stream ends early, an event `end` that `limit` is reached, and an event `reset` that a " +
+    "partition no longer has the next offset. `Last-Event-ID` resumes after an event.",
   params: { topic: topicName },
   query: {
     from: positionOr("latest"),
@@ -183,6 +184,13 @@ export class RecordStream {
       partitionMaxBytes: PIECE_BYTES,
       maxBufferedBytes: MAX_BUFFERED_BYTES,
       outageTimeoutMs: UNREACHABLE_MS,
+      // Called while `#pull` waits for a fetch, so no event is partly sent.
+      onReset: ({ partition }, from, to) => {
+        if (this.#ended) return;
+        this.#controller!.enqueue(
+          encodeUtf8(`event: reset\ndata: ${JSON.stringify({ partition, from, to })}\n\n`),
+        );
+      },
     });
   }
 

@@ -85,6 +85,11 @@ function open(): void {
   stream.onerror = giveUp;
 }
 
+function close(): void {
+  source?.close();
+  source = null;
+}
+
 function takePulse(next: Pulse): void {
   failures = 0;
   batch(() => {
@@ -116,11 +121,10 @@ export function startLive(): void {
       }
       return;
     }
-    hiding = setTimeout(() => {
-      source?.close();
-      source = null;
-    }, HIDDEN_MS);
+    hiding = setTimeout(close, HIDDEN_MS);
   });
+  // A page that is kept for the back button runs no timers, and would hold one of the browser's six connections.
+  addEventListener("pagehide", close);
 }
 
 /** Loads the server's recorded history, to fill the charts for the time when the page was closed or hidden. */
