@@ -134,6 +134,23 @@ Deno.test("a tombstone that one replica has lost, and the other has dropped, sti
   assert.deepEqual(tableOf(await staged.read("t")), ["fill=x"]);
 });
 
+Deno.test("a repair from a replica that is less compacted brings no deleted key back", async () => {
+  const staged = await twoReplicas(COMPACTED);
+  await fill(staged, 1);
+  staged.replica(2, "t")!.log.config = { ...staged.replica(2, "t")!.log.config, minCompactionLagMs: 1e9 };
+  await staged.write("t", [{ key: "gone", value: "secret" }, { key: "kept", value: "v" }]);
+  await fill(staged, 9);
+  await compactAway(staged, await staged.write("t", [{ key: "gone", value: null }]));
+  await staged.stop(1);
+  const log = logOf(staged.node(1).machine.medium.root);
+  place(log, segmentFiles(log)[0]!.name, null);
+  staged.node(1).machine.wasDamaged = true;
+  await staged.start();
+  await staged.preferLeaders();
+  assert.deepEqual(tableOf(await staged.read("t")), ["fill=x", "kept=v"]);
+  assert.deepEqual(unlikeTables(staged.cluster), []);
+});
+
 for (const order of [[2, 1], [1, 2]]) {
   Deno.test(`an old copy of the last leader costs no record if the brokers start as ${order}`, async () => {
     const staged = await twoReplicas();

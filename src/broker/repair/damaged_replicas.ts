@@ -242,7 +242,7 @@ export class DamagedReplicas {
     return partition.role.pause(async () => {
       if (log.isBusy || directoryOf(partition.state, localId) !== LOST_DIRECTORY) return;
       this.#parts.logger.warn(
-        "copying a compacted log again, because its damage may include tombstones or markers",
+        "copying a compacted log again, because a repair of its damage could bring deleted keys back",
         {
           partition: log.name,
         },
