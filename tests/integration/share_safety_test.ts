@@ -103,6 +103,22 @@ test("the redrive of a dead letter's dead letter keeps the headers of the first"
   assert.deepEqual(again!.headers, letter!.headers);
 });
 
+test("a whole letter without headers does not take those of another record", async (wire) => {
+  const topic = freshTopic("bare");
+  const group = `${topic}-workers`;
+  await createTopic(wire, topic);
+  await using kafka = await client();
+  await kafka.send(topic, { value: "tick" });
+  const worker = kafka.work(topic, {}, ({ reject }) => reject("broken"));
+  await eventually(async () => assert.equal((await readAll(wire, { topic: `dlq.${group}` })).length, 1));
+  await worker.close();
+  await kafka.admin.deleteTopic({ topic });
+  await createTopic(wire, topic);
+  await kafka.send(topic, { value: "tick", headers: { tenant: "other" } });
+  await kafka.admin.redriveGroup({ group });
+  assert.deepEqual((await readAll(wire, { topic })).map(({ headers }) => headers.length), [1, 0]);
+});
+
 test("a worker says that compaction may delete its jobs", async (wire) => {
   const topic = freshTopic("compacted");
   await createTopic(wire, topic, { configs: { "cleanup.policy": "compact,delete" } });

@@ -25,6 +25,8 @@ export type Content = Required<Pick<ProducerRecord, "key" | "value" | "headers">
 export interface Letter extends TopicPartition {
   readonly offset: number;
   readonly copy: Content;
+  /** Whether `copy` is known to be the whole record. Only a whole letter has the record's headers, or a reason. */
+  readonly isWhole: boolean;
   /** The time at which the share group gave up on the record, in Unix milliseconds. */
   readonly timestamp: number;
   readonly deliveryCount: number;
@@ -127,11 +129,13 @@ function letterOf(record: FetchedRecord, group: string): Letter | null {
   if (text(DeadLetterHeader.group) !== group || !/^\d{1,9} \d{1,15}$/.test(`${partition} ${offset}`)) {
     return null;
   }
+  const copy = copyIn(record);
   return {
     topic: topic!,
     partition: Number(partition),
     offset: Number(offset),
-    copy: copyIn(record),
+    copy,
+    isWhole: copy.headers.length > 0 || headers.some(({ key }) => key === DeadLetterHeader.reason),
     timestamp: Number(record.timestamp),
     deliveryCount: Number(text(DeadLetterHeader.deliveryCount)) || 0,
     reason: text(DeadLetterHeader.reason) || text(DeadLetterHeader.message),

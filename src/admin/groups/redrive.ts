@@ -406,12 +406,11 @@ class Redrive {
   /**
    * Returns the key, value and headers to resend, or null if they are no longer available.
    *
-   * A dead letter that has the failed record's headers is a complete copy of that record. For any other dead letter,
-   * this method reads the original record, because Kafka does not copy the record by default.
+   * Unless the letter is whole, this reads the original record, because Kafka does not copy the record by default.
    */
   async #contentOf(letter: Letter, hasPartition: boolean): Promise<Content | null> {
     const { copy } = letter;
-    if (copy.headers.length > 0) return copy;
+    if (letter.isWhole) return copy;
     const original = hasPartition ? await this.#original(letter) : undefined;
     const doubt = (why: string) => this.progress.doubts.push({ at: letter.at, why });
     if (copy.key === null && copy.value === null) {
