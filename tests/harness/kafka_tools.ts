@@ -34,7 +34,15 @@ export async function dumpLogSegments(
   const main = "org.apache.kafka.tools.DumpLogSegments";
   const jvm = smallJvm(tools.classPath);
   const command = new Deno.Command("java", {
-    args: [...jvm, main, ...options, "--files", files.join(",")],
+    args: [
+      ...jvm,
+      "-Dfile.encoding=UTF-8",
+      "-Dstdout.encoding=UTF-8",
+      main,
+      ...options,
+      "--files",
+      files.join(","),
+    ],
     stdout: "piped",
     stderr: "piped",
   });
