@@ -8,7 +8,6 @@ import { UsageError } from "../../core/errors.ts";
 import { parseIp } from "../../core/text/ip.ts";
 import { compareTexts } from "../../core/collections/lists.ts";
 import { type Acl, aclKey } from "../../security/acl/acl.ts";
-import { parseRange } from "../../security/acl/hosts.ts";
 import { AclOperation, nameOf, PatternType, PermissionType, WILDCARD } from "../../security/acl/names.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
 import { changeOperation, operation, userOf } from "../operation.ts";
@@ -250,7 +249,8 @@ export function aclsOf({ user, operations, resources, deny, host = WILDCARD }: {
   if (principal === withType("")) {
     throw new UsageError(`invalid user "${user}"; expected a name, or "*" for everybody`);
   }
-  if (host !== WILDCARD && (parseRange(host) ?? parseIp(host)) === null) {
+  // Address ranges are not checked here, because the brokers validate them.
+  if (host !== WILDCARD && !host.includes("/") && parseIp(host) === null) {
     throw new UsageError(
       `invalid host "${host}"; expected an address such as 10.1.2.3, or a range such as 10.0.0.0/8`,
     );

@@ -22,6 +22,7 @@ import {
 } from "../access/acls.ts";
 import { withType } from "../access/principal.ts";
 import { parseResource } from "../access/resource.ts";
+import { parseRange } from "../../security/acl/hosts.ts";
 import type { Field } from "./field.ts";
 import { isPruned, type Section, warnOutsideScope } from "./section.ts";
 import { type Change } from "../change.ts";
@@ -43,6 +44,10 @@ function readRule(rule: Field): Acl[] {
     deny: fields.deny?.read(addAcls.input.deny) ?? false,
     host: fields.host?.read(addAcls.input.host),
   };
+  // The brokers would refuse it only after the earlier sections of the file were applied.
+  if (input.host?.includes("/") && parseRange(input.host) === null) {
+    throw fields.host!.invalid(`invalid host "${input.host}"; expected a range such as 10.0.0.0/8`);
+  }
   return rule.parsed(() => aclsOf(input)).map((acl) => fields.principal ? { ...acl, principal: user } : acl);
 }
 
