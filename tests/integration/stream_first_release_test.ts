@@ -18,6 +18,8 @@ Deno.test("every kind of store of the first release gives the results that this 
   const folder = temporaryDirectory();
   assert.ok((await new Deno.Command("tar", { args: ["-xzf", ARCHIVE, "-C", folder] }).output()).success);
   const expected: Record<string, string[]> = JSON.parse(Deno.readTextFileSync(`${folder}/results.json`));
+  // That release lost this window, because no record came for longer than its size and grace.
+  expected["out-on-close"]!.push("cy 660000-720000 1");
   await using broker = await startBroker({ dataDir: `${folder}/data`, args: BROKER_WORDS });
   using cluster = clientOf([broker.address]);
   const before = await resultsOf(cluster);
