@@ -27,6 +27,7 @@ export function repartition(former: StreamParts, options: RepartitionOptions): S
     name,
     repartition: { partitions, ...partitioner && { hasPartitioner: true } },
     keySerde: options.keySerde,
+    partitioner,
   };
   const serdes = {
     keySerde: innerKeyOf(options.keySerde),

@@ -1,11 +1,15 @@
 /** Follows records through a topology: from operator to operator, and through the topics that the program writes. */
 
 import { reachable } from "../../core/collections/reachable.ts";
+import type { StoreSpec } from "../stores/store.ts";
 import type { Node } from "./node.ts";
 import { readersOf, type Subtopology, topicOf, type Topology } from "./topology.ts";
 
 /** Returns `nodes` and the operators after them in their subtopology. */
 export const nodesFrom = (nodes: Iterable<Node>): Node[] => [...reachable(nodes, (node) => node.children)];
+
+export const changedStores = ({ stores, reads = [] }: Node): StoreSpec[] =>
+  stores.filter((one) => !reads.includes(one));
 
 /**
  * Whether a record can have changed a store or have other results by the time that it fails after a wait. Other records

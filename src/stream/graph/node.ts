@@ -35,6 +35,8 @@ export interface TopicName {
   readonly repartition?: { readonly partitions: number | null; readonly hasPartitioner?: true };
   /** For a repartition topic: the serde that chooses the partitions of its keys. */
   readonly keySerde?: AnySerde;
+  /** For a repartition topic: the program's own function that chooses the partitions. */
+  readonly partitioner?: object | undefined;
   /** Set if the source reads all topics that match this pattern. `name` is then the text of the pattern. */
   readonly pattern?: RegExp;
 }

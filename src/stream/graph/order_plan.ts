@@ -1,6 +1,6 @@
 /** Finds out where the results of a program depend on the order of records, and what each task must wait for. */
 
-import { Flow, isFold, nodesFrom } from "./flow.ts";
+import { changedStores, Flow, isFold, nodesFrom } from "./flow.ts";
 import type { Node } from "./node.ts";
 import { internalTopics, type Subtopology, type Topology } from "./topology.ts";
 import { SUBSCRIPTIONS } from "../stores/subscription_store.ts";
@@ -25,8 +25,6 @@ export interface InputPlan {
   /** Whether it leads into a loop. Its records must then never wait for a topic of that loop. */
   readonly feedsLoop: boolean;
 }
-
-const changedStores = ({ stores, reads = [] }: Node) => stores.filter((one) => !reads.includes(one));
 
 /** The joins that look up the rows which `node` changes. */
 const lookUpsOf = (node: Node, { nodes }: Subtopology): Node[] =>

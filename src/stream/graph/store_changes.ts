@@ -5,11 +5,14 @@
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { isSameList } from "../../core/collections/lists.ts";
+import { reachable } from "../../core/collections/reachable.ts";
 import { murmur3 } from "../serdes/murmur3.ts";
 import { formatOf } from "../serdes/serde.ts";
-import type { Node } from "./node.ts";
+import { changedStores } from "./flow.ts";
+import type { Node, TopicName } from "./node.ts";
 import type { StoreSpec } from "../stores/store.ts";
-import type { Topology } from "./topology.ts";
+import { type Placement, placementsOf } from "./placements.ts";
+import { topicOf, type Topology } from "./topology.ts";
 
 export interface KnownStore {
   readonly name: string;
@@ -27,6 +30,9 @@ export interface KnownStore {
   readonly origin: string;
   /** The sorted names of the topics that feed the store. Absent if an earlier release of Sluice recorded the store. */
   readonly sources?: readonly string[];
+  /** The repartition topics that its records pass, and how its keys are placed. Absent from earlier releases, too. */
+  readonly repartitions?: readonly string[];
+  readonly placements?: readonly Placement[];
   /**
    * The store's generated name without its numeric suffix. The suffix depends on the order of the operators. Null if
    * the program named the store.
@@ -40,7 +46,7 @@ function hashOf(text: string): string {
   return Array.from(murmur3(encodeUtf8(text)).slice(0, 8), (one) => one.charCodeAt(0).toString(16)).join("");
 }
 
-export function knownStores({ subtopologies, families }: Topology): KnownStore[] {
+export function knownStores({ applicationId, subtopologies, families }: Topology): KnownStore[] {
   const nodes = subtopologies.flatMap((one) => one.nodes);
   const parentsOf = (node: Node) =>
     nodes.filter((one) =>
@@ -61,14 +67,15 @@ export function knownStores({ subtopologies, families }: Topology): KnownStore[]
     origins.set(node, hashOf(JSON.stringify([own, parentsOf(node).map(originOf)])));
     return origins.get(node)!;
   };
-  const sourcesOf = (node: Node): string[] => {
-    const above = new Set([node]);
-    // Collects all upstream nodes. The loop also visits the nodes that it adds to the set.
-    for (const one of above) for (const parent of parentsOf(one)) above.add(parent);
-    const names = [...above].flatMap(({ source }) => source && !source.repartition ? source.name : []);
+  const topicsAbove = (users: readonly Node[], test: (source: TopicName) => boolean): string[] => {
+    const above = reachable(users, parentsOf);
+    const names = [...above].flatMap(({ source }) =>
+      source && test(source) ? topicOf(applicationId, source) : []
+    );
     return [...new Set(names)].sort();
   };
   const ownerOf = (spec: StoreSpec) => nodes.find(({ stores }) => stores.includes(spec))!;
+  const writersOf = (spec: StoreSpec) => nodes.filter((node) => changedStores(node).includes(spec));
   return subtopologies.flatMap(({ stores }) => stores).map(({ name, spec, changelog }) => ({
     name,
     topic: changelog.topic,
@@ -77,7 +84,9 @@ export function knownStores({ subtopologies, families }: Topology): KnownStore[]
     values: spec.serdes && formatOf(spec.serdes.valueSerde),
     closing: spec.closing,
     origin: originOf(ownerOf(spec)),
-    sources: sourcesOf(ownerOf(spec)),
+    sources: topicsAbove([ownerOf(spec)], ({ repartition }) => repartition === undefined),
+    repartitions: topicsAbove(writersOf(spec), ({ repartition }) => repartition !== undefined),
+    placements: placementsOf(applicationId, writersOf(spec), nodes),
     family: families.find(([prefix]) => name === prefix || name.startsWith(`${prefix}-`))?.[1] ?? null,
     isFilled: spec.source !== undefined,
   }));

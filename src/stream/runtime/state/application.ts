@@ -14,6 +14,7 @@ import { UsageError } from "../../../core/errors.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { type KnownStore, knownStores, storeChanges } from "../../graph/store_changes.ts";
 import { changelogsOf, internalTopics, type Topology } from "../../graph/topology.ts";
+import { movedKeys, strandedRecords } from "./route_changes.ts";
 import { hasLostGroup, hasPositions, lostTopics, trimmedStarts, warnOfRetention } from "./state_checks.ts";
 
 const KEY = "application";
@@ -129,6 +130,7 @@ export class Application {
       };
       if (former !== null) {
         this.#compare(former, stores);
+        await this.#compareRoutes(former, stores);
         const isNew = (topic: string) =>
           stores.some((one) => one.topic === topic) && !former.stores.some((one) => one.topic === topic);
         this.#expected = internal.filter((topic) => former.topics.includes(topic) && !isNew(topic));
@@ -291,6 +293,15 @@ export class Application {
       );
     }
     for (const note of [...conflicts, ...notes]) this.#cluster.options.logger.warn(note);
+  }
+
+  async #compareRoutes(former: Remembered, stores: readonly KnownStore[]): Promise<void> {
+    const versions = { former, stores, topology: this.#topology };
+    const found = [await strandedRecords(this.#cluster, versions), await movedKeys(this.#cluster, versions)];
+    // One refusal names all problems, because one flag accepts them all.
+    const conflicts = found.flatMap((one) => one.conflicts);
+    if (conflicts.length > 0) this.#refuse(conflicts.join("; "));
+    for (const note of found.flatMap((one) => one.notes)) this.#cluster.options.logger.warn(note);
   }
 
   /**

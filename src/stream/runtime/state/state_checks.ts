@@ -3,20 +3,26 @@
 import { topicConfigValues } from "../../../client/admin/configs.ts";
 import { createTopics } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
+import type { FetchedRecord } from "../../../client/consumer/fetched.ts";
 import { CoordinatorClient } from "../../../client/group/coordinator_client.ts";
 import { DEAD, GroupAdmin } from "../../../client/group/group_admin.ts";
-import { fetchOffsets } from "../../../client/group/group_offsets.ts";
+import { type CommittedOffset, fetchOffsets } from "../../../client/group/group_offsets.ts";
+import type { TopicPartition } from "../../../client/leaders.ts";
 import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { Changelog } from "../../graph/topology.ts";
 import { fetchPiece } from "./restore.ts";
 
+/** The offsets that the group has committed. */
+export function positionsOf(cluster: Cluster, groupId: string): Promise<readonly CommittedOffset[]> {
+  const coordinator = new CoordinatorClient(cluster, groupId);
+  return fetchOffsets(cluster, coordinator, groupId, null, { requireStable: false })
+    .finally(() => coordinator.close());
+}
+
 /** Whether the group has committed any offset. */
 export async function hasPositions(cluster: Cluster, groupId: string): Promise<boolean> {
-  const coordinator = new CoordinatorClient(cluster, groupId);
-  const offsets = await fetchOffsets(cluster, coordinator, groupId, null, { requireStable: false })
-    .finally(() => coordinator.close());
-  return offsets.length > 0;
+  return (await positionsOf(cluster, groupId)).length > 0;
 }
 
 /**
@@ -59,17 +65,39 @@ export async function hasLostGroup(
   return false;
 }
 
-async function hasCommittedRecord(cluster: Cluster, topic: string): Promise<boolean> {
+/** The offsets of a partition. `end` is the last stable offset. */
+interface Range extends TopicPartition {
+  readonly start: number;
+  readonly end: number;
+  readonly highWatermark: number;
+}
+
+export async function rangesOf(cluster: Cluster, topic: string): Promise<Range[]> {
   const places = (await cluster.topic(topic)).partitions.map(({ index }) => ({ topic, partition: index }));
   const starts = await findOffsets(cluster, places, { timestamp: EARLIEST });
   const ends = await findOffsets(cluster, places, { timestamp: LATEST, isolation: "read_committed" });
-  for (const [index, place] of places.entries()) {
-    for (let offset = starts[index]!; offset < ends[index]!;) {
-      const fetched = await fetchPiece(cluster, place, offset);
-      for (const _ of fetched.records()) return true;
-      if (fetched.isEmpty) break;
-      offset = fetched.nextOffset;
-    }
+  const highs = await findOffsets(cluster, places, { timestamp: LATEST, isolation: "read_uncommitted" });
+  return places.map((place, at) => ({
+    ...place,
+    start: starts[at]!,
+    end: ends[at]!,
+    highWatermark: highs[at]!,
+  }));
+}
+
+export async function* committedRecords(cluster: Cluster, range: Range): AsyncGenerator<FetchedRecord> {
+  const { topic, partition, start, end } = range;
+  for (let offset = start; offset < end;) {
+    const fetched = await fetchPiece(cluster, { topic, partition }, offset);
+    for (const record of fetched.records()) if (record.offset < end) yield record;
+    if (fetched.isEmpty) break;
+    offset = fetched.nextOffset;
+  }
+}
+
+export async function hasCommittedRecord(cluster: Cluster, topic: string): Promise<boolean> {
+  for (const range of await rangesOf(cluster, topic)) {
+    for await (const _ of committedRecords(cluster, range)) return true;
   }
   return false;
 }

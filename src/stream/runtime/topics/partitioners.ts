@@ -44,11 +44,13 @@ interface Examined {
 
 export class Partitioners {
   readonly #cluster: Cluster;
+  readonly #applicationId: string;
   /** The groups of topics that are joined with each other. A group is removed once a warning has been logged for it. */
   #groups: readonly (readonly string[])[];
   readonly #topics = new Map<string, Examined>();
 
-  constructor(cluster: Cluster, { subtopologies }: Topology) {
+  constructor(cluster: Cluster, { applicationId, subtopologies }: Topology) {
+    this.#applicationId = applicationId;
     this.#cluster = cluster;
     this.#groups = subtopologies.flatMap(({ copartitioned }) => copartitioned);
     for (const topic of this.#groups.flat()) this.#topics.set(topic, { names: HASH_NAMES, keys: 0 });
@@ -87,7 +89,8 @@ export class Partitioners {
       {
         reason:
           `${each}; use the same partitioner in all producers, or repartition() each side, which copies ` +
-          "its records",
+          `its records; the stores keep their rows in the former partitions, so then run "sluice stream reset ` +
+          `${this.#applicationId}", which reads all input again`,
       },
     );
     return true;
