@@ -2,6 +2,8 @@
 
 import assert from "node:assert/strict";
 import { reportedMissing } from "../../src/broker/repair/damaged_replicas.ts";
+import { nodeId } from "../../src/core/ids.ts";
+import { directoryOf, LOST_DIRECTORY } from "../../src/metadata/directories.ts";
 import { describeLogDirs } from "../../src/protocol/messages/35_describe_log_dirs.ts";
 import { incrementalAlterConfigs } from "../../src/protocol/messages/44_incremental_alter_configs.ts";
 import { alterPartitionReassignments } from "../../src/protocol/messages/45_alter_partition_reassignments.ts";
@@ -19,12 +21,15 @@ const COMPACTED = {
 };
 
 /** Brokers 1 and 2 have the topic "t", and node 3 is the controller. */
-async function twoReplicas(configs: Record<string, string> = SMALL_SEGMENTS): Promise<StagedCluster> {
+async function twoReplicas(
+  configs: Record<string, string> = SMALL_SEGMENTS,
+  options: ConstructorParameters<typeof StagedCluster>[2] = {},
+): Promise<StagedCluster> {
   const staged = new StagedCluster([["broker"], ["broker"], ["controller"]], {
     // Compaction keeps the last marker of a producer that is still known.
     "producer.id.expiration.ms": 1000,
     "producer.id.expiration.check.interval.ms": 500,
-  });
+  }, options);
   await staged.start();
   await staged.createTopic("t", [1, 2], configs);
   return staged;
@@ -134,17 +139,53 @@ Deno.test("a tombstone that one replica has lost, and the other has dropped, sti
   assert.deepEqual(tableOf(await staged.read("t")), ["fill=x"]);
 });
 
-Deno.test("a repair from a replica that is less compacted brings no deleted key back", async () => {
-  const staged = await twoReplicas(COMPACTED);
+function removeSegment(staged: StagedCluster, id: number, index: number): void {
+  const log = logOf(staged.node(id).machine.medium.root);
+  place(log, segmentFiles(log).at(index)!.name, null);
+  staged.node(id).machine.wasDamaged = true;
+}
+
+/** Broker 1 is stopped and lacks its first segment. Broker 2 still has a record there whose key is deleted. */
+async function lessCompacted(options?: Parameters<typeof twoReplicas>[1]): Promise<StagedCluster> {
+  const staged = await twoReplicas(COMPACTED, options);
   await fill(staged, 1);
   staged.replica(2, "t")!.log.config = { ...staged.replica(2, "t")!.log.config, minCompactionLagMs: 1e9 };
   await staged.write("t", [{ key: "gone", value: "secret" }, { key: "kept", value: "v" }]);
   await fill(staged, 9);
   await compactAway(staged, await staged.write("t", [{ key: "gone", value: null }]));
   await staged.stop(1);
-  const log = logOf(staged.node(1).machine.medium.root);
-  place(log, segmentFiles(log)[0]!.name, null);
-  staged.node(1).machine.wasDamaged = true;
+  removeSegment(staged, 1, 0);
+  return staged;
+}
+
+Deno.test("a repair warns that deleted keys may return if no replica in sync is whole", async () => {
+  const staged = await lessCompacted({ lines: 1e6 });
+  await staged.stop(2);
+  const { content, batches } = segmentFiles(logOf(staged.node(2).machine.medium.root)).at(-2)!;
+  content.view()[batches.at(-1)!.position + 62]! ^= 1;
+  staged.node(2).machine.wasDamaged = true;
+  await staged.start();
+  await staged.preferLeaders();
+  assert(tableOf(await staged.read("t")).includes("kept=v"));
+  assert.match(staged.transcript.lines().join("\n"), /may bring deleted keys back\s+partition=t-0/);
+});
+
+Deno.test("a replica that has emptied its log stays out of the ISR until it has fetched", async () => {
+  const staged = await lessCompacted();
+  const links = staged.world.fabric.linksBetween("10.0.0.1", "10.0.0.2");
+  staged.node(1).start();
+  await staged.reach(() => staged.replica(1, "t")?.log.logEndOffset === 0);
+  for (const link of links) link.cut = true;
+  await staged.wait(1000);
+  assert.equal(directoryOf(staged.replica(1, "t")!.state, nodeId(1)), LOST_DIRECTORY);
+  assert.deepEqual(staged.replica(2, "t")!.state.isr, [2]);
+  for (const link of links) link.cut = false;
+  await staged.preferLeaders();
+  assert.deepEqual(tableOf(await staged.read("t")), ["fill=x", "kept=v"]);
+});
+
+Deno.test("a repair from a replica that is less compacted brings no deleted key back", async () => {
+  const staged = await lessCompacted();
   await staged.start();
   await staged.preferLeaders();
   assert.deepEqual(tableOf(await staged.read("t")), ["fill=x", "kept=v"]);

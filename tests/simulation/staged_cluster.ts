@@ -36,14 +36,21 @@ export const SMALL_SEGMENTS = { "segment.index.bytes": "96", "index.interval.byt
 export type Served = Map<number, string>;
 
 export class StagedCluster {
-  readonly world = new World(realHost, 1, new Transcript(Number(Deno.env.get("SIMULATION_LINES") ?? 0)));
+  readonly transcript: Transcript;
+  readonly world: World;
   readonly cluster: SimCluster;
   readonly #client: Platform;
   #link: { readonly node: SimNode; readonly starts: number; readonly open: ClientConnection } | null = null;
   #producerId = 1000;
 
-  /** The nodes have the ids 1, 2 and so on. */
-  constructor(roles: readonly (readonly NodeRole[])[], settings: Parameters<typeof BrokerConfig.of>[0] = {}) {
+  /** The nodes have the ids 1, 2 and so on. The transcript keeps its last `lines`, which include the nodes' logs. */
+  constructor(
+    roles: readonly (readonly NodeRole[])[],
+    settings: Parameters<typeof BrokerConfig.of>[0] = {},
+    { lines = Number(Deno.env.get("SIMULATION_LINES") ?? 0) } = {},
+  ) {
+    this.transcript = new Transcript(lines);
+    this.world = new World(realHost, 1, this.transcript);
     const plan: ClusterPlan = {
       nodes: roles.map((roles, at) => ({ id: at + 1, host: `10.0.0.${at + 1}`, roles, joinsLate: false })),
       quorum: roles.length === 1 ? "alone" : "named",

@@ -29,29 +29,36 @@ type Holding =
    */
   | { readonly kind: "nothing"; readonly to: number };
 
-/** Searches the other replicas and remote storage for a copy of the first offsets of `range`. */
+/**
+ * Searches the other replicas and remote storage for a copy of the first offsets of `range`. `source` is the response
+ * of the replica that has the copy.
+ */
 export async function findCopy(
   others: Pick<OtherReplicas, "of" | "ask">,
   partition: Partition,
   range: OffsetRange,
-): Promise<Copy> {
+): Promise<Copy & { readonly source?: ReplicaAnswer }> {
   let { to } = range;
   let isEveryoneHeard = true;
-  let ofLeader: Holding["kind"] = "nothing";
+  let ofLeader: { readonly kind: Holding["kind"]; readonly source: ReplicaAnswer } | undefined;
   for (const id of others.of(partition)) {
-    const answer = await others.ask(partition, id, { offset: range.from, maxBytes: REPAIR_BYTES });
-    if (answer === null) {
+    const source = await others.ask(partition, id, { offset: range.from, maxBytes: REPAIR_BYTES });
+    if (source === null) {
       isEveryoneHeard = false;
       continue;
     }
-    const held = holdingOf(partition, answer, range);
-    if (held.kind === "batches") return { ...held, kind: "found", origin: `broker ${id}` };
-    if (held.kind === "gap" && partition.log.config.cleanupCompact) return noRecords(held.to, `broker ${id}`);
-    if (id === partition.state.leader) ofLeader = held.kind;
+    const [held, origin] = [holdingOf(partition, source, range), `broker ${id}`];
+    if (held.kind === "batches") return { ...held, kind: "found", origin, source };
+    if (held.kind === "gap" && partition.log.config.cleanupCompact) {
+      return { ...noRecords(held.to, origin), source };
+    }
+    if (id === partition.state.leader) ofLeader = { kind: held.kind, source };
     to = Math.min(to, held.to);
   }
-  if (ofLeader === "gap") return noRecords(to, `broker ${partition.state.leader}`);
-  if (ofLeader === "placeholder") return { kind: "lost", to };
+  if (ofLeader?.kind === "gap") {
+    return { ...noRecords(to, `broker ${ofLeader.source.id}`), source: ofLeader.source };
+  }
+  if (ofLeader?.kind === "placeholder") return { kind: "lost", to };
   const { log, tier, isLeader } = partition;
   if (!isLeader) return { kind: "unknown", to };
   if (log.config.tier !== null && range.from < log.copiedTo) {

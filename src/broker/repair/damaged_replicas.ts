@@ -12,7 +12,7 @@
 import type { NodeId } from "../../core/ids.ts";
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import type { Logger } from "../../core/logger.ts";
-import { isReported, isUnreadable, type OffsetRange } from "../../log/damage/integrity.ts";
+import { isReported, isUnreadable, type OffsetRange, rangeText } from "../../log/damage/integrity.ts";
 import { repairSegments } from "../../log/damage/segment_repair.ts";
 import type { LogManager } from "../../log/log_manager.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
@@ -22,8 +22,8 @@ import { DiskError } from "../../platform/disk.ts";
 import type { Platform } from "../../platform/platform.ts";
 import type { Partition } from "../replica/partition.ts";
 import { findCopy } from "./copy_source.ts";
+import { mayReviveKeys, soundnessInSync } from "./deleted_keys.ts";
 import { checkEnd } from "./end_check.ts";
-import { hasMissedDeletions } from "./missed_deletions.ts";
 import type { OtherReplicas } from "./other_replicas.ts";
 import { takeOver } from "./take_over.ts";
 
@@ -75,6 +75,8 @@ interface Care {
   failure: string | null;
   /** The offset at which the log was emptied to be copied again; -1 if it was not. */
   emptiedAt: number;
+  /** Whether a copy that may bring deleted keys back was taken, for lack of a whole replica. */
+  mayRevive: boolean;
 }
 
 export class DamagedReplicas {
@@ -122,7 +124,14 @@ export class DamagedReplicas {
     // Clients wait for a handover, so it does not wait for the back-off of a repair.
     if (partition.role.predecessor !== null && !partition.role.isCutting) this.#cares.get(partition)?.wake();
     if (this.#cares.has(partition) || !this.#needsCare(partition)) return;
-    const care: Care = { wake() {}, offlineSinceMs: null, triedMs: -Infinity, failure: null, emptiedAt: -1 };
+    const care: Care = {
+      wake() {},
+      offlineSinceMs: null,
+      triedMs: -Infinity,
+      failure: null,
+      emptiedAt: -1,
+      mayRevive: false,
+    };
     this.#cares.set(partition, care);
     void this.#run(partition, care);
   }
@@ -223,11 +232,28 @@ export class DamagedReplicas {
   async #repair(partition: Partition, care: Care): Promise<void> {
     const { log } = partition;
     const isAlone = partition.state.replicas.length === 1;
-    const { others } = this.#parts;
+    const { others, logger } = this.#parts;
     let mustCopyAgain = false;
     await repairSegments(log, async (range) => {
-      mustCopyAgain ||= await hasMissedDeletions(others, partition, range);
-      return mustCopyAgain ? { kind: "unknown", to: range.to } : await findCopy(others, partition, range);
+      const unknown = { kind: "unknown", to: range.to } as const;
+      if (mustCopyAgain) return unknown;
+      const copy = await findCopy(others, partition, range);
+      if (copy.source === undefined || !mayReviveKeys(log, range, copy.source)) return copy;
+      const soundness = care.mayRevive ? "damaged" : await soundnessInSync(others, partition);
+      mustCopyAgain = soundness === "whole";
+      if (soundness !== "damaged") return unknown;
+      if (!care.mayRevive) {
+        logger.warn(
+          "no replica in sync is whole, so the repair of a compacted log may bring deleted keys back",
+          {
+            partition: log.name,
+            offsets: rangeText(range),
+            source: copy.source.id,
+          },
+        );
+      }
+      care.mayRevive = true;
+      return copy;
     }, { isAlone });
     if (mustCopyAgain) return await this.#copyAgain(partition, care);
     if (partition.isLeader && partition.tier !== null) leaveToStore(log);
