@@ -87,6 +87,14 @@ Deno.test("work: the exit code accepts, retries or rejects, and a timeout ends t
   assert.match(letter, /exit code 65: not an image/);
 });
 
+Deno.test("work: after a timeout, the child of a wrapper script has time to clean up", async () => {
+  await sluice(["produce", "wrapped"], "job\n");
+  const child = `trap 'sleep 0.3; echo cleaned >>"$LOG"; exit' TERM; sleep 600 & wait`;
+  const wrapper = '[ "$SLUICE_DELIVERY_COUNT" = 1 ] || exit 0; sh -c "$0"; exit 1';
+  const work = startWork("wrapped", "--exit", "--timeout", "2s", ...script(wrapper), child);
+  assert.deepEqual([await work.ended, work.log()], [0, ["cleaned"]]);
+});
+
 Deno.test("work: SIGTERM finishes the running job, and the others keep their deliveries", async () => {
   await sluice(["produce", "stopping"], "a\nb\n");
   const note = 'echo "$(cat) $SLUICE_DELIVERY_COUNT" >>"$LOG"';

@@ -27,12 +27,13 @@ const REJECT_CODE = 65;
 const MAX_VARIABLE_BYTES = 120_000;
 /** How long a timed-out command may take to exit after SIGTERM, before it gets SIGKILL. */
 const KILL_AFTER_MS = 2_000;
+const POLL_MS = 20;
 /** How many characters from the end of a command's standard error are kept for the failure reason. */
 const DETAIL_LENGTH = 500;
 
 export function commandJobs(words: readonly string[], options: WorkOptions, context: CliContext): Jobs {
   const { jobTimeoutMs, rejectCode = REJECT_CODE } = options;
-  const { process, platform: { timers } } = context;
+  const { process, platform: { timers, clock } } = context;
   if (rejectCode > 255) {
     throw new UsageError(`invalid --reject-code ${rejectCode}; expected an exit code of at most 255`);
   }
@@ -57,7 +58,12 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
       const end = await (jobTimeoutMs === undefined ? ending : within(timers, jobTimeoutMs, ending));
       if (end !== null) return end;
       command.signal("SIGTERM");
+      const killMs = clock.monotonicMs() + KILL_AFTER_MS;
       await within(timers, KILL_AFTER_MS, command.ended);
+      // A wrapper script exits at once, while its children still clean up.
+      while (command.hasProcesses() && clock.monotonicMs() < killMs) {
+        await new Promise<void>((resolve) => timers.after(POLL_MS, resolve));
+      }
       command.signal("SIGKILL");
       await command.ended;
       return null;

@@ -22,6 +22,8 @@ export interface RunningCommand {
   readonly ended: Promise<number | string>;
   /** Sends a signal to the command, and also to its children if the system has process groups. */
   signal(signal: "SIGTERM" | "SIGKILL"): void;
+  /** Whether a process of the command's group is left; false if the system has no process groups. */
+  hasProcesses(): boolean;
 }
 
 /** How long to wait for standard error to close after the command has exited. A background process may keep it open. */
@@ -57,6 +59,14 @@ export function startCommand([program, ...args]: readonly string[], options: Com
         else child.kill(signal);
       } catch {
         // The command has already exited.
+      }
+    },
+    hasProcesses() {
+      try {
+        return hasProcessGroups && child.pid !== undefined && process.kill(-child.pid, 0);
+      } catch {
+        // The group has no process.
+        return false;
       }
     },
   };
