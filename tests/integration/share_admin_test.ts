@@ -258,6 +258,25 @@ test("a job that is told to run now stays ready when its group gets due times", 
   }
 });
 
+test("a dry run knows the limit of cancelled jobs", async (client) => {
+  const queue = await newQueue(client, { "share.delayed.delivery.enable": true });
+  const { groupId, topic } = queue;
+  const delayed = { value: "job", headers: [["sluice-deliver-at", `${Date.now() + 3_600_000}`]] } as const;
+  for (let count = 0; count < 21; count++) await send(client, queue, Array(100).fill(delayed));
+  await group(`reset ${groupId} --share --topic ${topic} --to start`);
+  await using kafka = await connect(bootstrapOf(shared.address));
+  const cancel = (offset: number) => kafka.admin.cancelJob({ group: groupId, topic, partition: 0, offset });
+  for (let first = 1; first <= 2000; first += 100) {
+    await Promise.all(Array.from({ length: 100 }, (_, index) => cancel(first + index)));
+  }
+  for (const flags of [" --dry-run", ""]) {
+    const { code, stderr } = await run(
+      `cancel-job ${groupId} --topic ${topic} --partition 0 --offset 2001${flags}`,
+    );
+    assert.deepEqual([code, /2000 jobs of this partition were cancelled/.test(stderr)], [1, true], stderr);
+  }
+});
+
 test("a delay that its header cannot hold is refused", async () => {
   const args = [
     "produce",

@@ -158,16 +158,17 @@ function jobChange<const Name extends string>(
         ? { action: "delete", details: [`of group ${group}`], risk: "data" } as const
         : { action: "change", ...effect } as const;
       const { topicId } = await cluster.topic(topic);
-      const check = () =>
-        (action === "cancel" ? ["running"] : ["running", "blocked", "failed"]).includes(found.state)
-          ? Promise.reject(
-            new BrokerError(
-              `cannot change job ${name}`,
-              ErrorCode.INVALID_RECORD_STATE,
-              `it is ${found.state}`,
-            ),
-          )
+      const refuse = (code: number, reason: string) =>
+        Promise.reject(new BrokerError(`cannot change job ${name}`, code, reason));
+      const check = () => {
+        if ((action === "cancel" ? ["running"] : ["running", "blocked", "failed"]).includes(found.state)) {
+          return refuse(ErrorCode.INVALID_RECORD_STATE, `it is ${found.state}`);
+        }
+        const isChange = action === "cancel" || found.state !== "ready";
+        return isChange && found.limit !== null
+          ? refuse(ErrorCode.POLICY_VIOLATION, found.limit)
           : Promise.resolve();
+      };
       return planOf({
         ...step({ ...change, details: [...change.details], kind: "job", name }, () => ask(action), check),
         needs: () => [[GroupRight.READ, group]],

@@ -22,7 +22,11 @@ interface Wanted {
 }
 
 interface JobList extends RequestError {
-  readonly jobs: (JobFacts & { readonly offset: number; readonly key: Uint8Array | null })[];
+  readonly jobs: (JobFacts & {
+    readonly offset: number;
+    readonly key: Uint8Array | null;
+    readonly limit: string | null;
+  })[];
   readonly nextOffset: number;
   readonly hiddenOffsets?: number;
 }
@@ -32,7 +36,7 @@ export function* listJobs(
   { offset, maxJobs, states }: Wanted,
 ): Steps<JobList | RequestError> {
   const jobs: JobList["jobs"] = [];
-  const wanted = new Set(states);
+  const [wanted, requested] = [new Set(states), offset];
   const wasDelivered = wanted.size > 0 && states.every((state) => DELIVERED.has(state));
   const until = (nextOffset: number) => ({ ...NO_ERROR, jobs, nextOffset });
   for (let reads = 0; reads < MAX_READS; reads++) {
@@ -56,6 +60,7 @@ export function* listJobs(
           ...facts,
           offset: record.offset,
           key: batch.keyOf(record)?.slice(0, MAX_KEY_BYTES) ?? null,
+          limit: record.offset === requested ? view.limitRefusal(record)?.errorMessage ?? null : null,
         });
       }
       offset = batch.lastOffset + 1;

@@ -88,23 +88,29 @@ export class Jobs {
     return null;
   }
 
+  /** Returns the refusal that a change of this record would get, because too many are out of their turn. */
+  limitRefusal({ offset }: OfferedRecord): Refusal | null {
+    const window = this.#window;
+    if (isAdmitted(window.runAt(offset))) return null;
+    window.forgetEarly(this.#now.wallMs);
+    if (window.early.size < MAX_EARLY) return null;
+    const message =
+      `${MAX_EARLY} jobs of this partition were cancelled or run before their turn, which is the ` +
+      "limit; it frees up as their due times pass";
+    return refuse(ErrorCode.POLICY_VIOLATION, message);
+  }
+
   /** Returns a run that has only this record, wherever the record has waited. */
-  #takeOut({ offset, dueMs }: OfferedRecord): Run | Refusal {
+  #takeOut(record: OfferedRecord): Run | Refusal {
+    const { offset, dueMs } = record;
     const window = this.#window;
     const known = window.runAt(offset);
     if (known !== undefined && known.next !== NO_CHANGE) {
       return invalidState(`the job at offset ${offset} is changing its state; try again`);
     }
-    if (known !== undefined && (known.unit !== null || known.count > 0)) {
-      return window.within(offset, offset)[0]!;
-    }
-    window.forgetEarly(this.#now.wallMs);
-    if (window.early.size >= MAX_EARLY) {
-      const message =
-        `${MAX_EARLY} jobs of this partition were cancelled or run before their turn, which is the ` +
-        "limit; it frees up as their due times pass";
-      return refuse(ErrorCode.POLICY_VIOLATION, message);
-    }
+    if (isAdmitted(known)) return window.within(offset, offset)[0]!;
+    const refusal = this.limitRefusal(record);
+    if (refusal !== null) return refusal;
     const wasBlocked = window.keys.offsets.delete(offset);
     window.delayed.offsets.delete(offset);
     window.early.set(offset, wasBlocked ? Infinity : dueMs);
@@ -114,6 +120,10 @@ export class Jobs {
     } else if (known === undefined) window.insert(newRun(offset, offset));
     return Object.assign(window.within(offset, offset)[0]!, { checkpoint: null });
   }
+}
+
+function isAdmitted(run: Run | undefined): boolean {
+  return run !== undefined && (run.unit !== null || run.count > 0);
 }
 
 function wrongState({ offset }: OfferedRecord, state: JobState | undefined): Refusal {

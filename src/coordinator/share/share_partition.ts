@@ -140,7 +140,7 @@ export class SharePartition {
   }
 
   /** A view of the unfinished records, for operators. */
-  jobs(now: Moment): Pick<Jobs, "nextOffset" | "describe"> {
+  jobs(now: Moment): Pick<Jobs, "nextOffset" | "describe" | "limitRefusal"> {
     return new Jobs(this.#window, this.settings, now);
   }
 

@@ -44,6 +44,8 @@ const shareJobsResponse = message("ShareJobsResponse", {
       reason: string("0+", { nullable: "0+" }),
       /** The beginning of the record's key. */
       key: bytes("0+", { nullable: "0+" }),
+      /** For the job at the requested offset: the limit that a change of it would exceed, if any. */
+      limit: string("0+", { nullable: "0+", default: null, tag: 0 }),
     }),
     /** Where the list continues; -1 at its end. */
     nextOffset: int64("0+", { default: -1 }),
