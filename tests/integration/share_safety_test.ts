@@ -109,7 +109,7 @@ test("a whole letter without headers does not take those of another record", asy
   await createTopic(wire, topic);
   await using kafka = await client();
   await kafka.send(topic, { value: "tick" });
-  const worker = kafka.work(topic, {}, ({ reject }) => reject("broken"));
+  const worker = kafka.work(topic, {}, ({ reject }) => reject());
   await eventually(async () => assert.equal((await readAll(wire, { topic: `dlq.${group}` })).length, 1));
   await worker.close();
   await kafka.admin.deleteTopic({ topic });
@@ -117,6 +117,67 @@ test("a whole letter without headers does not take those of another record", asy
   await kafka.send(topic, { value: "tick", headers: { tenant: "other" } });
   await kafka.admin.redriveGroup({ group });
   assert.deepEqual((await readAll(wire, { topic })).map(({ headers }) => headers.length), [1, 0]);
+});
+
+test("a redrive sends two jobs that had the same offset and content in two topics of one name", async (wire) => {
+  const topic = freshTopic("twins");
+  const group = `${topic}-workers`;
+  await using kafka = await client();
+  for (const count of [1, 2]) {
+    if (count > 1) await kafka.admin.deleteTopic({ topic });
+    await createTopic(wire, topic);
+    await using sender = await client();
+    await sender.send(topic, { key: "ann", value: "credit" });
+    sender.work(topic, {}, ({ reject }) => reject());
+    await eventually(async () =>
+      assert.equal((await readAll(wire, { topic: `dlq.${group}` })).length, count)
+    );
+  }
+  assert.equal((await kafka.admin.redriveGroup({ group })).sent, 2);
+  assert.equal((await readAll(wire, { topic })).length, 3);
+});
+
+test("a job that fits into its topic only without compression is sent back", async (wire) => {
+  const topic = freshTopic("random");
+  const group = `${topic}-workers`;
+  await createTopic(wire, topic, { configs: { "max.message.bytes": "60000" } });
+  await send(wire, { topic }, [{ value: crypto.getRandomValues(new Uint8Array(59_925)) }]);
+  const words = ["-b", bootstrapOf(shared.address)];
+  await runCommand(["work", topic, ...words, "--exit", "--", "/bin/sh", "-c", "exit 65"]);
+  await eventually(async () => assert.equal((await readAll(wire, { topic: `dlq.${group}` })).length, 1));
+  const { code, stderr } = await runCommand(["group", "redrive", group, ...words]);
+  assert.deepEqual([code, (await readAll(wire, { topic })).length], [0, 2], stderr);
+});
+
+test("the lag counts the jobs of a partition that no worker has seen", async (wire) => {
+  const topic = freshTopic("wider");
+  const group = `${topic}-workers`;
+  await createTopic(wire, topic);
+  const sluice = async (...words: string[]) =>
+    (await runCommand([...words, "-b", bootstrapOf(shared.address)])).stdout;
+  await using kafka = await client();
+  await kafka.send(topic, { value: "first" });
+  const worker = kafka.work(topic, {}, () => {});
+  await eventually(async () =>
+    assert.equal((await kafka.admin.describeGroup({ group })).partitions[0]!.lag, 0)
+  );
+  await worker.close();
+  await sluice("topic", "alter", topic, "--partitions", "2");
+  await sluice("produce", topic, "-p", "1", "--value", "a", "--value", "b");
+  await becomes(async () => (await kafka.admin.describeGroup({ group })).lag, 2);
+  assert.match(await sluice("group", "list"), new RegExp(`^${group}\\t.*\\t2$`, "m"));
+  await setConfigs(wire, { group }, { "share.auto.offset.reset": "latest" });
+  await becomes(async () => (await kafka.admin.describeGroup({ group })).lag, 0);
+});
+
+test("a worker says that a due time is invalid", async (wire) => {
+  const topic = freshTopic("micros");
+  await createTopic(wire, topic);
+  await using kafka = await client();
+  await kafka.send(topic, { value: 1, headers: { "sluice-deliver-at": "1900000000000000" } });
+  kafka.work(topic, {}, () => {});
+  await until(() => kafka.warnings.length > 0, "a warning");
+  assert.match(kafka.warnings[0]!, /invalid due time.*offset 0 of partition 0.*"1900000000000000"/);
 });
 
 test("a worker says that compaction may delete its jobs", async (wire) => {
@@ -141,7 +202,7 @@ test("a dead letter whose job is gone, and letters that no redrive has read, are
     if (job.value !== "lost") return;
     hasBegun = true;
     await mayEnd.promise;
-    job.reject();
+    job.reject("broken");
   });
   await until(() => hasBegun, "the job");
   await setConfigs(wire, { topic }, compacted);
@@ -153,6 +214,8 @@ test("a dead letter whose job is gone, and letters that no redrive has read, are
   const logged = new RegExp(`a dead letter has no copy.*${group}.*"offset":0`);
   await until(() => logged.test(shared.broker.stderr), "the broker's warning");
 
+  const { sent, gone } = await kafka.admin.redriveGroup({ group, dryRun: true });
+  assert.deepEqual({ sent, gone }, { sent: 0, gone: 1 });
   const words = ["-b", bootstrapOf(shared.address)];
   await runCommand(["topic", "trim", `dlq.${group}`, "--before", "end", ...words]);
   const { stderr } = await runCommand(["group", "redrive", group, ...words]);

@@ -9,9 +9,9 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { BatchBuilder } from "../../records/batch_builder.ts";
 import { partitionsOf } from "../topics/partitions.ts";
 
-/** A job may fit into its topic only when it is compressed. */
-export const COMPRESSION = "gzip";
-/** More than a batch's header and the framing of its compression take. */
+export type Compression = "none" | "gzip";
+
+/** More than a batch's header takes. */
 const BATCH_BYTES = 200;
 /** The size from which a record is doubtful, even if the topic's limit is unknown. */
 const LARGE_BYTES = 16_384;
@@ -51,12 +51,15 @@ export class Destination {
     if (record.key === null && this.#configs.get("cleanup.policy")?.includes("compact")) {
       return `it has no key, and topic "${topic}" is compacted`;
     }
-    if (recordBytes(record) + BATCH_BYTES <= this.#maxBytes) return null;
-    const builder = new BatchBuilder({ compression: COMPRESSION });
-    builder.append({ ...record, timestamp: 0 });
-    const { length } = builder.build();
+    if (this.#fitsUncompressed(record)) return null;
+    const length = batchBytes(record, "gzip");
     if (length <= this.#maxBytes) return null;
     return `it takes ${length} bytes, and topic "${topic}" has max.message.bytes=${this.#maxBytes}`;
+  }
+
+  /** A job may fit into its topic only with compression, or only without, because random bytes grow by it. */
+  compressionOf(record: ProducerRecord): Compression {
+    return this.#maxBytes < Infinity && this.#fitsUncompressed(record) ? "none" : "gzip";
   }
 
   /** Whether the topic may refuse a record for a reason that only its broker knows. */
@@ -65,7 +68,18 @@ export class Destination {
       ["key", "value"].some((part) => this.#configs.get(`confluent.${part}.schema.validation`) === "true");
   }
 
+  #fitsUncompressed(record: ProducerRecord): boolean {
+    return recordBytes(record) + BATCH_BYTES <= this.#maxBytes ||
+      batchBytes(record, "none") <= this.#maxBytes;
+  }
+
   get #maxBytes(): number {
     return Number(this.#configs.get("max.message.bytes") ?? Infinity);
   }
+}
+
+function batchBytes(record: ProducerRecord, compression: Compression): number {
+  const builder = new BatchBuilder({ compression });
+  builder.append({ ...record, timestamp: 0 });
+  return builder.build().length;
 }

@@ -25,8 +25,10 @@ export type Content = Required<Pick<ProducerRecord, "key" | "value" | "headers">
 export interface Letter extends TopicPartition {
   readonly offset: number;
   readonly copy: Content;
-  /** Whether `copy` is known to be the whole record. Only a whole letter has the record's headers, or a reason. */
+  /** Whether `copy` is known to be the whole record. */
   readonly isWhole: boolean;
+  /** Tells the record from others that had its offset; empty if the letter does not say. */
+  readonly origin: string;
   /** The time at which the share group gave up on the record, in Unix milliseconds. */
   readonly timestamp: number;
   readonly deliveryCount: number;
@@ -102,7 +104,11 @@ export async function fetchAt(
   offset: number,
 ): Promise<FetchedRecords> {
   const place = { topic, partition };
-  const fetched = await fetchOnce(cluster, place, { ...FETCH, offset });
+  // The end of the log is not waited for. Records before it may take time, if they are in remote storage.
+  let fetched = await fetchOnce(cluster, place, { ...FETCH, offset, maxWaitMs: 0 });
+  if (fetched.isEmpty && offset < fetched.highWatermark) {
+    fetched = await fetchOnce(cluster, place, { ...FETCH, offset });
+  }
   if (!fetched.isEmpty) return fetched;
   const code = offset < fetched.highWatermark ? ErrorCode.REQUEST_TIMED_OUT : ErrorCode.OFFSET_OUT_OF_RANGE;
   throw new BrokerError(`cannot read ${keyOf(place)} at offset ${offset}`, code);
@@ -112,12 +118,13 @@ export async function fetchAt(
  * Parses a dead letter. Returns null if the record is not a dead letter, or belongs to another group.
  *
  * A header name can occur twice: first as a copy from the original record, and then as a header of the dead letter
- * itself. This function uses the last value.
+ * itself. This function reads only the letter's own headers.
  */
 function letterOf(record: FetchedRecord, group: string): Letter | null {
   const { headers } = record;
+  const own = headers.slice(Math.max(0, headers.findLastIndex(({ key }) => key === DeadLetterHeader.topic)));
   const text = (name: string) => {
-    const value = headers.findLast(({ key }) => key === name)?.value ?? null;
+    const value = own.findLast(({ key }) => key === name)?.value ?? null;
     return value === null ? "" : textOf(value) ?? "";
   };
   const [topic, partition, offset] = [
@@ -129,13 +136,16 @@ function letterOf(record: FetchedRecord, group: string): Letter | null {
   if (text(DeadLetterHeader.group) !== group || !/^\d{1,9} \d{1,15}$/.test(`${partition} ${offset}`)) {
     return null;
   }
-  const copy = copyIn(record);
+  const [copy, origin] = [copyIn(record), text(DeadLetterHeader.origin)];
+  // Whole letters of earlier releases have no origin. A letter whose record was deleted has a reason, but no copy.
+  const hasReason = own.some(({ key }) => key === DeadLetterHeader.reason);
   return {
     topic: topic!,
     partition: Number(partition),
     offset: Number(offset),
     copy,
-    isWhole: copy.headers.length > 0 || headers.some(({ key }) => key === DeadLetterHeader.reason),
+    isWhole: origin !== "" || copy.headers.length > 0 || hasReason && (copy.key ?? copy.value) !== null,
+    origin,
     timestamp: Number(record.timestamp),
     deliveryCount: Number(text(DeadLetterHeader.deliveryCount)) || 0,
     reason: text(DeadLetterHeader.reason) || text(DeadLetterHeader.message),

@@ -23,7 +23,7 @@ import { type Caller, changeOperation } from "../operation.ts";
 import { type Attempt, type Step, step } from "../plan.ts";
 import { OperationError } from "../errors.ts";
 import { boolean, integer, list, optional, string, struct, withDefault } from "../schema.ts";
-import { COMPRESSION, Destination } from "./destination.ts";
+import { type Compression, Destination } from "./destination.ts";
 import {
   type Content,
   contentOf,
@@ -44,7 +44,6 @@ const PRODUCER = {
   createsTopics: false,
   maxRequestBytes: 104_857_600,
   deliveryTimeoutMs: 30_000,
-  compression: COMPRESSION,
 } as const;
 /** The position lasts a century. If it expired, the next redrive would send the old letters again. */
 const POSITION_MS = 100 * 365 * 86_400_000;
@@ -219,9 +218,12 @@ function changeSoFar({ range, next, sent, goneAt }: Progress): Change {
 
 /** Sends the letters of a range. After a failure, it reports the sent letters and the rest apart. */
 async function send(cluster: Cluster, redrive: Redrive, range: LetterRange): Promise<Attempt[]> {
-  const producer = new Producer(cluster, PRODUCER);
-  const error = await redrive.run(range, producer).then(() => null, (error: Error) => error);
-  producer.abort();
+  const producers = {
+    none: new Producer(cluster, PRODUCER),
+    gzip: new Producer(cluster, { ...PRODUCER, compression: "gzip" }),
+  };
+  const error = await redrive.run(range, producers).then(() => null, (error: Error) => error);
+  for (const producer of Object.values(producers)) producer.abort();
   const { next } = redrive.progress;
   const done = next > range.begin ? [{ change: changeSoFar(redrive.progress), error: null }] : [];
   if (error === null) return done;
@@ -240,6 +242,8 @@ function isRefusalOfRecord(error: Error): boolean {
 function fingerprintOf({ key, value, headers }: Content): string {
   return [key, value, ...headers.map(({ value }) => value)].map((bytes) => bytes && murmur2(bytes)).join();
 }
+
+type Producers = Readonly<Record<Compression, Producer>>;
 
 interface Original {
   readonly content: Content;
@@ -276,8 +280,8 @@ class Redrive {
    * The original records that were already handled. This set prevents resending a record twice, because a leader change
    * can create two dead letters for one record.
    *
-   * An entry holds the record's position and hashes of its content. The position alone is not unique, because a recreated
-   * topic reuses offsets.
+   * An entry holds the record's position, its origin and hashes of its content. The position alone is not unique, because
+   * a recreated topic reuses offsets.
    */
   readonly #seen = new Set<string>();
   /** Caches the most recently fetched original records, by offset. They all come from one partition. */
@@ -292,8 +296,8 @@ class Redrive {
     return this.#lettersRead >= this.#options.limit;
   }
 
-  /** Sends the dead letters of one range back, until the limit is reached. Without a producer, only counts them. */
-  async run(range: LetterRange, producer: Producer | null): Promise<void> {
+  /** Sends the dead letters of one range back, until the limit is reached. Without producers, only counts them. */
+  async run(range: LetterRange, producers: Producers | null): Promise<void> {
     const { group, limit } = this.#options;
     const progress = this.progress = {
       range,
@@ -305,7 +309,7 @@ class Redrive {
     };
     const sentBefore = this.sent;
     const advance = async (next: number) => {
-      if (producer !== null) await this.#commit(range, next);
+      if (producers !== null) await this.#commit(range, next);
       Object.assign(progress, { next, sent: this.sent - sentBefore });
     };
     while (progress.next < range.end && !this.isAtLimit) {
@@ -313,7 +317,7 @@ class Redrive {
       const { letters, next } = await readLetters(this.#cluster, { ...range, begin: progress.next }, wanted);
       this.#lettersRead += letters.length;
       for (const parcel of await this.#parcelsOf(letters)) {
-        const failure = await this.#send(parcel, producer);
+        const failure = await this.#send(parcel, producers);
         if (failure === null) continue;
         await advance(failure.at);
         throw failure.error;
@@ -348,8 +352,15 @@ class Redrive {
       const destination = destinations.get(topic)!;
       const hasPartition = partition < destination.partitionCount;
       const content = await this.#contentOf(letter, hasPartition);
-      const id = `${keyOf(letter)}@${offset} ${content && fingerprintOf(content)}`;
-      if (this.#seen.has(id)) continue;
+      const id = `${keyOf(letter)}@${offset} ${letter.origin} ${content && fingerprintOf(content)}`;
+      if (this.#seen.has(id)) {
+        if (letter.origin === "" && content !== null) {
+          const why =
+            "an origin: an earlier letter has the same offset and content, so only that one is sent";
+          this.progress.doubts.push({ at: letter.at, why });
+        }
+        continue;
+      }
       this.#seen.add(id);
       if (content === null) {
         this.#passOver(letter.at);
@@ -372,9 +383,11 @@ class Redrive {
 
   /** Sends a parcel. Returns the first letter at which the redrive must stop, with the reason. */
   async #send(
-    { destination: { topic }, records, refusal }: Parcel,
-    producer: Producer | null,
+    { destination, records, refusal }: Parcel,
+    producers: Producers | null,
   ): Promise<{ readonly at: number; readonly error: unknown } | null> {
+    const { topic } = destination;
+    const producer = producers && producers[destination.compressionOf(records[0]!.record)];
     this.progress.topics.add(topic);
     const errors = await Promise.all(
       records.map(({ record }) =>

@@ -32,10 +32,11 @@ export function letterOf(
   { first: offset, count, isRejected, reason }: GivenUp,
   original?: Original,
 ): Letter {
-  const { key: { groupId, partition }, partition: { topic }, config: { hasWholeLetters } } = share;
+  const { key: { groupId, partition }, partition: { topic, topicId }, config: { hasWholeLetters } } = share;
   const message = isRejected ? "Offset rejected by client." : "Offset delivery count exceeded the threshold.";
   const facts = {
     ...{ topic, partition, offset, group: groupId, deliveryCount: count, message },
+    ...hasWholeLetters && original && { origin: `${topicId} ${original.record.timestamp}` },
     ...hasWholeLetters && reason !== null && { reason },
   };
   const headers = Object.entries(facts).map(([name, value]) => ({

@@ -4,10 +4,13 @@ import { lagAt } from "../../core/lag.ts";
 import type { Long } from "../../core/bytes/long.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import { mapSteps } from "../../core/work/steps.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { describeConfigs, ResourceType } from "../admin/configs.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError, isConnectionError, UnreachableError } from "../errors.ts";
 import { comparePlaces, type TopicPartition } from "../leaders.ts";
 import { EARLIEST, LATEST, reachableOffsets } from "../offsets.ts";
+import { OFFSET_RESET } from "../share/group_settings.ts";
 import { type CommittedOffset, fetchOffsetsOfGroups } from "./group_offsets.ts";
 import { GroupAdmin, type GroupDescription, type GroupListing } from "./group_admin.ts";
 import { SHARE_PROTOCOL } from "./start_offsets.ts";
@@ -35,9 +38,10 @@ export interface PartitionLag extends TopicPartition {
 /** The lag of every partition that has a committed offset or is assigned to a member, sorted. */
 export async function lagOf(
   cluster: Cluster,
-  { members, protocolType }: GroupDescription,
+  { groupId, members, protocolType }: GroupDescription,
   committed: readonly CommittedOffset[],
 ): Promise<PartitionLag[]> {
+  if (protocolType === SHARE_PROTOCOL) committed = await withUnseen(cluster, groupId, committed);
   const readers = new Map(
     members.flatMap(({ memberId, assigned }) =>
       flatten(assigned ?? new Map()).map((place) => [keyOf(place), { ...place, memberId }] as const)
@@ -116,12 +120,39 @@ async function committedIfAvailable(
   { groupId, protocolType }: GroupListing,
 ): Promise<CommittedOffset[] | null> {
   try {
-    return await new GroupAdmin(cluster, groupId).committed(protocolType);
+    const committed = await new GroupAdmin(cluster, groupId).committed(protocolType);
+    return protocolType === SHARE_PROTOCOL ? await withUnseen(cluster, groupId, committed) : committed;
   } catch (error) {
     if (error instanceof BrokerError) return error.retriable ? null : [];
     if (error instanceof UnreachableError) return null;
     throw error;
   }
+}
+
+/**
+ * Adds the partitions of a share group's topics that no worker has seen. Their records wait too, unless the group is
+ * known to begin at the end.
+ */
+async function withUnseen(
+  cluster: Cluster,
+  groupId: string,
+  committed: readonly CommittedOffset[],
+): Promise<CommittedOffset[]> {
+  if (committed.length === 0) return [];
+  const seen = new Set(committed.map(keyOf));
+  const { topics } = await cluster.refresh([...new Set(committed.map(({ topic }) => topic))]);
+  const unseen = topics.flatMap(({ name, partitions }) =>
+    partitions.map(({ partitionIndex }) => ({ topic: name!, partition: partitionIndex }))
+  ).filter((place) => !seen.has(keyOf(place)));
+  if (unseen.length === 0) return [...committed];
+  const configs = await describeConfigs(cluster, { type: ResourceType.GROUP, name: groupId }).catch(
+    (error) => {
+      if (error instanceof BrokerError && error.code === ErrorCode.GROUP_AUTHORIZATION_FAILED) return [];
+      throw error;
+    },
+  );
+  if (configs.some(({ name, value }) => name === OFFSET_RESET && value === "latest")) return [...committed];
+  return [...committed, ...unseen.map((place) => ({ ...place, offset: 0, leaderEpoch: -1, metadata: "" }))];
 }
 
 interface Bounds {

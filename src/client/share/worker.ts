@@ -64,6 +64,8 @@ const WAITING_TOLD_AFTER_MS = 3_000;
 const OUTAGE_TIMEOUT_MS = 60_000;
 /** The clocks of the leader and the worker may differ by this much. */
 const CLOCK_SKEW_MS = 1_000;
+/** How much of an invalid header a warning quotes. */
+const MAX_SHOWN_BYTES = 40;
 /** When a fetch is overdue by this much, other brokers may fill its slots. */
 const OVERDUE_MS = 1_000;
 
@@ -93,6 +95,7 @@ export class ShareWorker {
   #failure: Error | null = null;
   #outageSinceMs: number | null = null;
   #isEarlyTold = false;
+  #isInvalidDueTold = false;
   #mayAcquire: boolean;
   /** When to call `onWaiting`. The value is Infinity after that call, and is reset to null when a job starts. */
   #tellWaitingMs: number | null = null;
@@ -254,16 +257,26 @@ export class ShareWorker {
 
   #runJob(lock: Lock): Promise<Outcome | Deferral> {
     this.#tellWaitingMs = null;
-    this.#warnIfEarly(lock.delivery);
+    this.#checkDueTime(lock.delivery);
     return this.#options.handle(lock.delivery, lock).catch((error): Outcome => {
       this.#fail(error);
       return { type: "release", reason: messageOf(error) };
     });
   }
 
-  #warnIfEarly({ headers }: Delivery): void {
-    if (this.#isEarlyTold || this.#queue.settings.valueOf(DELAYED_DELIVERY) === "true") return;
+  /** Warns of a job that runs before its due time, or whose due time is invalid. */
+  #checkDueTime({ headers, partition, offset }: Delivery): void {
     const due = headers.findLast(({ key }) => key === DELIVER_AT_HEADER)?.value ?? null;
+    if (due === null) return;
+    if (dueTimeOf(due) < 0 && !this.#isInvalidDueTold) {
+      this.#isInvalidDueTold = true;
+      const text = JSON.stringify(new TextDecoder().decode(due.subarray(0, MAX_SHOWN_BYTES)));
+      this.#cluster.options.logger.warn("jobs with an invalid due time run at once", {
+        reason: `the job at offset ${offset} of partition ${partition} has ${DELIVER_AT_HEADER}=${text}; ` +
+          "expected milliseconds since 1970 as text, of up to 15 digits",
+      });
+    }
+    if (this.#isEarlyTold || this.#queue.settings.valueOf(DELAYED_DELIVERY) === "true") return;
     if (dueTimeOf(due) <= this.#cluster.brokerWallMs() + CLOCK_SKEW_MS) return;
     this.#isEarlyTold = true;
     this.#cluster.options.logger.warn("delayed records were delivered before their due time", {

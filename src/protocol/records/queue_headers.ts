@@ -23,8 +23,9 @@ export function dueTimeOf(value: Uint8Array | null): number {
 }
 
 /**
- * The headers of a dead-letter record, in order (KIP-1191). The `reason` header is a Sluice extension. It holds the
- * text that the consumer gave when it released or rejected the record.
+ * The headers of a dead-letter record, in order (KIP-1191). The last two are Sluice extensions, which only whole
+ * letters have. `origin` tells the record from others that had its offset: it holds the topic's id and the record's
+ * timestamp. `reason` holds the text that the consumer gave when it released or rejected the record.
  */
 export const DeadLetterHeader = {
   topic: "__dlq.errors.topic",
@@ -33,5 +34,6 @@ export const DeadLetterHeader = {
   group: "__dlq.errors.group",
   deliveryCount: "__dlq.errors.delivery.count",
   message: "__dlq.errors.message",
+  origin: "__dlq.errors.origin",
   reason: "__dlq.errors.reason",
 } as const;
