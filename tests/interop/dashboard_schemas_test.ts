@@ -59,3 +59,29 @@ Deno.test({
     assert.deepEqual(complaints, []);
   },
 });
+
+Deno.test({
+  name: "an edit in the dashboard keeps the Protobuf message type, and says what it loses",
+  ignore: browserPath === null,
+  async fn() {
+    await using node = await startRestNode();
+    const { rest } = node;
+    const schema = 'syntax = "proto3"; message Charge { string s = 1; } message Refund { string s = 2; }';
+    await rest.done("POST", "/subjects/t-value/versions", { schemaType: "PROTOBUF", schema });
+    const refund = "\0\0\0\0\x01\x02\x02\x12\x03";
+    await rest.done("POST", "/topics/t/produce", { value: `${refund}old\x18\x07` });
+
+    await using browser = await TestBrowser.open(browserPath!);
+    const { page } = await browser.show();
+    await page.goto(`http://127.0.0.1:${node.node.httpAddress!.port}/#/topics/t/records`);
+    await page.locator("tr.record td.key").click();
+    await page.getByRole("button", { name: "Send again", exact: true }).click();
+    const dialog = page.getByRole("dialog");
+    await dialog.getByRole("textbox", { name: "Value", exact: true }).fill('{"s":"new"}');
+    await dialog.getByText(/keeps only what this JSON shows.*field 3/).waitFor();
+    await dialog.getByRole("button", { name: "Send" }).click();
+    await dialog.getByText(/the value lacks a part of the original .field 3/).waitFor();
+    const { records } = await rest.done("GET", "/topics/t/partitions/0/consume?offset=1");
+    assert.equal(records[0].value, `${refund}new`);
+  },
+});

@@ -1,12 +1,14 @@
 /** Writes keys and values with the schemas of `sluice produce --schema` and `--key-schema`. */
 
+import { compareCopies, type Copy, type Original } from "../../admin/records/copies.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
 import { UsageError } from "../../core/errors.ts";
+import type { FencedSchema } from "../../registry/fence/fenced_schema.ts";
 import { checkWriter, encoded, whyNotEncoded, type Writer } from "../../registry/fence/record_encoder.ts";
 import { contextOf, DEFAULT_CONTEXT } from "../../registry/subjects.ts";
 import { SchemaError } from "../../schemas/schema.ts";
-import type { RecordPart } from "../../schemas/wire_format.ts";
+import { type RecordPart, type SchemaData, withId } from "../../schemas/wire_format.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { schemaOfFile } from "../shared/schemas/file_schema.ts";
@@ -15,6 +17,8 @@ import type { ProduceOptions } from "./command.ts";
 import { type Draft, JsonPart } from "../shared/records/json_record.ts";
 
 const PARTY = "produce";
+/** The maximum number of different warnings about copies. */
+const MAX_WARNINGS = 20;
 const MISMATCH = "does not match its schema";
 
 /** Encodes keys and values with the schemas of one `sluice produce` command. */
@@ -23,6 +27,9 @@ export class RecordWriter {
   readonly #context: CliContext;
   readonly #schemas: ReturnType<typeof openSchemasLater>;
   readonly #writers = new Map<RecordPart, Writer>();
+  /** The schemas that the originals of copies name. */
+  readonly #ofOriginals = new Map<string, FencedSchema | null>();
+  readonly #told = new Set<string>();
 
   constructor(cluster: Cluster, options: ProduceOptions, context: CliContext) {
     this.#options = options;
@@ -96,20 +103,52 @@ export class RecordWriter {
     const results: (Draft[RecordPart] | SchemaError)[] = drafts.map((draft) => draft[part]);
     const writer = this.#writers.get(part)!;
     while (results.some((one) => one instanceof JsonPart)) {
-      const open = results.flatMap((one, index) =>
-        one instanceof JsonPart ? [{ ...one, writer, index }] : []
-      );
+      const copies: (Copy & { readonly otherwise: string | null; readonly index: number })[] = [];
+      for (const [index, one] of results.entries()) {
+        if (!(one instanceof JsonPart)) continue;
+        copies.push({
+          ...one,
+          writer,
+          index,
+          original: one.original && await this.#originalOf(one.original, part),
+        });
+      }
+      const open = await compareCopies(copies, PARTY);
       let done = 0;
       for await (const some of encoded(open, PARTY)) {
         for (const result of some) {
-          const { index, otherwise } = open[done++]!;
-          results[index] = result instanceof SchemaError && otherwise !== null
-            ? new JsonPart(otherwise)
-            : result;
+          const { index, otherwise, isUnchanged, original, warnings } = open[done++]!;
+          if (result instanceof SchemaError) {
+            results[index] = otherwise === null ? result : new JsonPart(otherwise);
+          } else results[index] = isUnchanged ? withId(writer.id!, original!.data) : result;
+          if (!(result instanceof SchemaError)) {
+            for (const text of warnings) await this.#warn(`a ${part} ${text}`);
+          }
         }
       }
     }
     return results as (Uint8Array | SchemaError | null)[];
+  }
+
+  async #originalOf({ schema: name, data }: SchemaData, part: RecordPart): Promise<Original> {
+    const { id, schema } = this.#writers.get(part)!;
+    if (name === id) return { data, schema, hasSameSchema: true };
+    const key = `${part} ${name}`;
+    if (!this.#ofOriginals.has(key)) {
+      // The original may come from another cluster, and --no-register needs no registry.
+      const found = await this.#schemas.find(name, { topic: this.#options.topic, part }).catch(() => null);
+      this.#ofOriginals.set(key, found?.schema ?? null);
+    }
+    return { data, schema: this.#ofOriginals.get(key) ?? null, hasSameSchema: false };
+  }
+
+  async #warn(text: string): Promise<void> {
+    if (this.#told.size > MAX_WARNINGS || this.#told.has(text)) return;
+    const isLast = this.#told.add(text).size > MAX_WARNINGS;
+    await sayLine(
+      this.#context,
+      `warning: ${isLast ? "further warnings about copies are suppressed" : text}`,
+    );
   }
 
   close(): void {

@@ -86,7 +86,7 @@ export class JobRunner {
 }
 
 function isForRecords(task: Task): task is RecordTask {
-  return task.kind === "decode" || task.kind === "inspect" || task.kind === "encode";
+  return ["decode", "inspect", "editLoss", "encode"].includes(task.kind);
 }
 
 function resultOf(task: Exclude<Task, RecordTask>, schema: Schema, other: Schema): unknown {

@@ -38,6 +38,8 @@ export type RecordTask =
   | { readonly kind: "decode"; readonly maxJsonBytes: number }
   /** Returns the name of the record type or message type of the key or value. */
   | { readonly kind: "inspect"; readonly checksData: boolean }
+  /** Returns nothing. The problem says what the item loses when it is decoded to JSON and encoded again. */
+  | { readonly kind: "editLoss" }
   /** Encodes the item from JSON. `messages` names the Protobuf message type for each schema of the job. */
   | { readonly kind: "encode"; readonly messages: readonly (string | null)[] };
 

@@ -90,7 +90,7 @@ export async function* outcomesOf(
 }
 
 function isCheap({ schema: { cheap }, bytes: { length } }: Item, task: RecordTask): boolean {
-  return cheap !== null && length <= cheap.maxBytes &&
+  return cheap !== null && length <= cheap.maxBytes && task.kind !== "editLoss" &&
     (task.kind !== "decode" || length <= task.maxJsonBytes);
 }
 

@@ -3,6 +3,7 @@
 import type { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { decodeUtf8, encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { messageOf } from "../../core/errors.ts";
+import { editLossOf } from "../../schemas/edit_loss.ts";
 import type { JsonOutput } from "../../schemas/json_output.ts";
 import { MAX_JSON_BYTES, type Schema } from "../../schemas/schema.ts";
 import { dataEncoderOf } from "../../schemas/wire_format.ts";
@@ -39,6 +40,12 @@ export function workOf(task: RecordTask, schema: Schema, index = 0): Work {
       { kind: remark.isBreach ? "breach" : "remark", text: remark.text.slice(0, MAX_MESSAGE_LENGTH) };
   };
   if (task.kind === "decode") return decode;
+  if (task.kind === "editLoss") {
+    return (data) => {
+      const loss = editLossOf(schema, data.bytes.subarray(data.position, data.end));
+      return loss === null ? null : { kind: "remark", text: loss.slice(0, MAX_MESSAGE_LENGTH) };
+    };
+  }
   if (task.kind === "encode") {
     const encode = dataEncoderOf(schema, task.messages[index] ?? undefined);
     return (json, output) => {

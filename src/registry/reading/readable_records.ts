@@ -5,6 +5,7 @@
 
 import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
 import { concatenate } from "../../core/bytes/byte_writer.ts";
+import { decodeUtf8 } from "../../core/bytes/utf8.ts";
 import { WrittenJson } from "../../core/text/exact_json.ts";
 import { RecordCursor } from "../../records/record.ts";
 import { Pairs } from "../../schemas/pairs.ts";
@@ -41,6 +42,8 @@ export interface Decoded<Found extends FoundSchema = FoundSchema> {
   readonly json: Uint8Array | null;
   /** The registry schema used for decoding; null if none was used. */
   readonly schema: Found | null;
+  /** With `namesMessages`: the Protobuf message type, unless it is the first of its schema. */
+  readonly message?: string;
   /** The reason why the data was not decoded, or a warning about the decoded JSON. */
   readonly problem: string | null;
   /** Whether decoding exceeded the time or memory limit of the helper process. Such an attempt is slow. */
@@ -83,6 +86,7 @@ export interface Reading<Found extends FoundSchema> {
    * larger than their encoded bytes.
    */
   readonly onProgress?: () => Promise<void>;
+  readonly namesMessages?: boolean;
   readonly readAs?: { readonly [part in RecordPart]?: ReadAs | undefined };
 }
 
@@ -103,6 +107,8 @@ interface Pending<Found extends FoundSchema> extends Item {
   readonly use: Use<Found> | null;
   /** The registry schema that the record names, if it differs from the schema that the user supplied. */
   writer?: Found | undefined;
+  /** The name of the Protobuf message type, if the reader wants it. */
+  typeName?: string;
 }
 
 export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
@@ -175,6 +181,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
       return true;
     };
     if (!showReady()) return false;
+    if (reading.namesMessages) await nameMessages(pending, `reading ${topic}`);
     const task = { kind: "decode", maxJsonBytes: this.#maxJsonBytes } as const;
     for await (const outcomes of outcomesOf(pending, { task, party: `reading ${topic}` })) {
       outcomes.forEach(({ problem }, index) => {
@@ -183,7 +190,8 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
       });
       for (const outcome of outcomes) {
         const one = pending[done++]!;
-        const decoded = decodedOf(one, outcome);
+        const read = decodedOf(one, outcome);
+        const decoded = one.typeName === undefined ? read : { ...read, message: one.typeName };
         put(records[one.record]!, one.part, decoded);
         if (!decoded.isAtLimit) continue;
         if (this.#atLimit.size === MAX_REMEMBERED) this.#atLimit.clear();
@@ -252,6 +260,23 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
       if (isSame) one.writer = undefined;
     }
     return pending;
+  }
+}
+
+/** Looks up the type of each Protobuf message that is not the first of its schema. */
+async function nameMessages(pending: readonly Pending<FoundSchema>[], party: string): Promise<void> {
+  const items = pending.filter(({ schema, bytes }) => schema.source.type === "PROTOBUF" && bytes[0] !== 0);
+  let done = 0;
+  try {
+    for await (const some of outcomesOf(items, { task: { kind: "inspect", checksData: false }, party })) {
+      for (const { bytes } of some) {
+        const item = items[done++]!;
+        if (bytes !== null) item.typeName = decodeUtf8(bytes, 0, bytes.length);
+      }
+    }
+  } catch (error) {
+    // Decoding needs the same helper, and reports its failure for each record.
+    if (!(error instanceof HelperError)) throw error;
   }
 }
 

@@ -10,7 +10,12 @@ import type { Long } from "../../../core/bytes/long.ts";
 import { parseMoment } from "../../../core/text/moment.ts";
 import { notJson } from "../../../core/text/text_file.ts";
 import { NO_TIMESTAMP } from "../../../records/batch.ts";
-import { type RecordPart, SCHEMA_HEADERS, schemaDataOf } from "../../../schemas/wire_format.ts";
+import {
+  type RecordPart,
+  SCHEMA_HEADERS,
+  type SchemaData,
+  schemaDataOf,
+} from "../../../schemas/wire_format.ts";
 
 type Headers = NonNullable<ProducerRecord["headers"]>;
 
@@ -19,8 +24,11 @@ export class JsonPart {
   readonly json: string;
   /** An alternative JSON text to try if `json` does not match the schema; null if there is none. */
   readonly otherwise: string | null;
+  /** The stored bytes that `json` was decoded from, before any edit; null for a new key or value. */
+  readonly original: SchemaData | null;
 
-  constructor(json: string, otherwise: string | null = null) {
+  constructor(json: string, otherwise: string | null = null, original: SchemaData | null = null) {
+    this.original = original;
     this.json = json;
     this.otherwise = otherwise;
   }
@@ -154,7 +162,7 @@ function isOutdated(header: string, schemas: WithSchemas): boolean {
 
 function jsonPartOf(fields: Readonly<Record<string, unknown>>, name: RecordPart): JsonPart | null {
   const decoded = fields[name === "key" ? "decodedKey" : "decodedValue"];
-  if (decoded !== undefined) return new JsonPart(printExact(decoded));
+  if (decoded !== undefined) return new JsonPart(printExact(decoded), null, originalOf(fields, name));
   if (fields[`${name}Base64`] !== undefined) {
     throw new UsageError(
       `the field "${name}Base64" cannot be used with a schema; put the data as JSON in the field "${name}"`,
@@ -165,6 +173,16 @@ function jsonPartOf(fields: Readonly<Record<string, unknown>>, name: RecordPart)
   // Without a schema, `sluice consume` prints a JSON value as a string. So if this string looks like a JSON object or
   // array, there are two attempts to encode it: first as a string, then as the JSON that it contains.
   return new JsonPart(printExact(value), typeof value === "string" && /^\s*[[{]/.test(value) ? value : null);
+}
+
+function originalOf(fields: Readonly<Record<string, unknown>>, name: RecordPart): SchemaData | null {
+  try {
+    return schemaDataOf(name, bytesOf(fields, name), headersOf(fields["headers"]));
+  } catch (error) {
+    // The decoded JSON is enough to write the record.
+    if (error instanceof UsageError) return null;
+    throw error;
+  }
 }
 
 /**

@@ -136,6 +136,7 @@ const usedSchema = named(
     version: optional(
       integer({ description: "Missing where `sluice dashboard` does not know it.", minimum: 1 }),
     ),
+    message: optional(string({ description: "The Protobuf message, unless it is the first of its schema." })),
   }, { description: "The schema that a key or value was written with." }),
 );
 const decoded = (what: string) =>

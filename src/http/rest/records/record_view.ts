@@ -107,6 +107,7 @@ export class RecordView {
     }, {
       walk: (visitEach) => fetched.forEachInSlices(visitEach, work),
       maySee: (schema) => schema.versions === undefined || this.#versionsOf(schema).length > 0,
+      namesMessages: true,
       readAs: { key: keyAs, value: valueAs },
     });
   }
@@ -126,7 +127,10 @@ export class RecordView {
     if (!decoded?.json || decoded.schema === null) return decodedFields(part, decoded);
     return {
       ...decodedFields(part, decoded),
-      [`${part}Schema`]: this.#schemaJson(decoded.schema, topic, part),
+      [`${part}Schema`]: {
+        ...this.#schemaJson(decoded.schema, topic, part),
+        ...decoded.message && { message: decoded.message },
+      },
     };
   }
 

@@ -4,6 +4,7 @@
 import { useSignal } from "@preact/signals";
 import type { OutputOf } from "../../../../admin/operation.ts";
 import type { listTopics } from "../../../../admin/topics/describe.ts";
+import { visible } from "../../../../core/text/visible.ts";
 import { path, request } from "../api.ts";
 import { Note } from "../parts/basics.tsx";
 import { FormDialog } from "../parts/dialog.tsx";
@@ -67,16 +68,16 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
   );
   const address = `/${cluster.value}${path("topics", topic.value, "produce").slice(1)}`;
   /** Stores copies of records, with the fields in `edits` replaced. */
-  const store = async (records: readonly StoredRecord[], edits: object = {}) => {
+  const send = async (records: readonly StoredRecord[], edits: object = {}) => {
     const copies = records.map(({ key, keyBase64, value, valueBase64, headers, partition }) => (
       { key, keyBase64, value, valueBase64, headers, ...keepsPartition && { partition }, ...edits }
     ));
-    const answer = await request<{ records: readonly { problem?: Failure }[] }>("POST", address, {
-      records: copies,
-    });
-    return answer.records.map(({ problem }) => problem ?? null);
+    type Outcome = { readonly problem?: Failure; readonly warning?: string };
+    return (await request<{ records: readonly Outcome[] }>("POST", address, { records: copies })).records;
   };
-  return { topic: topic.value, address, fields, store };
+  const store = async (records: readonly StoredRecord[]) =>
+    (await send(records)).map(({ problem }) => problem ?? null);
+  return { topic: topic.value, address, fields, send, store };
 }
 
 /**
@@ -86,6 +87,7 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
 function usePart(record: StoredRecord, part: "key" | "value") {
   const schema = record[`${part}Schema`];
   const base64 = record[`${part}Base64`];
+  const problem = record[`${part}Problem`];
   const original = (schema && decodedOf(record, part)) ?? base64 ?? record[part] ?? "";
   const text = useSignal(original);
   const edited = withLineEnds(text.value, original);
@@ -93,19 +95,25 @@ function usePart(record: StoredRecord, part: "key" | "value") {
   return {
     text,
     isEdited,
-    hint: schema ? `JSON, written with schema ${schema.id}` : base64 === undefined ? undefined : "Base64",
-    /**
-     * The name of the schema id header that must be dropped from the record, or null. The header is outdated when the
-     * user has edited a key or value that has a schema.
-     */
-    staleHeader: isEdited && schema ? `__${part}_schema_id` : null,
+    hint: schema
+      ? `JSON, written with schema ${schema.id}${
+        schema.message === undefined ? "" : ` as ${visible(schema.message)}`
+      }`
+      : base64 === undefined
+      ? undefined
+      : "Base64",
+    note: isEdited && schema && problem !== undefined && (
+      <Note tone="warn">
+        An edited {part} keeps only what this JSON shows. The original has a warning: {visible(problem)}
+      </Note>
+    ),
     changes() {
       if (!isEdited) return {};
       if (!schema) return { [base64 === undefined ? part : `${part}Base64`]: edited };
+      // The original bytes stay in the request, so that the server can tell what the edit loses.
       return {
-        [part]: jsonOf(text.value),
-        [`${part}Base64`]: undefined,
-        [`${part}Schema`]: { id: schema.id },
+        [part === "key" ? "decodedKey" : "decodedValue"]: jsonOf(text.value),
+        [`${part}Schema`]: { id: schema.id, message: schema.message, required: true },
       };
     },
   };
@@ -118,16 +126,18 @@ export function SendAgainDialog({ record, onClose }: { record: StoredRecord; onC
   const wasTombstone = record.value === null;
   const [isTombstone, commits] = [useSignal(wasTombstone), useSignal(false)];
   const sentTo = useSignal<string | null>(null);
+  const warning = useSignal<string | undefined>(undefined);
   const send = async () => {
     const sendsNull = isTombstone.value && !(wasTombstone && value.isEdited);
-    const stale = [key.staleHeader, sendsNull && !wasTombstone ? "__value_schema_id" : value.staleHeader];
-    await target.store([record], {
+    const stale = sendsNull && !wasTombstone ? "__value_schema_id" : null;
+    const [outcome] = await target.send([record], {
       ...key.changes(),
       ...sendsNull
         ? { value: null, valueBase64: undefined }
         : { ...wasTombstone && { value: "" }, ...value.changes() },
-      headers: headers.value.filter((one) => !stale.includes(one.key)),
+      headers: headers.value.filter((one) => one.key !== stale),
     });
+    warning.value = outcome?.warning;
     sentTo.value = target.topic;
     return "stay" as const;
   };
@@ -157,6 +167,7 @@ export function SendAgainDialog({ record, onClose }: { record: StoredRecord; onC
         class="short"
         placeholder={record.key === null ? "null" : ""}
       />
+      {key.note}
       {(wasTombstone || !isTombstone.value) && (
         <TextArea
           label="Value"
@@ -165,9 +176,11 @@ export function SendAgainDialog({ record, onClose }: { record: StoredRecord; onC
           placeholder={isTombstone.value ? "null" : ""}
         />
       )}
+      {!isTombstone.value && value.note}
       {!(wasTombstone && value.isEdited) && <Check label="Send as a tombstone" value={isTombstone} />}
       <HeaderFields headers={headers} />
       {sentTo.value !== null && <Note tone="good">Sent to {sentTo.value}.</Note>}
+      {warning.value !== undefined && <Note tone="warn">Warning: {visible(warning.value)}.</Note>}
     </FormDialog>
   );
 }

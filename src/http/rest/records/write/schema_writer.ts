@@ -1,5 +1,6 @@
 /** Encodes keys and values with the schemas that the request specifies. */
 
+import { addTo } from "../../../../core/collections/lists.ts";
 import { printExact } from "../../../../core/text/exact_json.ts";
 import { runSteps } from "../../../../core/work/runner.ts";
 import { type Steps, waitFor } from "../../../../core/work/steps.ts";
@@ -7,7 +8,6 @@ import { refusals, RegistryError } from "../../../../registry/errors.ts";
 import {
   checkWriter,
   encoded,
-  type Unwritten,
   whyNotEncoded,
   type Writer,
 } from "../../../../registry/fence/record_encoder.ts";
@@ -25,7 +25,9 @@ import { demandChange, maySee } from "../../../registry/rights.ts";
 import type { Sender } from "../../../sender.ts";
 import type { RestContext } from "../../context.ts";
 import { Problem } from "../../../../admin/problem.ts";
+import { compareCopies, type Copy } from "../../../../admin/records/copies.ts";
 import {
+  boolean,
   type Infer,
   integer,
   InvalidValue,
@@ -36,7 +38,15 @@ import {
   struct,
 } from "../../../../admin/schema.ts";
 import type { NewRecord, ReadyRecord } from "../record_json.ts";
-import { checkedCopy, decodedOf, originalOf, withNewBytes, withoutUnchanged } from "./copied_records.ts";
+import {
+  checkedCopy,
+  decodedField,
+  decodedOf,
+  namesSchema,
+  originalOf,
+  withNewBytes,
+  withWarnings,
+} from "./copied_records.ts";
 
 /** The maximum number of different schemas that the records of one request may use. */
 const MAX_SCHEMAS = 100;
@@ -54,7 +64,18 @@ export const schemaChoice = named(
         "The text of a schema. A new one is registered under `subject`, or else under the topic's.",
     })),
     type: optional(oneOf(SCHEMA_TYPES, { description: "The type of `schema`; AVRO by default." })),
-    message: optional(string({ description: "A message of a Protobuf schema that is not the first one." })),
+    message: optional(
+      string({
+        description:
+          "The message of a Protobuf schema. Default: that of a record that was read, or else the first.",
+      }),
+    ),
+    required: optional(
+      boolean({
+        description:
+          "Refuses a record that was read if this schema cannot be used. Otherwise its original bytes are stored, with a warning.",
+      }),
+    ),
   }, {
     description: "The schema to write with, by its id, by its subject, or as a text.",
     aliases: { schema_id: "id", schema_version: "version", schemaType: "type", schema_type: "type" },
@@ -84,8 +105,16 @@ export function writerFor(records: readonly NewRecord[], to: Destination): Promi
 
 async function openWriter(records: readonly NewRecord[], to: Destination): Promise<Write> {
   const party = `writing ${to.topic}`;
-  const all = await runSteps(partsOf(records, to), { loop: to.rest.http, what: "reading records" });
-  const parts = await withoutUnchanged(all, party);
+  const { copies, unusable } = await runSteps(partsOf(records, to), {
+    loop: to.rest.http,
+    what: "reading records",
+  });
+  const parts = (await compareCopies(copies, party)).filter(({ isUnchanged }) => !isUnchanged);
+  const warnings = new Map<NewRecord, string[]>();
+  for (const { record, warning } of unusable) addTo(warnings, record, warning);
+  for (const one of parts) {
+    for (const text of one.warnings) addTo(warnings, one.record, `the ${one.part} ${text}`);
+  }
   const results = {
     key: new Map<NewRecord, Uint8Array | SchemaError>(),
     value: new Map<NewRecord, Uint8Array | SchemaError>(),
@@ -100,7 +129,7 @@ async function openWriter(records: readonly NewRecord[], to: Destination): Promi
     if (some.some((one) => one instanceof SchemaError)) break;
   }
   return (record) => {
-    let written: ReadyRecord = record;
+    let written = withWarnings(record, warnings.get(record) ?? []);
     for (const part of PARTS) {
       if (record[`${part}Schema`] === undefined) continue;
       if (decodedOf(record, part) === undefined) checkAlone(record, part);
@@ -115,45 +144,67 @@ async function openWriter(records: readonly NewRecord[], to: Destination): Promi
   };
 }
 
-/** Collects the keys and values that must be encoded with a schema, in record order. */
-function* partsOf(
-  records: readonly NewRecord[],
-  to: Destination,
-): Steps<(Unwritten & { record: NewRecord; part: RecordPart; original: Uint8Array | null })[]> {
-  const parts = [];
-  const writers = {
-    key: new Map<SchemaChoice, Writer | Problem>(),
-    value: new Map<SchemaChoice, Writer | Problem>(),
-  };
-  /** Caches writers by the JSON text of the schema choice, so that each schema is looked up once per request. */
-  const byText = new Map<string, Writer | Problem>();
+interface Parts {
+  /** The keys and values that have JSON and a schema, in record order. */
+  readonly copies: (Copy & { readonly record: NewRecord; readonly part: RecordPart })[];
+  /** The keys and values whose original bytes are stored because their schema is unusable. */
+  readonly unusable: { readonly record: NewRecord; readonly warning: string }[];
+}
+
+function* partsOf(records: readonly NewRecord[], to: Destination): Steps<Parts> {
+  const parts: Parts = { copies: [], unusable: [] };
+  const writerOf = writerCache(to);
+  const originalWriterOf = writerCache(to);
   for (const record of records) {
     for (const part of PARTS) {
       const choice = record[`${part}Schema`];
       if (choice === undefined) continue;
-      if (!writers[part].has(choice)) {
-        const text = `${part} ${JSON.stringify(choice)}`;
-        if (byText.size === MAX_SCHEMAS && !byText.has(text)) {
-          throw new Problem(413, `the request uses too many different schemas; the limit is ${MAX_SCHEMAS}`);
-        }
-        byText.set(text, byText.get(text) ?? (yield* waitFor(findWriter(choice, part, to))));
-        writers[part].set(choice, byText.get(text)!);
+      const writer = yield* writerOf(choice, part);
+      if (writer === null) {
+        throw new Problem(413, `the request uses too many different schemas; the limit is ${MAX_SCHEMAS}`);
       }
-      const writer = writers[part].get(choice)!;
-      const original = originalOf(record, part);
+      const named = originalOf(record, part);
+      const hasSameSchema = namesSchema(named, choice.id);
       if (writer instanceof Problem) {
         // The schema is unusable, for example because this cluster does not have it. But a record that the client has
         // read earlier may include its original bytes. These bytes can be stored without the schema.
-        if (original === null) throw writer;
+        if (!hasSameSchema || choice.required) throw writer;
+        const warning = `${writer.message}; the original bytes are stored, so an edit of ${
+          decodedField(part)
+        } is not`;
+        parts.unusable.push({ record, warning });
         continue;
       }
       const decoded = decodedOf(record, part);
       const value = decoded === undefined ? record[part] ?? undefined : decoded;
-      if (value !== undefined) parts.push({ record, part, writer, json: printExact(value), original });
+      if (value === undefined) continue;
+      const own = hasSameSchema
+        ? writer
+        : typeof named?.schema === "number"
+        ? yield* originalWriterOf({ id: named.schema }, part)
+        : null;
+      const schema = own === null || own instanceof Problem ? null : own.schema;
+      const original = named && { data: named.data, schema, hasSameSchema };
+      parts.copies.push({ record, part, writer, json: printExact(value), original });
     }
     yield;
   }
   return parts;
+}
+
+/** Returns a function that looks up each schema once. It returns null for those beyond {@link MAX_SCHEMAS}. */
+function writerCache(to: Destination) {
+  const byText = new Map<string, Writer | Problem>();
+  // Many records may share one choice with a long schema text.
+  const texts = { key: new WeakMap<SchemaChoice, string>(), value: new WeakMap<SchemaChoice, string>() };
+  return function* (choice: SchemaChoice, part: RecordPart): Steps<Writer | Problem | null> {
+    const text = texts[part].get(choice) ?? `${part} ${JSON.stringify(choice)}`;
+    texts[part].set(choice, text);
+    if (!byText.has(text) && byText.size < MAX_SCHEMAS) {
+      byText.set(text, yield* waitFor(findWriter(choice, part, to)));
+    }
+    return byText.get(text) ?? null;
+  };
 }
 
 /**

@@ -1,0 +1,119 @@
+/**
+ * Compares a key or value that was read and is sent again with its original, before its JSON is encoded. The copy keeps
+ * the Protobuf message type and the digits of the original, and gets a warning for everything that it cannot keep.
+ */
+
+import { decodeUtf8 } from "../../core/bytes/utf8.ts";
+import { parseDigits, printExact } from "../../core/text/exact_json.ts";
+import type { FencedSchema } from "../../registry/fence/fenced_schema.ts";
+import { checkWriter, type Unwritten, type Writer } from "../../registry/fence/record_encoder.ts";
+import { type ItemTask, type Outcome, outcomesOf } from "../../registry/fence/record_jobs.ts";
+import { MAX_JSON_BYTES, SchemaError } from "../../schemas/schema.ts";
+import { isSameJson, unrounded } from "./same_json.ts";
+
+/** The stored form of a key or value. */
+export interface Original {
+  /** The data, without the schema id. */
+  readonly data: Uint8Array;
+  /** The schema that the data name; null if the registry does not have it. */
+  readonly schema: FencedSchema | null;
+  /** Whether the copy is to be written with that same schema. */
+  readonly hasSameSchema: boolean;
+}
+
+export interface Copy extends Unwritten {
+  /** Null for a new key or value. */
+  readonly original: Original | null;
+}
+
+export interface Comparison extends Unwritten {
+  /** Whether the JSON, the schema and the message type are those of the original, so that its bytes can be stored. */
+  isUnchanged: boolean;
+  /** How the encoded JSON differs from the original, apart from the edit. Each text continues "the value". */
+  readonly warnings: string[];
+}
+
+type Compared = Copy & Comparison & { json: string; writer: Writer };
+
+/** Returns each copy with the JSON and the writer to encode it with. */
+export async function compareCopies<Part extends Copy>(
+  parts: readonly Part[],
+  party: string,
+): Promise<(Part & Comparison)[]> {
+  const all = parts.map((one): Part & Compared => ({ ...one, isUnchanged: false, warnings: [] }));
+  const decoded: Compared[] = [];
+  const known = all.filter(({ original }) => original?.schema);
+  await eachOriginal(known, { kind: "decode", maxJsonBytes: MAX_JSON_BYTES }, party, (copy, { bytes }) => {
+    if (bytes === null) return;
+    const stored = decodeUtf8(bytes, 0, bytes.length);
+    copy.isUnchanged = copy.original!.hasSameSchema && isSameJson(stored, copy.json);
+    copy.json = printExact(unrounded(parseDigits(stored), parseDigits(copy.json)));
+    decoded.push(copy);
+  });
+  await keepMessages(all, new Set(decoded), party);
+  const changed = decoded.filter(({ isUnchanged }) => !isUnchanged);
+  await eachOriginal(changed, { kind: "editLoss" }, party, ({ warnings }, { problem }) => {
+    if (problem === null) return;
+    const loses = problem.kind === "remark" ? "lacks" : "may lack";
+    warnings.push(
+      `${loses} a part of the original (${problem.text}); only an unchanged copy keeps all bytes`,
+    );
+  });
+  return all;
+}
+
+/** Gives each Protobuf copy whose writer names no message type that of its original. */
+async function keepMessages(all: readonly Compared[], decoded: ReadonlySet<Compared>, party: string) {
+  const copies = all.filter(({ writer, original }) => original && writer.schema.source.type === "PROTOBUF");
+  const names = new Map<Compared, string>();
+  const named = copies.filter((one) => decoded.has(one) && one.original!.schema!.source.type === "PROTOBUF");
+  await eachOriginal(named, { kind: "inspect", checksData: false }, party, (copy, { bytes }) => {
+    if (bytes !== null) names.set(copy, decodeUtf8(bytes, 0, bytes.length));
+  });
+  const writers = new Map<Writer, Map<string, Writer | null>>();
+  for (const copy of copies) {
+    const { writer, original } = copy;
+    const message = names.get(copy);
+    if (writer.message !== undefined) {
+      copy.isUnchanged &&= writer.message === message;
+      continue;
+    }
+    if (message !== undefined) {
+      const byName = writers.get(writer) ?? writers.set(writer, new Map()).get(writer)!;
+      if (!byName.has(message)) byName.set(message, await withMessage(writer, message, party));
+      copy.writer = byName.get(message) ?? writer;
+    }
+    // The first message of one schema is the natural match for the first of another.
+    const wasFirst = original!.data[0] === 0 || (original!.schema?.source.type ?? "PROTOBUF") !== "PROTOBUF";
+    if (copy.writer !== writer || wasFirst) continue;
+    const why = message === undefined
+      ? "has an original whose message type is unknown"
+      : `has a schema that has no message "${message}"`;
+    const { recordName } = await writer.schema.facts();
+    copy.warnings.push(`${why}, so it is written as ${recordName}; name the message to choose another`);
+  }
+}
+
+/** Null if the writer's schema has no such message. */
+async function withMessage(writer: Writer, message: string, party: string): Promise<Writer | null> {
+  try {
+    await checkWriter({ ...writer, message }, party);
+    return { ...writer, message };
+  } catch (error) {
+    if (error instanceof SchemaError) return null;
+    throw error;
+  }
+}
+
+async function eachOriginal(
+  copies: readonly Compared[],
+  task: ItemTask,
+  party: string,
+  visit: (copy: Compared, outcome: Outcome) => void,
+): Promise<void> {
+  const items = copies.map(({ original }) => ({ schema: original!.schema!, bytes: original!.data }));
+  let done = 0;
+  for await (const some of outcomesOf(items, { task, party })) {
+    for (const outcome of some) visit(copies[done++]!, outcome);
+  }
+}
