@@ -161,6 +161,12 @@ Deno.test("records of aborted and open transactions are marked", async () => {
       [["committed", undefined], ["aborted", "aborted"], ["open", "pending"], ["plain", undefined]],
     );
   }
+  const marks = [undefined, "aborted", "pending", undefined];
+  const { records } = await rest().done("GET", "/topics/marked/partitions/0/consume");
+  assert.deepEqual(records.map(({ transaction }: { transaction?: string }) => transaction), marks);
+  const events = await (await rest().request("GET", "/topics/marked/stream?from=earliest&limit=4")).text();
+  const streamed = [...events.matchAll(/^event: record\ndata: (.*)$/gm)];
+  assert.deepEqual(streamed.map(([, data]) => JSON.parse(data!).transaction), marks);
   assert.deepEqual((await search("marked", { isolation: "read_committed" })).records.map(({ key }) => key), [
     "committed",
   ]);

@@ -10,6 +10,7 @@ import type { Isolation } from "../../client/offsets.ts";
 import { nearestLong } from "../../core/bytes/long.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { ReadableRecord } from "../../registry/reading/readable_records.ts";
+import { statesOf, type TransactionState } from "./fetch_with_states.ts";
 import { FETCH_BYTES, type SearchOptions } from "./search.ts";
 
 /** The maximum bytes of records that one read fetches. */
@@ -35,7 +36,7 @@ export async function startingPoint(
 interface ReadOptions extends Pick<SearchOptions, "forEach"> {
   readonly offset: number;
   readonly isolation: Isolation;
-  onRecord(record: ReadableRecord): void;
+  onRecord(record: ReadableRecord, transaction: TransactionState | undefined): void;
   /** Whether the caller takes no more records. */
   isFull(): boolean;
 }
@@ -79,6 +80,7 @@ export class PartitionRead {
     const { isolation, forEach, onRecord, isFull } = this.#options;
     const wanted = { offset: this.nextOffset, maxBytes: FETCH_BYTES, maxWaitMs, isolation };
     const fetched = await fetchOnce(cluster, this.#place, wanted);
+    const stateAt = isolation === "read_uncommitted" ? await statesOf(cluster, fetched) : null;
     this.nextOffset = fetched.nextOffset;
     await forEach(fetched, (record) => {
       if (isFull()) {
@@ -86,7 +88,7 @@ export class PartitionRead {
         return false;
       }
       this.#hasRecords = true;
-      onRecord(record);
+      onRecord(record, stateAt?.(record.offset));
       return true;
     });
     return fetched;

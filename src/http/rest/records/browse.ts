@@ -36,7 +36,7 @@ export const browseRoute = route({
       forEach: (fetched, visit) =>
         view.forEach(fetched, visit, { loop: rest.http, what: "GET /topics/{topic}/records" }),
       onMatch: (record, partition, transaction) =>
-        records.push({ ...view.jsonOf(record, { topic, partition }), ...transaction && { transaction } }),
+        records.push(view.jsonOf(record, { topic, partition }, transaction)),
       isFull: () => view.isFull,
     });
     return { body: { topic, records, ...progress } };

@@ -84,7 +84,7 @@ export const consumeRoute = route({
       offset: point.offset,
       isolation,
       forEach: (fetched, visit) => view.forEach(fetched, visit, work),
-      onRecord: (record) => records.push(view.jsonOf(record, place)),
+      onRecord: (record, transaction) => records.push(view.jsonOf(record, place, transaction)),
       isFull: () => records.length >= limit || view.isFull,
     });
     if (point.offset < endOffset) {

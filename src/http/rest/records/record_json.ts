@@ -170,8 +170,7 @@ export const storedRecord = named(
     keyProblem: problem("key"),
     valueProblem: problem("value"),
     transaction: optional(oneOf(TRANSACTION_STATES, {
-      description:
-        "In a search, marks a record of a transaction that readers of committed records do not see. " +
+      description: "Marks a record of a transaction that readers of committed records do not see. " +
         "`pending` means that the transaction is open, or follows an open one.",
     })),
   }),

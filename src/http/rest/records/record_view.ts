@@ -3,6 +3,7 @@
  * that schema. This requires the Describe permission for one of the schema's subjects.
  */
 
+import type { TransactionState } from "../../../admin/records/fetch_with_states.ts";
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
 import type { Loop } from "../../../core/work/runner.ts";
@@ -113,12 +114,17 @@ export class RecordView {
   }
 
   /** Converts a record to the JSON value that `jsonPieceSteps` serializes, and counts its size. */
-  jsonOf(record: ReadableRecord, place: TopicPartition): RecordJson {
+  jsonOf(
+    record: ReadableRecord,
+    place: TopicPartition,
+    transaction: TransactionState | undefined,
+  ): RecordJson {
     this.#storedBytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
     return {
       ...recordJson(record, place, this.#options.format),
       ...this.#decodedFields(record.decodedKey, place.topic, "key"),
       ...this.#decodedFields(record.decodedValue, place.topic, "value"),
+      ...transaction && { transaction },
     };
   }
 

@@ -23,6 +23,7 @@ import { Problem, problemBody, problemOf } from "../../../admin/problem.ts";
 import { route } from "../route.ts";
 import { integer, optional, string } from "../../../admin/schema.ts";
 import { freshTopic } from "../../../admin/topics/partitions.ts";
+import { type FetchedWithStates, statesOf } from "../../../admin/records/fetch_with_states.ts";
 import type { Filter } from "../../../admin/records/filter.ts";
 import { isolationParam, viewParams } from "./consume.ts";
 import { partitionList } from "./partition_list.ts";
@@ -241,6 +242,7 @@ export class RecordStream {
     const { accepts, view, offsets } = this.#options;
     const from = this.#unsent === null ? 0 : offsets.get(fetched.partition)!;
     this.#unsent = null;
+    const stateAt = await this.#statesOf(fetched);
     view.restart();
     const pieces: Piece[] = [];
     let last = fetched.nextOffset;
@@ -250,7 +252,8 @@ export class RecordStream {
       if (isMatch === null) unreadable = addUnreadable(unreadable, unreadableOf(record, fetched.partition));
       if (!isMatch) return true;
       pieces.push(`${pieces.length === 0 ? "" : "\n\n"}event: record\ndata: `);
-      for (const piece of finish(jsonPieceSteps(view.jsonOf(record, fetched)))) pieces.push(piece);
+      const json = view.jsonOf(record, fetched, stateAt(record.offset));
+      for (const piece of finish(jsonPieceSteps(json))) pieces.push(piece);
       if (view.isFull) this.#unsent = fetched;
       if (--this.#left > 0 && !view.isFull) return true;
       last = record.offset + 1;
@@ -263,6 +266,17 @@ export class RecordStream {
       );
     }
     return pieces.length === 0 ? [] : [...pieces, `\nid: ${idOfOffsets(offsets)}\n\n`];
+  }
+
+  async #statesOf(fetched: FetchedRecords): Promise<FetchedWithStates["stateAt"]> {
+    if (this.#options.isolation === "read_committed") return () => undefined;
+    try {
+      return await statesOf(this.#cluster.forSlowRequests, fetched);
+    } catch (error) {
+      // A stream outlasts a change of leader and the deletion of these records. They are not known to be committed.
+      this.#cluster.options.logger.debug("could not look up transactions", { reason: messageOf(error) });
+      return (offset) => fetched.isTransactional(offset) ? "pending" : undefined;
+    }
   }
 
   #startHeartbeats(controller: ReadableStreamDefaultController<Uint8Array<ArrayBuffer>>): void {
