@@ -442,6 +442,37 @@ Deno.test("a stream tells of records as they come, and goes on after an event", 
   assert.equal(reset, 'event: reset\ndata: {"partition":0,"from":1,"to":2}');
 });
 
+Deno.test("a stream that resumes skips nothing of a new topic with the same name, or of a new partition", async () => {
+  const topic = await newTopic();
+  const send = (values: string[]) =>
+    done("POST", `/topics/${topic}/produce`, { records: values.map((value) => ({ value })) });
+  const read = async (query: string, id = "") => {
+    const headers = { accept: "text/event-stream", ...id && { "last-event-id": id } };
+    const text = await (await node.rest.request("GET", `/topics/${topic}/stream?${query}`, { headers }))
+      .text();
+    const all = (pattern: RegExp) => [...text.matchAll(pattern)].map(([, found]) => found!);
+    return { text, values: all(/"value":"(\w+)"/g), id: all(/^id: (.*)$/gm).at(-1)! };
+  };
+  await send(["a"]);
+  const first = await read("from=earliest&limit=1");
+  assert.match(first.text, /"value":"a".*\nid: 0-1\n/, "a record keeps its id of offsets");
+  await done("DELETE", `/topics/${topic}`);
+  await done("POST", `/topics/${topic}`, { partitions: 1 });
+  await send(["b", "c"]);
+  const second = await read("limit=1", first.id);
+  assert.deepEqual(second.values, ["b"]);
+  assert.match(second.text, /event: reset\ndata: {"partition":0,"from":1,"to":0,"isNewTopic":true}/);
+  const third = await read("limit=1", second.id);
+  assert.deepEqual([third.values, third.text.includes("reset")], [["c"], false]);
+  await done("PATCH", `/topics/${topic}`, { partitions: 2 });
+  // The producer for acks=1 has no older metadata of this topic.
+  await done("POST", `/topics/${topic}/produce?acks=1`, { value: "d", partition: 1 });
+  assert.deepEqual((await read("limit=1", third.id)).values, ["d"]);
+  const plain = await read("limit=1", "0-1");
+  assert.deepEqual(plain.values, ["c"]);
+  assert.match(plain.text, /^: warning: Last-Event-ID "0-1" has no topic id/m);
+});
+
 Deno.test("a stream filters, and ends with the reason when its topic goes", async () => {
   const topic = await newTopic();
   await done("POST", `/topics/${topic}/produce`, {

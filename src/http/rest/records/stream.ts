@@ -9,7 +9,6 @@
 import type { Cluster } from "../../../client/cluster.ts";
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
 import { Fetcher } from "../../../client/consumer/fetcher.ts";
-import { type Position, startingPoints } from "../../../client/consumer/positions.ts";
 import type { Isolation } from "../../../client/offsets.ts";
 import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
 import { messageOf } from "../../../core/errors.ts";
@@ -19,10 +18,9 @@ import type { Timer } from "../../../platform/platform.ts";
 import { TopicRight } from "../../../security/acl/rights.ts";
 import type { RestContext } from "../context.ts";
 import { positionOr, topicName } from "../../../admin/fields.ts";
-import { Problem, problemBody, problemOf } from "../../../admin/problem.ts";
+import { problemBody, problemOf } from "../../../admin/problem.ts";
 import { route } from "../route.ts";
 import { integer, optional, string } from "../../../admin/schema.ts";
-import { freshTopic } from "../../../admin/topics/partitions.ts";
 import { type FetchedWithStates, statesOf } from "../../../admin/records/fetch_with_states.ts";
 import type { Filter } from "../../../admin/records/filter.ts";
 import { isolationParam, viewParams } from "./consume.ts";
@@ -30,7 +28,7 @@ import { partitionList } from "./partition_list.ts";
 import type { RecordView } from "./record_view.ts";
 import { recordFilter, searchParams } from "../../../admin/records/search_terms.ts";
 import { addUnreadable, unreadableOf, type UnreadableRecords } from "../../../admin/records/unreadable.ts";
-import { consumePartition } from "../../../admin/records/operations.ts";
+import { idLines, isKnownId, resetEvent, type StreamStart, streamStart } from "./stream_position.ts";
 
 /** The interval of keep-alive events in a stream without records, in milliseconds. */
 const HEARTBEAT_MS = 15_000;
@@ -50,7 +48,7 @@ export const streamRoute = route({
   description:
     "Each record is an event `record` with the same JSON as in other answers. An event `problem` tells " +
     "why a stream ends early, an event `end` that `limit` is reached, and an event `reset` that a " +
-    "partition no longer has the next offset. `Last-Event-ID` resumes after an event.",
+    "partition no longer has the next offset or belongs to a new topic. `Last-Event-ID` resumes after an event.",
   params: { topic: topicName },
   query: {
     from: positionOr("latest"),
@@ -66,10 +64,12 @@ export const streamRoute = route({
     const release = rest.streams.enter();
     const cluster = rest.openCluster();
     try {
-      const offsets = await startOffsets(cluster, topic, query, request.headers.get("last-event-id"));
+      const lastEventId = request.headers.get("last-event-id") ?? "";
+      const start = await streamStart(cluster, topic, { ...query, lastEventId });
       const stream = new RecordStream(rest, cluster, {
         topic,
-        offsets,
+        ...start,
+        tellsTopicId: request.headers.get("accept")?.includes("text/event-stream") ?? false,
         isWhole: query.partition === undefined,
         accepts: (await recordFilter(query)).matches,
         view: rest.viewFor(sender, query),
@@ -92,62 +92,9 @@ export const streamRoute = route({
   },
 });
 
-interface StartQuery {
-  readonly from: Position;
-  readonly partition?: readonly number[] | undefined;
-  readonly isolation: Isolation;
-}
-
-/**
- * Returns the start offset of each partition. Throws `BrokerError` for an unknown topic or partition, or an offset out
- * of range.
- */
-async function startOffsets(
-  cluster: Cluster,
-  topic: string,
-  { from, partition, isolation }: StartQuery,
-  lastEventId: string | null,
-): Promise<Map<number, number>> {
-  const { partitions } = await freshTopic(cluster, topic);
-  const wanted = partition ?? partitions.map((one) => one.index);
-  const places = wanted.map((index) => ({ topic, partition: index }));
-  if (from.at === "offset") {
-    if (places.length !== 1) {
-      throw new Problem(
-        422,
-        "cannot start at an offset when reading several partitions; select one with partition=N",
-      );
-    }
-    await consumePartition.locate(cluster, places[0]!, from, isolation);
-  }
-  const points = await startingPoints(cluster, places, from, isolation);
-  const offsets = new Map(points.map((one) => [one.partition, one.offset]));
-  for (const [index, offset] of offsetsOfId(lastEventId ?? "")) {
-    if (offsets.has(index)) offsets.set(index, offset);
-  }
-  return offsets;
-}
-
-/**
- * Parses an event id: `PARTITION-OFFSET` pairs separated by commas. The result has only the partitions that are listed
- * in the id.
- */
-export function offsetsOfId(id: string): Map<number, number> {
-  const found = new Map<number, number>();
-  for (const part of id.split(",")) {
-    const match = /^(\d{1,9})-(\d{1,15})$/.exec(part.trim());
-    if (match !== null) found.set(Number(match[1]), Number(match[2]));
-  }
-  return found;
-}
-
-export function idOfOffsets(offsets: ReadonlyMap<number, number>): string {
-  return [...offsets].map(([partition, offset]) => `${partition}-${offset}`).join(",");
-}
-
-export interface StreamOptions {
+export interface StreamOptions extends StreamStart {
   readonly topic: string;
-  readonly offsets: Map<number, number>;
+  readonly tellsTopicId: boolean;
   /** Whether the stream follows all partitions of the topic, including partitions that are added later. */
   readonly isWhole: boolean;
   readonly accepts: Filter["matches"];
@@ -164,6 +111,8 @@ export class RecordStream {
   readonly #options: StreamOptions;
   readonly #fetcher: Fetcher;
   #left: number;
+  /** The id of the topic that the event ids refer to. */
+  #topicId: string;
   #heartbeat: Timer | null = null;
   #controller: ReadableStreamDefaultController<Uint8Array<ArrayBuffer>> | null = null;
   #ended = false;
@@ -179,6 +128,7 @@ export class RecordStream {
     this.#cluster = cluster;
     this.#options = options;
     this.#left = options.limit;
+    this.#topicId = options.topicId;
     this.#fetcher = new Fetcher(cluster, {
       isolation: options.isolation,
       maxBytes: PIECE_BYTES,
@@ -186,23 +136,26 @@ export class RecordStream {
       maxBufferedBytes: MAX_BUFFERED_BYTES,
       outageTimeoutMs: UNREACHABLE_MS,
       // Called while `#pull` waits for a fetch, so no event is partly sent.
-      onReset: ({ partition }, from, to) => {
+      onReset: (place, from, to) => {
         if (this.#ended) return;
-        this.#controller!.enqueue(
-          encodeUtf8(`event: reset\ndata: ${JSON.stringify({ partition, from, to })}\n\n`),
-        );
+        const { partition } = place;
+        const topicId = this.#fetcher.topicIdOf(place);
+        if (isKnownId(topicId)) this.#topicId = topicId;
+        options.offsets.set(partition, to);
+        this.#controller!.enqueue(encodeUtf8(resetEvent({ partition, from, to })));
       },
     });
   }
 
   readable(): ReadableStream<Uint8Array<ArrayBuffer>> {
-    const { topic, offsets } = this.#options;
+    const { topic, offsets, resets, warning } = this.#options;
     return new ReadableStream<Uint8Array<ArrayBuffer>>({
       start: (controller) => {
         for (const [partition, offset] of offsets) this.#fetcher.add({ topic, partition }, offset);
         // Sends an SSE comment at once, so that the client sees that the stream is open before the first record
         // arrives.
-        controller.enqueue(encodeUtf8(`: ${topic}\nid: ${idOfOffsets(offsets)}\n\n`));
+        const comment = `: ${topic}\n${warning === null ? "" : `: warning: ${warning}\n`}`;
+        controller.enqueue(encodeUtf8(resets.map(resetEvent).join("") + comment + this.#idLines()));
         this.#controller = controller;
         this.#rest.onStop(this.#close);
         this.#startHeartbeats(controller);
@@ -265,7 +218,17 @@ export class RecordStream {
         `${pieces.length === 0 ? "" : "\n\n"}event: unreadable\ndata: ${JSON.stringify(unreadable)}`,
       );
     }
-    return pieces.length === 0 ? [] : [...pieces, `\nid: ${idOfOffsets(offsets)}\n\n`];
+    return pieces.length === 0 ? [] : [...pieces, `\n${this.#idLines()}`];
+  }
+
+  #idLines(): string {
+    const { topic, offsets, tellsTopicId } = this.#options;
+    // After a topic was created again, its partitions are reset one by one. The others have not begun the new topic.
+    const current = [...offsets].map(([partition, offset]) => {
+      const topicId = this.#fetcher.topicIdOf({ topic, partition });
+      return [partition, isKnownId(topicId) && topicId !== this.#topicId ? 0 : offset] as const;
+    });
+    return idLines(new Map(current), tellsTopicId ? this.#topicId : null);
   }
 
   async #statesOf(fetched: FetchedRecords): Promise<FetchedWithStates["stateAt"]> {
@@ -283,11 +246,10 @@ export class RecordStream {
     this.#heartbeat = this.#rest.http.timers.after(HEARTBEAT_MS, () => {
       if (this.#ended) return;
       // The heartbeat is skipped while an event is partly sent, and while the client is not reading.
-      const { offsets, isWhole } = this.#options;
       if (this.#chunks === null && (controller.desiredSize ?? 0) > 0) {
-        controller.enqueue(encodeUtf8(`: still here\nid: ${idOfOffsets(offsets)}\n\n`));
+        controller.enqueue(encodeUtf8(`: still here\n${this.#idLines()}`));
       }
-      if (isWhole) void this.#addPartitions();
+      if (this.#options.isWhole) void this.#addPartitions();
       this.#startHeartbeats(controller);
     });
   }

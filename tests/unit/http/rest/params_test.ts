@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { parsePosition } from "../../../../src/admin/fields.ts";
 import { continuationOf, rangesOf } from "../../../../src/admin/records/search_topic.ts";
 import { parsePartitions } from "../../../../src/http/rest/records/partition_list.ts";
-import { idOfOffsets, offsetsOfId } from "../../../../src/http/rest/records/stream.ts";
+import { idOfOffsets, offsetsOfId } from "../../../../src/http/rest/records/stream_position.ts";
 import { produceTarget } from "../../../../src/http/rest/records/write/quick_produce.ts";
 import { Problem } from "../../../../src/admin/problem.ts";
 import { InvalidValue } from "../../../../src/admin/schema.ts";

@@ -60,6 +60,10 @@ async function withStreams(run: (world: World) => Promise<void>): Promise<void> 
         const stream = new RecordStream(rest, fake.client(), {
           topic: "t",
           offsets: new Map([[0, 0]]),
+          topicId: fake.topics.get("t")!.topicId,
+          resets: [],
+          warning: null,
+          tellsTopicId: false,
           isWhole: true,
           accepts: () => true,
           view: rest.viewFor(anybody, { format: "text" }),
@@ -119,6 +123,18 @@ Deno.test("partitions that a topic gets later are followed from their beginning"
     await produce(1, "in the new one");
     beat();
     assert.match(await readUntil(reader, "event: record"), /"partition":1,"offset":0.*in the new one/);
+  });
+});
+
+Deno.test("the ids of a stream go over to a topic that is created again", async () => {
+  await withStreams(async ({ fake, open, produce }) => {
+    const reader = open({ tellsTopicId: true });
+    await produce(0, "old");
+    await readUntil(reader, `id: 0-1,topic=${fake.topics.get("t")!.topicId}\n`);
+    fake.topics.delete("t");
+    const { topicId } = fake.createTopic("t");
+    await produce(0, "new");
+    assert.match(await readUntil(reader, `id: 0-1,topic=${topicId}\n`), /event: reset[^]*"value":"new"/);
   });
 });
 
