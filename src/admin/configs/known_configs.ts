@@ -20,7 +20,7 @@ export interface KnownConfigs {
 
 const broker = (id: number): ConfigResource => ({ type: ResourceType.BROKER, name: String(id) });
 
-/** Reads what a plan of these changes needs to know. */
+/** Reads what a plan of these changes needs to know. For a topic, the caller has fetched its metadata. */
 export async function knownConfigs(
   cluster: Cluster,
   resource: ConfigResource,
@@ -29,7 +29,7 @@ export async function knownConfigs(
   if (cluster.brokers.size === 0) await cluster.refresh([]);
   const now = await readableConfigs(cluster, resource);
   const views = await Promise.all(
-    (await brokersToAsk(cluster, resource, { now, changes })).map(async (brokerId) => {
+    brokersToAsk(cluster, resource, { now, changes }).map(async (brokerId) => {
       const ofBroker = await readableConfigs(cluster, broker(brokerId), brokerId) ?? [];
       const isTopic = resource.type === ResourceType.TOPIC;
       const entries = isTopic ? await readableConfigs(cluster, resource, brokerId) ?? [] : ofBroker;
@@ -43,18 +43,17 @@ export async function knownConfigs(
  * The resource "all brokers" shows only what is set for all, so each broker is asked. The replicas of a topic are asked
  * if it inherits, before or after the change, a value that decides which records it keeps.
  */
-async function brokersToAsk(
+function brokersToAsk(
   cluster: Cluster,
   { type, name }: ConfigResource,
   { now, changes }: Pick<KnownConfigs, "now"> & { readonly changes: readonly ConfigChange[] },
-): Promise<number[]> {
+): number[] {
   const brokerIds = [...cluster.brokers.keys()];
   if (type === ResourceType.BROKER && name === "") return brokerIds;
   if (type !== ResourceType.TOPIC || now === null) return [];
   const inherits = ({ name, value }: ConfigChange) =>
     decidesLoss(name) && (value === null || now.find((one) => one.name === name)?.source !== "topic");
   if (!changes.some(inherits)) return [];
-  if (cluster.known(name) === undefined) await cluster.refresh([name]);
   const replicas = new Set(cluster.known(name)?.partitions.flatMap(({ replicas }) => replicas));
   return brokerIds.filter((id) => replicas.has(id));
 }

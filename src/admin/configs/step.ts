@@ -54,8 +54,8 @@ export async function configStep(
 ): Promise<Step> {
   const sent = asSent(tableOf(resource), configs);
   const source = ownSource(resource);
-  const known = await knownConfigs(cluster, resource, sent);
   const topic = source === "topic" ? (await cluster.refresh([resource.name])).topics[0] : undefined;
+  const known = await knownConfigs(cluster, resource, sent);
   // A topic that the broker does not know has no old records.
   const isNew = known.now === null && topic?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   const futile = sent.map((config) => whyFutile(config, { ...known, resource }));
