@@ -53,6 +53,13 @@ export interface ClusterOptions {
   readonly requestTimeoutMs: number;
   /** How long to try to reach any broker, in milliseconds. */
   readonly connectTimeoutMs: number;
+  /** How a request waits for the leader of a partition, for a client whose user is waiting too. */
+  readonly leaderWait?: {
+    /** How long to wait for a partition without a leader, if that is shorter than the request's own timeout. */
+    readonly timeoutMs?: number | undefined;
+    /** Called once for a request that has been refused for a while and is retried up to `timeoutMs`. */
+    onLong(problem: Error, timeoutMs: number): void;
+  };
 }
 
 /** The metadata of a topic. */

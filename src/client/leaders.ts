@@ -37,6 +37,8 @@ export interface LeaderCall<Place extends TopicPartition, Result> {
  * `connectTimeoutMs` without any attempt.
  */
 const MAX_BACKOFF_MS = 500;
+/** An ordinary change of leader takes less than this many milliseconds. */
+const LONG_WAIT_MS = 1_500;
 
 /**
  * Sends a request to the leaders of the partitions in `places`, and returns the results in the same order. Throws
@@ -48,16 +50,24 @@ export async function askLeaders<Place extends TopicPartition, Result>(
   places: readonly Place[],
   call: LeaderCall<Place, Result>,
 ): Promise<Result[]> {
-  const { requestTimeoutMs, connectTimeoutMs } = cluster.options;
+  const { requestTimeoutMs, connectTimeoutMs, leaderWait } = cluster.options;
   const timeoutMs = call.timeoutMs ?? requestTimeoutMs;
   const retries = new Retries(cluster.options, { timeoutMs, maxBackoffMs: MAX_BACKOFF_MS });
   const results = new Map<Place, Result>();
+  let isTold = false;
   while (true) {
     const open = places.filter((place) => !results.has(place));
     const problem = await askOnce(cluster, open, call, results);
     if (problem === null) return places.map((place) => results.get(place) as Result);
     const isOutage = problem instanceof UnreachableError;
-    const isOver = !await retries.next(isOutage ? Math.min(connectTimeoutMs, timeoutMs) : timeoutMs);
+    const hasNoLeader = problem instanceof BrokerError && problem.code === ErrorCode.LEADER_NOT_AVAILABLE;
+    const ownLimitMs = isOutage ? connectTimeoutMs : hasNoLeader ? leaderWait?.timeoutMs : undefined;
+    const limitMs = Math.min(ownLimitMs ?? timeoutMs, timeoutMs);
+    const isOver = !await retries.next(limitMs);
+    if (!isOver && !isOutage && !isTold && !retries.isWithin(LONG_WAIT_MS)) {
+      isTold = true;
+      leaderWait?.onLong(problem, limitMs);
+    }
     cluster.askAnother();
     // The cached metadata may name a leader that is gone. It is dropped even if no retry follows, so that the next call
     // starts with fresh metadata.

@@ -87,6 +87,25 @@ Deno.test("a broker that cannot be reached where it says it is, is named", async
   fake.close();
 });
 
+Deno.test("a wait for a leader is told, and ends at its own timeout", async () => {
+  const fake = new FakeCluster();
+  fake.createTopic("t");
+  fake.topics.get("t")!.partitions[0]!.leader = -1;
+  const told: string[] = [];
+  const places = [{ topic: "t", partition: 0 }];
+  const limited = fake.client({ requestTimeoutMs: 3_600_000, leaderWait: { timeoutMs: 1, onLong() {} } });
+  await limited.refresh(["t"]);
+  await assert.rejects(findOffsets(limited, places, { timestamp: LATEST }), /t-0.*LEADER_NOT_AVAILABLE/);
+  const onLong = ({ message }: Error) => {
+    told.push(message);
+    fake.topics.get("t")!.partitions[0]!.leader = 0;
+  };
+  const patient = fake.client({ requestTimeoutMs: 3_600_000, leaderWait: { onLong } });
+  assert.deepEqual(await findOffsets(patient, places, { timestamp: LATEST }), [0]);
+  assert.match(told.join(), /t-0.*LEADER_NOT_AVAILABLE/);
+  for (const one of [limited, patient, fake]) one.close();
+});
+
 Deno.test("a topic that is not there is told at once, and waited for when it may be created", async () => {
   const fake = new FakeCluster();
   const cluster = fake.client();

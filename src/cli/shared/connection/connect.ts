@@ -12,7 +12,7 @@ import { accessFlags, accessFlagsOfTopics } from "./access_flags.ts";
 import type { ValuesOf } from "../../command.ts";
 import { type CliContext, ExitCode, sayLine, steer, WIPE_LINE } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
-import { duration, message, option, optional, string, valueOf, withDefault } from "../values/options.ts";
+import { duration, message, option, optional, string, valueOf } from "../values/options.ts";
 import { outputFlags } from "../terminal/output.ts";
 
 const DEFAULT_BOOTSTRAP: readonly Address[] = [{ host: "127.0.0.1", port: 9092 }];
@@ -26,8 +26,9 @@ const SHORT_TIMEOUT_MS = 100;
 const REQUEST_TIMEOUT_MS = 30_000;
 
 function timeoutFlag(name: `--${string}`) {
-  const description = message`Timeout for reaching a broker, such as 500ms or 1m (default: 3s).`;
-  return withDefault(option(name, duration, { description }), CONNECT_TIMEOUT_MS);
+  const description =
+    message`Timeout for reaching a broker, such as 500ms or 1m (default: 3s). It also shortens the 30s wait for a partition without a leader.`;
+  return optional(option(name, duration, { description }));
 }
 
 const placeFlags = {
@@ -138,7 +139,7 @@ export async function clientOf(given: ConnectionOptions, context: CliContext) {
     clientId: "sluice-cli",
     softwareVersion: VERSION,
     requestTimeoutMs: REQUEST_TIMEOUT_MS,
-    connectTimeoutMs: options.timeout,
+    connectTimeoutMs: options.timeout ?? CONNECT_TIMEOUT_MS,
   };
   return { client, access, inUse };
 }
@@ -150,7 +151,9 @@ export async function withCluster<T>(
   use: (cluster: Cluster) => Promise<T>,
 ): Promise<T> {
   const { client, access, inUse } = await clientOf(given, context);
-  const cluster = new Cluster(client);
+  const onLong = ({ message }: Error, timeoutMs: number) =>
+    client.logger.warn(`warning: ${message}; retrying for up to ${Math.ceil(timeoutMs / 1000)} s`);
+  const cluster = new Cluster({ ...client, leaderWait: { timeoutMs: given.timeout, onLong } });
   try {
     return await use(cluster);
   } catch (thrown) {
@@ -164,7 +167,7 @@ export async function withCluster<T>(
             ...inUse === null ? [] : contextHint(inUse.name),
           ]
           : wronglyAdvertised(error)),
-        ...shortTimeoutHint(given.timeout),
+        ...shortTimeoutHint(client.connectTimeoutMs),
       ],
       ExitCode.UNREACHABLE,
     );
