@@ -89,6 +89,13 @@ export class TestBrowser implements AsyncDisposable {
     return { page, complaints, bytes, resize };
   }
 
+  /** Opens tabs of one profile, which share their connections. */
+  async showTabs(count: number): Promise<Page[]> {
+    const context = await this.#browser.newContext({ reducedMotion: "reduce" });
+    context.setDefaultTimeout(60_000);
+    return await Promise.all(Array.from({ length: count }, () => context.newPage()));
+  }
+
   async closePages(): Promise<void> {
     await Promise.all(this.#browser.contexts().map((context) => context.close()));
   }

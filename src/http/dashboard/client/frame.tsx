@@ -9,6 +9,7 @@ import { connection, hasRegistry, layout, problem, pulse, session } from "./stat
 import { route } from "./state/route.ts";
 import { chooseTheme, type Theme, theme } from "./state/theme.ts";
 import { isStale, runsPrograms, troubles } from "./state/view.ts";
+import { followers, MANY_FOLLOWERS } from "./state/tabs.ts";
 
 /** The entries of the navigation. `isShown` hides a screen that does not apply to this cluster or user. */
 const places: readonly {
@@ -74,6 +75,17 @@ function Verdict() {
   const [worst] = troubles.value;
   if (worst === undefined) return <Chip tone="good">All well</Chip>;
   return <Chip tone={worst.tone}>{worst.tone === "bad" ? "Trouble" : "Degraded"}</Chip>;
+}
+
+function FollowersNote() {
+  if (followers.value < MANY_FOLLOWERS) return null;
+  return (
+    <div class="lost" role="status">
+      {followers.value}{" "}
+      tabs follow the records of a topic. Each holds one of the browser's six connections to this server, so
+      pages may stop responding. Close some of these tabs.
+    </div>
+  );
 }
 
 function StaleNote() {
@@ -157,6 +169,7 @@ export function Frame({ children }: { children: ComponentChildren }) {
       </aside>
       <main class="main" id="content">
         <RemoteBar />
+        <FollowersNote />
         <StaleNote />
         {children}
       </main>

@@ -3,6 +3,7 @@
 import { parseExact } from "../../../../core/text/exact_json.ts";
 import type { RecordJson } from "../../../rest/records/record_json.ts";
 import { here, path } from "../api.ts";
+import { ownStreams } from "../state/tabs.ts";
 import { type StoredRecord, storedRecord } from "./stored_record.ts";
 import { type UnreadableRecords } from "../../../../admin/records/unreadable.ts";
 
@@ -33,9 +34,16 @@ export function followTopic(
   const newest: StoredRecord[] = [];
   let count = 0;
   let timer: ReturnType<typeof setTimeout> | undefined;
+  let isCounted = true;
+  ownStreams.followed++;
+  const close = () => {
+    source.close();
+    if (isCounted) ownStreams.followed--;
+    isCounted = false;
+  };
   stop.addEventListener("abort", () => {
     clearTimeout(timer);
-    source.close();
+    close();
   });
   source.addEventListener("record", (event) => {
     count++;
@@ -51,11 +59,12 @@ export function followTopic(
     (event) => onUnreadable(JSON.parse((event as MessageEvent<string>).data)),
   );
   source.addEventListener("problem", (event) => {
-    source.close();
+    close();
     onProblem((JSON.parse((event as MessageEvent<string>).data) as { detail: string }).detail);
   });
   source.onerror = () => {
     if (source.readyState === EventSource.CLOSED) {
+      close();
       onProblem("The server refused to stream new records of this topic.");
     }
   };

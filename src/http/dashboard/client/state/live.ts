@@ -11,6 +11,7 @@ import type {
   StoragePicture,
   TransactionPicture,
 } from "../../picture.ts";
+import { mustShareConnection, ownStreams, startCountingTabs } from "./tabs.ts";
 import { History } from "../../history/history.ts";
 
 export type Connection = "connecting" | "live" | "lost";
@@ -46,6 +47,8 @@ const SILENCE_MS = 5_000;
 /** The delay before reconnecting after the stream broke, in milliseconds. */
 const RETRY_MS = 1_000;
 const FIRST_RETRY_MS = 50;
+/** A tab that shares its connection opens its stream again after this many milliseconds, before the next update. */
+const PAUSE_MS = 700;
 
 let source: EventSource | null = null;
 /** The number of consecutive failures of the event stream. */
@@ -54,6 +57,7 @@ let hiding: ReturnType<typeof setTimeout> | undefined;
 
 function open(): void {
   source?.close();
+  ownStreams.isLive = true;
   const stream = source = new EventSource(here("/dashboard/events"));
   stream.addEventListener("layout", (event) => {
     layout.value = JSON.parse((event as MessageEvent<string>).data) as Layout;
@@ -75,6 +79,10 @@ function open(): void {
     clearTimeout(silence);
     silence = setTimeout(giveUp, SILENCE_MS);
     takePulse(JSON.parse((event as MessageEvent<string>).data) as Pulse);
+    if (!mustShareConnection()) return;
+    clearTimeout(silence);
+    stream.close();
+    setTimeout(() => source === stream && open(), PAUSE_MS);
   });
   stream.addEventListener("problem", (event) => {
     clearTimeout(silence);
@@ -88,6 +96,7 @@ function open(): void {
 function close(): void {
   source?.close();
   source = null;
+  ownStreams.isLive = false;
 }
 
 function takePulse(next: Pulse): void {
@@ -110,6 +119,7 @@ function takePulse(next: Pulse): void {
 
 /** Receives live updates from the server while the page is visible. */
 export function startLive(): void {
+  startCountingTabs();
   open();
   void loadPast();
   document.addEventListener("visibilitychange", () => {

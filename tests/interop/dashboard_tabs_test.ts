@@ -1,0 +1,32 @@
+/** A browser opens only six connections to one server. More tabs than that must keep working. */
+
+import { findBrowser, TestBrowser } from "../harness/browser.ts";
+import { startRestNode } from "../harness/rest.ts";
+
+const browserPath = findBrowser();
+
+Deno.test({
+  name: "seven visible tabs of the dashboard all get responses and live updates",
+  ignore: browserPath === null,
+  async fn() {
+    await using node = await startRestNode();
+    await node.rest.done("POST", "/topics/t/produce", { value: "first" });
+    await using browser = await TestBrowser.open(browserPath!);
+    const tabs = await browser.showTabs(7);
+    const base = `http://127.0.0.1:${node.node.httpAddress!.port}/#/topics`;
+    for (const tab of tabs) {
+      await tab.goto(`${base}/t/records`);
+      await tab.locator("tr.record").waitFor();
+    }
+    for (const tab of tabs) await tab.goto(base);
+    await node.rest.done("POST", "/topics/later", {});
+    for (const tab of tabs) await tab.getByRole("link", { name: "later", exact: true }).first().waitFor();
+
+    for (const tab of tabs.slice(0, 4)) {
+      await tab.goto(`${base}/t/records`);
+      await tab.getByLabel("Start at").selectOption({ label: "new records" });
+      await tab.getByRole("button", { name: "Follow", exact: true }).click();
+    }
+    await tabs[6]!.getByText("4 tabs follow the records of a topic").waitFor();
+  },
+});
