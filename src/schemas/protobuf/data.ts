@@ -22,6 +22,7 @@ import { messageOf } from "../../core/errors.ts";
 import { parseExact } from "../../core/text/exact_json.ts";
 import { SchemaError } from "../schema.ts";
 import { preparedJson } from "./json_input.ts";
+import { resolve } from "./resolve.ts";
 import { TypedReader } from "./typed_reader.ts";
 import { TypedWriter } from "./typed_writer.ts";
 
@@ -74,7 +75,7 @@ export function encodeTyped(type: DescMessage, value: unknown): Uint8Array {
 export function readTyped(file: DescFile, data: Uint8Array): unknown {
   const reader = new ByteReader(data);
   const type = readType(file, reader);
-  return new TypedReader(data, { keepsUnknown: true }).message(type, [{
+  return new TypedReader(data).message(type, [{
     from: reader.position,
     to: data.length,
   }]);
@@ -83,10 +84,11 @@ export function readTyped(file: DescFile, data: Uint8Array): unknown {
 /** Returns data of `writer` as the message of the same name in `file`, without the fields that this one lacks. */
 export function convertData(file: DescFile, writer: DescFile, data: Uint8Array): Uint8Array {
   const reader = new ByteReader(data);
-  const { typeName } = readType(writer, reader);
-  const type = findMessage(file, typeName.slice(writer.proto.package.length).replace(/^\./, ""));
-  const ranges = [{ from: reader.position, to: data.length }];
-  return encodeTyped(type, new TypedReader(data, { keepsUnknown: false }).message(type, ranges));
+  const written = readType(writer, reader);
+  const type = findMessage(file, written.typeName.slice(writer.proto.package.length).replace(/^\./, ""));
+  const converted = writerFor(type);
+  converted.writeRaw(resolve(type, written, data.subarray(reader.position)));
+  return converted.toBytes();
 }
 
 /** Describes a field of the file's messages whose JSON has another name or type than the file says. */

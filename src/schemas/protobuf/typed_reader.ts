@@ -13,10 +13,8 @@ import {
   eachItem,
   EMPTY,
   type Field,
-  fieldOf,
   findFields,
-  type Layout,
-  layoutOf,
+  layoutOfMessage,
   type Range,
   type Ranges,
   type Scan,
@@ -25,23 +23,19 @@ import {
 /** The property with the bytes of the fields that a message's type lacks, such as extensions. No field has this name. */
 export const UNKNOWN = "$unknown";
 
-const layouts = new WeakMap<DescMessage, Layout>();
-
 export class TypedReader implements Scan {
   readonly path = new Path();
   readonly reader: BinaryReader;
   readonly #bytes: Uint8Array;
-  readonly #keepsUnknown: boolean;
   readonly #unknown: Uint8Array[] = [];
 
-  constructor(bytes: Uint8Array, { keepsUnknown }: { readonly keepsUnknown: boolean }) {
+  constructor(bytes: Uint8Array) {
     this.#bytes = bytes;
-    this.#keepsUnknown = keepsUnknown;
     this.reader = new BinaryReader(bytes);
   }
 
   onUnknown(_: number, { from, to }: Range): void {
-    if (this.#keepsUnknown) this.#unknown.push(this.#bytes.subarray(from, to));
+    this.#unknown.push(this.#bytes.subarray(from, to));
   }
 
   onBreach(reason: string): void {
@@ -50,15 +44,14 @@ export class TypedReader implements Scan {
 
   /** Reads a message. If `ranges` holds several occurrences of it, they are merged. */
   message(type: DescMessage, ranges: Ranges): Record<string, unknown> {
-    if (!layouts.has(type)) layouts.set(type, layoutOf(type.fields.map((one) => fieldOf(one))));
-    const layout = layouts.get(type)!;
+    const layout = layoutOfMessage(type);
     this.#unknown.length = 0;
     const found = findFields(layout, ranges, this);
     const unknown = this.#unknown.splice(0);
     const message: Record<string, unknown> = {};
     layout.fields.forEach((field, index) => {
       if (found[index] === undefined && field.presence !== Presence.IMPLICIT) {
-        if (field.presence === Presence.LEGACY_REQUIRED) {
+        if (field.isRequired) {
           this.path.fail(`the required field ${field.name} is missing`);
         }
         return;

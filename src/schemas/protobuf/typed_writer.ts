@@ -67,22 +67,22 @@ export class TypedWriter {
       }
       return;
     }
-    const isGroup = "delimitedEncoding" in declared && declared.delimitedEncoding;
     if (declared.fieldKind !== "list") {
       if (field.presence === Presence.IMPLICIT && isZero(this.#scalarOf(field, value))) return;
-      return this.#tagged(field, value, isGroup);
+      return this.#tagged(field, value);
     }
     if (!Array.isArray(value)) return this.#refuse("an array", value);
     if (!declared.packed || value.length === 0) {
-      return value.forEach((item) => this.#tagged(field, item, isGroup));
+      return value.forEach((item) => this.#tagged(field, item));
     }
     writer.tag(field.number, WireType.LengthDelimited).fork();
     for (const item of value) this.#scalar(field, item);
     writer.join();
   }
 
-  #tagged(field: Field, value: unknown, isGroup = false): void {
+  #tagged(field: Field, value: unknown): void {
     const { writer } = this;
+    const { isGroup } = field;
     writer.tag(field.number, isGroup ? WireType.StartGroup : field.wireType);
     if (field.scalar !== undefined) return this.#scalar(field, value);
     if (!isGroup) writer.fork();

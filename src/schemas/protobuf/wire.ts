@@ -1,7 +1,8 @@
 /** Finds the fields of a message in Protobuf's binary encoding, for both decoders: to JSON and to typed values. */
 
-import { type DescField, ScalarType as Scalar } from "@bufbuild/protobuf";
+import { type DescField, type DescMessage, ScalarType as Scalar } from "@bufbuild/protobuf";
 import { type BinaryReader, WireType } from "@bufbuild/protobuf/wire";
+import { FeatureSet_FieldPresence as Presence } from "@bufbuild/protobuf/wkt";
 
 import type { Path } from "../path.ts";
 
@@ -25,6 +26,9 @@ export interface Field
   extends Pick<DescField, "name" | "number" | "oneof" | "message" | "enum" | "fieldKind" | "presence"> {
   readonly jsonName: string;
   readonly isStrictText: boolean;
+  readonly isRequired: boolean;
+  /** Whether a message is written between two tags, and not after its length. */
+  readonly isGroup: boolean;
   /** The scalar type of the field: int32 for an enum, and undefined for a message or map. */
   readonly scalar: Scalar | undefined;
   /** The name of the `BinaryReader` method that reads a numeric or boolean value of this field. */
@@ -47,6 +51,13 @@ export function layoutOf(fields: Field[]): Layout {
   return { fields, indexByNumber: new Map(fields.map(({ number }, index) => [number, index])) };
 }
 
+const layouts = new WeakMap<DescMessage, Layout>();
+
+export function layoutOfMessage(type: DescMessage): Layout {
+  if (!layouts.has(type)) layouts.set(type, layoutOf(type.fields.map((one) => fieldOf(one))));
+  return layouts.get(type)!;
+}
+
 export function fieldOf(declared: DescField, part: Partial<Field> = {}): Field {
   const { number, oneof, message, enum: symbols, fieldKind, scalar: own } = { ...declared, ...part };
   const scalar = fieldKind === "map" ? undefined : symbols === undefined ? own : Scalar.INT32;
@@ -57,7 +68,9 @@ export function fieldOf(declared: DescField, part: Partial<Field> = {}): Field {
   ]);
   const { name, presence, jsonName, utf8Validation: isStrictText } = declared;
   const label = `,${JSON.stringify(jsonName)}:`;
-  const written = { name, jsonName, label, read, wireType: wireTypeOf(read), entry };
+  const isRequired = presence === Presence.LEGACY_REQUIRED;
+  const isGroup = "delimitedEncoding" in declared && declared.delimitedEncoding === true;
+  const written = { name, jsonName, label, read, wireType: wireTypeOf(read), entry, isRequired, isGroup };
   return { number, oneof, message, enum: symbols, fieldKind, presence, scalar, isStrictText, ...written };
 }
 

@@ -26,6 +26,7 @@ function checkRoundTrip(schema: Schema, data: Uint8Array, seed: number): void {
   }
   assert.deepEqual(schema.readTyped(schema.converterFrom(schema)(data)), value, what);
   const shown = decodeText(schema, data);
+  assert.equal(decodeText(schema, schema.converterFrom(schema)(data)), shown, what);
   assert.deepEqual(schema.readTyped(schema.encode(shown)), value, `${what} shows another value: ${shown}`);
   const { length } = shown;
   if (schema.maxCheapBytes >= data.length) {
