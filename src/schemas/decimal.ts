@@ -8,6 +8,14 @@ const NUMBER = /^(-?\d+)(?:\.(\d+))?(?:e([+-]?\d+))?$/i;
 
 type Operand = Decimal | string | number | bigint;
 
+function partsOf(text: string): RegExpExecArray | null {
+  const parts = NUMBER.exec(text);
+  return text.length + Math.abs(Number(parts?.[3] ?? 0)) > MAX_DIGITS ? null : parts;
+}
+
+/** Whether {@link Decimal} takes `text`. */
+export const isDecimal = (text: string): boolean => partsOf(text) !== null;
+
 /** An exact decimal number: `unscaled` divided by 10 to the power of `scale`. */
 export class Decimal {
   readonly unscaled: bigint;
@@ -17,8 +25,8 @@ export class Decimal {
   /** Takes a number or its text, such as `"10.50"`. Throws {@link SchemaError} for anything else. */
   constructor(value: Operand) {
     const text = String(value);
-    const [, whole, fraction = "", exponent = 0] = NUMBER.exec(text) ?? [];
-    if (whole === undefined || text.length + Math.abs(Number(exponent)) > MAX_DIGITS) {
+    const [, whole, fraction = "", exponent = 0] = partsOf(text) ?? [];
+    if (whole === undefined) {
       throw new SchemaError(`invalid decimal "${text.slice(0, 40)}"; expected up to ${MAX_DIGITS} digits`);
     }
     const scale = fraction.length - Number(exponent);

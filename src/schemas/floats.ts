@@ -1,4 +1,7 @@
-/** The digits of 32-bit floats. */
+/** The digits that floats and doubles keep. */
+
+import { WrittenNumber } from "../core/text/exact_json.ts";
+import { Decimal, isDecimal } from "./decimal.ts";
 
 /** Returns the number with the fewest digits that rounds to the same 32-bit float. */
 export function shortestFloat(float: number): number {
@@ -9,4 +12,26 @@ export function shortestFloat(float: number): number {
     if (Math.fround(short) === float) return short;
   }
   return float;
+}
+
+/**
+ * Describes the digits that a number loses in a field of `type`; null if it loses none. `given` is a number of any
+ * class, or the text of one.
+ */
+export function roundingOf(given: unknown, type: "float" | "double"): string | null {
+  const value = typeof given === "number"
+    ? given
+    : given instanceof WrittenNumber
+    ? given.text
+    : String(given);
+  const stored = type === "float" ? Math.fround(Number(value)) : Number(value);
+  if (stored === value || !Number.isFinite(stored)) return null;
+  const shown = type === "float" ? shortestFloat(stored) : stored;
+  if (shown === value) return null;
+  // Protobuf's JSON allows texts such as ".5", which are no decimals.
+  if (!isDecimal(String(value))) return null;
+  const exact = new Decimal(value);
+  const forms = [shown, stored, Number.isInteger(stored) ? BigInt(stored) : stored];
+  if (forms.some((form) => exact.compare(form) === 0)) return null;
+  return `the number ${String(value).slice(0, 60)} is rounded to ${shown} in a ${type}`;
 }

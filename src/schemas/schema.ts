@@ -46,6 +46,9 @@ export interface SchemaSource {
   readonly references: readonly (readonly [name: string, text: string])[];
 }
 
+/** Takes a sentence about a number that has lost digits in a float or double, with its field. */
+export type OnRounding = (text: string) => void;
+
 /** A parsed and validated schema. */
 export interface Schema<Model = unknown> {
   readonly type: SchemaType;
@@ -78,20 +81,20 @@ export interface Schema<Model = unknown> {
   /** Decodes `data` and writes its JSON to `output`. Reports recoverable problems with `output.remark`. */
   writeJson(data: ByteReader, output: JsonOutput): void;
   /** Encodes a JSON text as record data, without the schema id prefix. Throws {@link SchemaError}. */
-  encode(json: string): Uint8Array;
+  encode(json: string, onRounding?: OnRounding): Uint8Array;
   /**
    * For Protobuf: returns a function like {@link encode} for the message type `message`. The name may omit the package.
    * Throws {@link SchemaError} if the schema has no such message.
    */
-  encoderOf?(message: string): (json: string) => Uint8Array;
+  encoderOf?(message: string): (json: string, onRounding?: OnRounding) => Uint8Array;
   /** Decodes record data to a typed value, which loses nothing. Throws if the data violate the schema. */
   readTyped(data: Uint8Array): unknown;
   /** Returns the inverse of {@link readTyped}. JSON Schema has none, because its typed values are written as JSON. */
-  typedEncoderOf?(message?: string): (value: unknown) => Uint8Array;
+  typedEncoderOf?(message?: string): (value: unknown, onRounding?: OnRounding) => Uint8Array;
   /** For Avro: like {@link encode}, for a parsed JSON value among whose parts may be bytes, dates and the like. */
-  encodeMixed?(value: unknown): Uint8Array;
+  encodeMixed?(value: unknown, onRounding?: OnRounding): Uint8Array;
   /** Returns a function that rewrites data of `writer`, a schema of the same type, as data of this schema. */
-  converterFrom(writer: Schema<Model>): (data: Uint8Array) => Uint8Array;
+  converterFrom(writer: Schema<Model>): (data: Uint8Array, onRounding?: OnRounding) => Uint8Array;
   /**
    * The size up to which decoding any data is cheap, and so is parsing the schema; negative if there is no such size.
    * That work needs no helper process.

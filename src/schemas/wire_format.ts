@@ -81,8 +81,8 @@ export function encoderOf(id: number, schema: Schema, message?: string): Encode 
 }
 
 /** Like {@link encoderOf}, but without the schema id prefix. */
-export function dataEncoderOf(schema: Schema, message?: string): Encode {
-  if (message === undefined) return (json) => schema.encode(json);
+export function dataEncoderOf(schema: Schema, message?: string): Schema["encode"] {
+  if (message === undefined) return (json, onRounding) => schema.encode(json, onRounding);
   if (schema.encoderOf !== undefined) return schema.encoderOf(message);
   throw new SchemaError(`a message type can be chosen only for Protobuf; the schema is ${schema.type}`);
 }

@@ -8,7 +8,7 @@ import { decoderOf } from "./data/decode.ts";
 import { encode, encodeValue } from "./data/encode.ts";
 import { readableBytes } from "./data/logical.ts";
 import { resolve } from "./data/resolve.ts";
-import { readTyped } from "./data/typed.ts";
+import { readTyped, TypedReader } from "./data/typed.ts";
 import { Parser } from "./parse.ts";
 import { printNormalized, printType } from "./print.ts";
 import { editTags } from "./tags.ts";
@@ -41,11 +41,12 @@ export function parseAvro(text: string, references: ReadonlyMap<string, string>)
     isSameInFull: (other) => printNormalized(root, []) === printNormalized(other.model, []),
     incompatibilitiesWith: (writer) => findIncompatibilities(root, writer.model),
     writeJson: decoderOf(root),
-    encode: (json) => encode(root, json),
-    encodeMixed: (value) => encodeValue(root, value, "json"),
+    encode: (json, onRounding) => encode(root, json, onRounding),
+    encodeMixed: (value, onRounding) => encodeValue(root, value, "json", onRounding),
     readTyped: (data) => readTyped(root, data),
-    typedEncoderOf: () => (value) => encodeValue(root, value, "typed"),
-    converterFrom: (writer) => (data) => resolve(root, writer.model, data),
+    typedEncoderOf: () => (value, onRounding) => encodeValue(root, value, "typed", onRounding),
+    converterFrom: (writer) => (data, onRounding) =>
+      resolve(root, writer.model, new TypedReader(data, onRounding)),
     get maxCheapBytes() {
       return totalLength(text, references) > MAX_CHEAP_LENGTH ? -1 : maxCheapBytes(root);
     },

@@ -20,7 +20,7 @@ import { ByteWriter } from "../../core/bytes/byte_writer.ts";
 import { reachable } from "../../core/collections/reachable.ts";
 import { messageOf } from "../../core/errors.ts";
 import { parseExact } from "../../core/text/exact_json.ts";
-import { SchemaError } from "../schema.ts";
+import { type OnRounding, SchemaError } from "../schema.ts";
 import { preparedJson } from "./json_input.ts";
 import { resolve } from "./resolve.ts";
 import { TypedReader } from "./typed_reader.ts";
@@ -53,10 +53,15 @@ function writerFor(type: DescMessage): ByteWriter {
 }
 
 /** Encodes a JSON text as a message of `type`, prefixed with the message indexes. Throws {@link SchemaError}. */
-export function encodeData(type: DescMessage, types: Registry, json: string): Uint8Array {
+export function encodeData(
+  type: DescMessage,
+  types: Registry,
+  json: string,
+  onRounding?: OnRounding,
+): Uint8Array {
   const writer = writerFor(type);
   try {
-    const value = preparedJson(parseExact(json), type, types);
+    const value = preparedJson(parseExact(json), type, { types, onRounding });
     writer.writeRaw(toBinary(type, fromJson(type, value, { registry: types })));
   } catch (error) {
     throw new SchemaError(`Cannot encode the JSON text: ${messageOf(error)}`);
@@ -65,8 +70,8 @@ export function encodeData(type: DescMessage, types: Registry, json: string): Ui
 }
 
 /** Like {@link encodeData}, for a typed value. */
-export function encodeTyped(type: DescMessage, value: unknown): Uint8Array {
-  const [writer, typed] = [writerFor(type), new TypedWriter()];
+export function encodeTyped(type: DescMessage, value: unknown, onRounding?: OnRounding): Uint8Array {
+  const [writer, typed] = [writerFor(type), new TypedWriter(onRounding)];
   typed.message(type, value);
   writer.writeRaw(typed.writer.finish());
   return writer.toBytes();

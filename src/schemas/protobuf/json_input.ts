@@ -4,10 +4,16 @@ import type { DescExtension, DescField, DescMessage, JsonValue, Registry } from 
 import { ScalarType } from "@bufbuild/protobuf";
 
 import { isFields, plainNumber, setField, WrittenNumber } from "../../core/text/exact_json.ts";
+import { roundingOf } from "../floats.ts";
 import { quoted } from "../json/text.ts";
-import { SchemaError } from "../schema.ts";
+import { type OnRounding, SchemaError } from "../schema.ts";
 
 type Field = DescField | DescExtension;
+
+interface Context {
+  readonly types: Registry;
+  readonly onRounding: OnRounding | undefined;
+}
 
 const GOOGLE = "google.protobuf.";
 /** The well-known types that hold arbitrary JSON. They store all numbers as doubles. */
@@ -22,23 +28,33 @@ const DURATION = /^-?\d+(?:\.\d{1,9})?s$/;
  * for scalars and unknown fields. Throws {@link SchemaError} only for a value that `fromJson` would silently change;
  * `fromJson` reports the other errors.
  */
-export function preparedJson(value: unknown, type: DescMessage | undefined, types: Registry): JsonValue {
+export function preparedJson(value: unknown, type: DescMessage | undefined, context: Context): JsonValue {
   const typeName = type?.typeName ?? "";
-  if (ANY_JSON.has(typeName)) return withDoubles(value);
+  if (ANY_JSON.has(typeName)) return withDoubles(value, context);
   if (typeof value === "string") checkTime(value, typeName);
-  if (!isFields(value)) return withChildren(value, (one) => preparedJson(one, undefined, types), withDigits);
-  if (typeName === `${GOOGLE}Any`) return preparedAny(value, types);
-  return withChildren(value, (one, name) => preparedField(one, type && fieldOf(type, name, types), types));
+  if (!isFields(value)) {
+    return withChildren(value, (one) => preparedJson(one, undefined, context), withDigits);
+  }
+  if (typeName === `${GOOGLE}Any`) return preparedAny(value, context);
+  return withChildren(
+    value,
+    (one, name) => preparedField(one, type && fieldOf(type, name, context.types), context),
+  );
 }
 
-function preparedField(value: unknown, field: Field | undefined, types: Registry): JsonValue {
+function preparedField(value: unknown, field: Field | undefined, context: Context): JsonValue {
   const isWrapper = field?.message?.file.proto.name === "google/protobuf/wrappers.proto";
   const scalar = isWrapper ? field.message!.fields[0]!.scalar : field?.scalar;
+  const { onRounding } = context;
   const prepare = (one: unknown) => {
     if (typeof one === "string" && scalar !== undefined) checkScalar(one, scalar, field!);
     // In a bytes field, a large number is not converted to a string, because its digits would pass as base64.
     if (scalar === ScalarType.BYTES) return plainNumber(one) as JsonValue;
-    return preparedJson(one, field?.message, types);
+    if (onRounding === undefined) return preparedJson(one, field?.message, context);
+    const onInner = (text: string) => onRounding(`${field?.name}: ${text}`);
+    if (scalar === ScalarType.FLOAT) checkDigits(one, "float", onInner);
+    if (scalar === ScalarType.DOUBLE) checkDigits(one, "double", onInner);
+    return preparedJson(one, field?.message, { ...context, onRounding: onInner });
   };
   const hasMany = field?.fieldKind === "list" || field?.fieldKind === "map";
   return hasMany ? withChildren(value, prepare, withDigits) : prepare(value);
@@ -48,13 +64,14 @@ function preparedField(value: unknown, field: Field | undefined, types: Registry
  * Prepares the JSON of an `Any`. The fields of its message are normally directly in that JSON object. A well-known type
  * with a special JSON form is in the field `value` instead.
  */
-function preparedAny(any: Readonly<Record<string, unknown>>, types: Registry): JsonValue {
+function preparedAny(any: Readonly<Record<string, unknown>>, context: Context): JsonValue {
+  const { types } = context;
   const url = any["@type"];
   const type = typeof url === "string" ? types.getMessage(url.slice(url.lastIndexOf("/") + 1)) : undefined;
   return withChildren(any, (one, name) => {
     const field = type && fieldOf(type, name, types);
     const isWhole = name === "value" && (field === undefined || type?.typeName === `${GOOGLE}Any`);
-    return isWhole ? preparedJson(one, type, types) : preparedField(one, field, types);
+    return isWhole ? preparedJson(one, type, context) : preparedField(one, field, context);
   });
 }
 
@@ -90,10 +107,16 @@ function withDigits(value: unknown): JsonValue {
   return integerDigits(value) ?? (Math.abs(number as number) <= 2 ** 64 ? String(number) : number as number);
 }
 
-function withDoubles(value: unknown): JsonValue {
-  if (!(value instanceof WrittenNumber)) return withChildren(value, withDoubles);
+function checkDigits(value: unknown, type: "float" | "double", onRounding: OnRounding): void {
+  const rounding = isFields(value) || Array.isArray(value) ? null : roundingOf(value, type);
+  if (rounding !== null) onRounding(rounding);
+}
+
+function withDoubles(value: unknown, context: Context): JsonValue {
+  if (!(value instanceof WrittenNumber)) return withChildren(value, (one) => withDoubles(one, context));
   const number = Number(value.text);
   const digits = integerDigits(value);
+  if (context.onRounding && digits === undefined) checkDigits(value, "double", context.onRounding);
   if (Number.isFinite(number) && (digits === undefined || BigInt(digits) === BigInt(number))) return number;
   throw new SchemaError(`${quoted(value)} does not fit in ${GOOGLE}Value (a double); put it in quotes`);
 }

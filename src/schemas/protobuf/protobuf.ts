@@ -51,15 +51,15 @@ export function parseProtobuf(text: string, references: ReadonlyMap<string, stri
     recordNameIn: (data) => readType(file, new ByteReader(data)).typeName,
     incompatibilitiesWith: (writer) => incompatibilities(file, writer.model),
     writeJson: (data, output) => decodeMessage(readType(file, data), allTypes(), data, output),
-    encode: (json) => encodeData(findMessage(file), allTypes(), json),
+    encode: (json, onRounding) => encodeData(findMessage(file), allTypes(), json, onRounding),
     encoderOf(message) {
       const type = findMessage(file, message);
-      return (json) => encodeData(type, allTypes(), json);
+      return (json, onRounding) => encodeData(type, allTypes(), json, onRounding);
     },
     readTyped: (data) => readTyped(file, data),
     typedEncoderOf(message) {
       const type = findMessage(file, message);
-      return (value) => encodeTyped(type, value);
+      return (value, onRounding) => encodeTyped(type, value, onRounding);
     },
     converterFrom: (writer) => (data) => convertData(file, writer.model, data),
     get maxCheapBytes() {

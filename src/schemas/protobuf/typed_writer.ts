@@ -5,8 +5,10 @@ import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { FeatureSet_FieldPresence as Presence } from "@bufbuild/protobuf/wkt";
 
 import { messageOf } from "../../core/errors.ts";
+import { roundingOf } from "../floats.ts";
 import { quoted } from "../json/text.ts";
 import { Path } from "../path.ts";
+import type { OnRounding } from "../schema.ts";
 import { entriesOf, isRecord, typeOf } from "../typed.ts";
 import { UNKNOWN } from "./typed_reader.ts";
 import { type Field, fieldOf } from "./wire.ts";
@@ -21,6 +23,11 @@ const CLASSES: Readonly<Record<string, string>> = { string: "String", bytes: "Ui
 export class TypedWriter {
   readonly writer = new BinaryWriter();
   readonly #path = new Path();
+  readonly #onRounding: OnRounding | undefined;
+
+  constructor(onRounding?: OnRounding) {
+    this.#onRounding = onRounding;
+  }
 
   message(type: DescMessage, value: unknown): void {
     if (!isRecord(value)) return this.#refuse(type.typeName, value);
@@ -93,6 +100,8 @@ export class TypedWriter {
 
   #scalar(field: Field, value: unknown): void {
     const scalar = this.#scalarOf(field, value);
+    const rounding = this.#onRounding && field.scalar === Scalar.FLOAT ? roundingOf(scalar, "float") : null;
+    if (rounding !== null) this.#onRounding!(this.#path.describe(rounding));
     try {
       this.writer[field.read](scalar as never);
     } catch (error) {

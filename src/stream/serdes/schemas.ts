@@ -5,7 +5,7 @@ import { messageOf, UsageError } from "../../core/errors.ts";
 import { typedValueOf } from "../../schemas/json/values.ts";
 import { decodeValue } from "../../schemas/json_output.ts";
 import { parserOf } from "../../schemas/parse.ts";
-import type { Schema } from "../../schemas/schema.ts";
+import type { OnRounding, Schema } from "../../schemas/schema.ts";
 import {
   dataEncoderOf,
   type Encode,
@@ -79,14 +79,15 @@ export async function parsedText({ type, schema }: SchemaText): Promise<Schema> 
 function valueEncoderOf(
   schema: Schema,
   { typed = false, message }: SchemaChoice,
+  onRounding: OnRounding,
 ): (value: unknown) => Uint8Array {
   const ofJson = dataEncoderOf(schema, message);
   const ofTyped = typed ? schema.typedEncoderOf?.(message) : undefined;
-  if (ofTyped !== undefined) return (value) => ofTyped(forSchema(value, true));
+  if (ofTyped !== undefined) return (value) => ofTyped(forSchema(value, true), onRounding);
   return (value) =>
     schema.encodeMixed && !isJson(value)
-      ? schema.encodeMixed(forSchema(value, false))
-      : ofJson(jsonOf(value));
+      ? schema.encodeMixed(forSchema(value, false), onRounding)
+      : ofJson(jsonOf(value), onRounding);
 }
 
 const TYPED_HINT = "choose { typed: true } to get exact values with the names and types of the schema";
@@ -175,7 +176,9 @@ class SchemaSerde {
         `schema ${name} is ${writer.type}, but that of the option "reader" is ${schema.type}`,
       );
     }
-    const convert = wanted?.converterFrom(writer) ?? ((data: Uint8Array) => data);
+    const converter = wanted?.converterFrom(writer);
+    const onRounding = this.#onRounding(topic, 'give the field the writer\'s type in the option "reader"');
+    const convert = (data: Uint8Array) => converter?.(data, onRounding) ?? data;
     let surprise = typed === undefined && schema.jsonSurprise;
     this.#readers.set(name, (data) => {
       if (typed) return schema.readTyped(convert(data));
@@ -208,7 +211,8 @@ class SchemaSerde {
     // A test reads what it has written at once, without a chance to wait for the schema.
     if (schemas.isTest) await this.#loadReader(newest.id, to);
     try {
-      const encode = valueEncoderOf(newest.parsed, this.#choice);
+      const onRounding = this.#onRounding(to, "give the field an exact type, or round the number first");
+      const encode = valueEncoderOf(newest.parsed, this.#choice, onRounding);
       this.#writers.set(subject, {
         ofValue: (value) => withId(newest.id, encode(value)),
         ofJson: encoderOf(newest.id, newest.parsed, this.#choice.message),
@@ -216,6 +220,10 @@ class SchemaSerde {
     } catch (error) {
       blameRegistry(error);
     }
+  }
+
+  #onRounding(topic: string, hint: string): OnRounding {
+    return (text) => this.#warnOnce(hint, topic, `${text}; ${hint}`);
   }
 
   #warnOnce(kind: string, topic: string, text: string): void {

@@ -5,9 +5,10 @@ import { messageOf } from "../../../core/errors.ts";
 import { parseExact } from "../../../core/text/exact_json.ts";
 import type { Long } from "../../../core/bytes/long.ts";
 import { encodeUtf8 } from "../../../core/bytes/utf8.ts";
+import { roundingOf } from "../../floats.ts";
 import { quoted } from "../../json/text.ts";
 import { Path } from "../../path.ts";
-import { SchemaError } from "../../schema.ts";
+import { type OnRounding, SchemaError } from "../../schema.ts";
 import { entriesOf, isRecord } from "../../typed.ts";
 import { bothReadings, describe, type ScalarType, storedOf } from "./scalars.ts";
 import { type AvroType, nameOf, type RecordType, type UnionType } from "../types.ts";
@@ -17,22 +18,27 @@ import { choicesOf, closestChoice, defaultChoice, givenFields, typedChoice } fro
 const MAX_SHOWN = 100;
 
 /** Encodes a JSON text in Avro's binary encoding. Throws {@link SchemaError} if the JSON does not match `type`. */
-export function encode(type: AvroType, json: string): Uint8Array {
+export function encode(type: AvroType, json: string, onRounding?: OnRounding): Uint8Array {
   let value: unknown;
   try {
     value = parseExact(json);
   } catch (error) {
     throw new SchemaError(`The value is not JSON: ${messageOf(error)}`);
   }
-  return encodeValue(type, value, "json");
+  return encodeValue(type, value, "json", onRounding);
 }
 
 /**
  * Encodes a value. Any form may have bytes, dates and decimals among its parts. In the form "typed", the class of a
  * value also chooses its union branch. "default" is for the default of a field.
  */
-export function encodeValue(type: AvroType, value: unknown, form: "json" | "typed" | "default"): Uint8Array {
-  const encoder = new Encoder(form === "typed");
+export function encodeValue(
+  type: AvroType,
+  value: unknown,
+  form: "json" | "typed" | "default",
+  onRounding?: OnRounding,
+): Uint8Array {
+  const encoder = new Encoder(form === "typed", onRounding);
   encoder.value(type, value, form === "default");
   return encoder.writer.toBytes();
 }
@@ -41,8 +47,10 @@ class Encoder {
   readonly writer = new ByteWriter();
   readonly #path = new Path();
   readonly #isTyped: boolean;
+  readonly #onRounding: OnRounding | undefined;
 
-  constructor(isTyped: boolean) {
+  constructor(isTyped: boolean, onRounding: OnRounding | undefined) {
+    this.#onRounding = onRounding;
     this.#isTyped = isTyped;
   }
 
@@ -108,6 +116,10 @@ class Encoder {
     if (both !== null) {
       const readings = `it is ${both[0]} as digits, and ${both[1]} as bytes in Avro's JSON encoding`;
       this.#path.fail(`${quoted(value)} is ambiguous: ${readings}; write the number without quotes`);
+    }
+    if (this.#onRounding && !isDefault && (type.kind === "float" || type.kind === "double")) {
+      const rounding = roundingOf(value, type.kind);
+      if (rounding !== null) this.#onRounding(this.#path.describe(rounding));
     }
     switch (type.kind) {
       case "null":

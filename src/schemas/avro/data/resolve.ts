@@ -15,13 +15,12 @@ import {
 import { choose, readFloat, readInteger } from "./binary.ts";
 import { encodeValue } from "./encode.ts";
 import { describe } from "./scalars.ts";
-import { TypedReader } from "./typed.ts";
+import type { TypedReader } from "./typed.ts";
 
 const STRING: PrimitiveType = { kind: "string", attributes: new Map() };
 
-/** Returns `data` of `writer` as data of `reader`. Throws if the reader cannot hold this value. */
-export function resolve(reader: AvroType, writer: AvroType, data: Uint8Array): Uint8Array {
-  const source = new TypedReader(data);
+/** Returns the data of `writer` in `source` as data of `reader`. Throws if the reader cannot hold this value. */
+export function resolve(reader: AvroType, writer: AvroType, source: TypedReader): Uint8Array {
   return source.whole(() => convert(reader, writer, source));
 }
 
@@ -84,7 +83,7 @@ function convertMatching(reader: AvroType, writer: AvroType, source: TypedReader
     const number = writer.kind === "float"
       ? readFloat(data)
       : readInteger(writer as PrimitiveType, data, path);
-    return encodeValue(reader, Number(number), "typed");
+    return encodeValue(reader, number, "typed", (text) => source.onRounding?.(path.describe(text)));
   }
   // The other types that match have the same encoding.
   const from = data.position;

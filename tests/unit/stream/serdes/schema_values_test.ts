@@ -146,3 +146,48 @@ Deno.test("a join of int keys with long keys warns, and finds its rows with one 
   assert.deepEqual(await joined({ typed: true, reader: longs! }), { count: 2, warnings: [] });
   assert.deepEqual(await joined({}), { count: 2, warnings: [] });
 });
+
+Deno.test("a number that loses digits in a float or double is told once, with its field", async () => {
+  const proto = (field: string): SchemaText => ({
+    type: "PROTOBUF",
+    schema:
+      `syntax = "proto3"; import "google/protobuf/wrappers.proto"; import "google/protobuf/struct.proto";
+      message P { ${field} a = 1; }`,
+  });
+  const warningsOf = async (text: SchemaText, typed: boolean, a: unknown) =>
+    (await received(text, { typed }, { a }, { a })).warnings;
+  const [long, price] = [new Decimal("0.12345678901234567891"), new Decimal("1234567.89")];
+  for (
+    const [type, lost, kept] of [
+      ["double", [long, 2n ** 53n + 1n], [price, new Decimal("0.10"), 5n, 2n ** 60n, 1 / 3]],
+      ["float", [long, price, 16_777_217n, 16_777_217], [new Decimal("21.30"), 21.3, Math.fround(1 / 3)]],
+    ] as const
+  ) {
+    const wrapper = `google.protobuf.${type === "float" ? "Float" : "Double"}Value`;
+    for (
+      const [text, typed] of [
+        [avro({ name: "a", type }), true],
+        [avro({ name: "a", type: ["null", type] }), false],
+        [proto(type), false],
+        [proto(wrapper), false],
+      ] as const
+    ) {
+      for (const value of kept) assert.equal(await warningsOf(text, typed, value), "");
+      for (const value of lost) {
+        const warning = `^the values of "in": a: the number ${value} is rounded to \\S+ in a ${type}; .*$`;
+        assert.match(await warningsOf(text, typed, value), new RegExp(warning));
+      }
+    }
+  }
+  assert.match(await warningsOf(proto("float"), true, 16_777_217), /a: the number 16777217 is rounded/);
+  assert.match(await warningsOf(proto("repeated double"), false, [String(long)]), /a: .* is rounded/);
+  assert.match(await warningsOf(proto("google.protobuf.Value"), false, [long]), /a: .* is rounded/);
+  await assert.rejects(warningsOf(proto("double"), true, long), /a: expected double/);
+});
+
+Deno.test("an Avro reader warns when its double cannot hold the writer's long", async () => {
+  const [writer, reader] = ["long", "double"].map((type) => avro({ name: "a", type }));
+  const read = (a: bigint) => received(writer!, { typed: true, reader: reader! }, { a });
+  assert.deepEqual(await read(5n), { got: [{ a: 5 }], warnings: "" });
+  assert.match((await read(2n ** 53n + 1n)).warnings, /a: the number 9007199254740993 is rounded .*"reader"/);
+});
