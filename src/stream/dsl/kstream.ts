@@ -3,6 +3,7 @@
 import { UsageError } from "../../core/errors.ts";
 import type { Node } from "../graph/node.ts";
 import { serdeAt } from "../serdes/schemas.ts";
+import { SinkKeys } from "../serdes/sink_keys.ts";
 import { serdeAfter } from "../serdes/serde.ts";
 import { type AsyncOptions, mappingLater } from "../steps/asynchronous.ts";
 import { stepOfProcessor } from "../steps/processors.ts";
@@ -326,8 +327,12 @@ export class KStream<K, V> {
       keySerde: serdeAt({ ...place, part: "key" }, given.keySerde),
       valueSerde: serdeAt({ ...place, part: "value" }, given.valueSerde),
     };
+    const keys = new SinkKeys(serdes.keySerde, (text) => {
+      if (program.nodes.some(({ stores }) => stores.length > 0)) program.schemas.warn(text);
+    });
     const make = writing(typeof topic === "string" ? { name: topic } : topic as never, {
       ...serdes,
+      onKey: (key, bytes, to) => keys.note(key, bytes, to),
       partitioner: partitioner as Partitioner | undefined,
       hasSourceKey: hasSourceKey && serdes.keySerde === keySerde,
       hasSourceValue: hasSourceValue && serdes.valueSerde === valueSerde,

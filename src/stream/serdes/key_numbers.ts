@@ -41,7 +41,8 @@ export class KeyNumbers {
     if (typeof value === "string" || this.#isIgnoring) return;
     const type = numberTypeOf(value);
     if (type === null) {
-      if (isRecord(value)) { for (const name in value) this.note(value[name], `${place}.${name}`); }
+      if (Array.isArray(value)) value.forEach((one, index) => this.note(one, `${place}[${index}]`));
+      else if (isRecord(value)) { for (const name in value) this.note(value[name], `${place}.${name}`); }
       return;
     }
     const first = this.#types.get(place);

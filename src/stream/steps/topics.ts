@@ -95,6 +95,8 @@ export interface WritingOptions extends Serdes {
    */
   readonly hasSourceKey?: boolean;
   readonly hasSourceValue?: boolean;
+  /** Gets each key that is serialized, with its bytes. */
+  readonly onKey?: (key: unknown, bytes: Uint8Array, topic: string) => void;
   /** Returns an explicit partition for a record. If it is absent, the key determines the partition. */
   readonly partitionOf?: (value: unknown) => number;
   /** The program's partitioner, which also gets the number of partitions. */
@@ -110,7 +112,7 @@ function checkedPartition(partition: number, count: number): number {
 
 export const writing = (
   name: TopicName | ((value: unknown, key: unknown) => string),
-  { keySerde, valueSerde, hasSourceKey = false, hasSourceValue = false, partitionOf, partitioner }:
+  { keySerde, valueSerde, hasSourceKey = false, hasSourceValue = false, partitionOf, partitioner, onKey }:
     WritingOptions,
 ): MakeStep =>
 (task) => {
@@ -131,8 +133,14 @@ export const writing = (
     const key = inForm === null ? given : inForm(given);
     if (timestamp > sent.ms) sent.ms = timestamp;
     const topic = topicOf(value, key);
+    const keyBytes = hasSourceKey
+      ? task.source.key
+      : key === null
+      ? null
+      : keySerde.serialize(key, topic, warn);
+    if (!hasSourceKey && keyBytes !== null) onKey?.(key, keyBytes, topic);
     task.send(topic, {
-      key: hasSourceKey ? task.source.key : key === null ? null : keySerde.serialize(key, topic, warn),
+      key: keyBytes,
       value: hasSourceValue
         ? task.source.value
         : value === null
