@@ -13,7 +13,7 @@ const vm = require("node:vm");
 const SOURCES = {
   command: "main.ts",
   broker: "src/package/start_broker.ts",
-  stream: "src/stream/index.ts",
+  stream: "src/package/stream_library.ts",
   client: "src/package/client/client.ts",
 };
 

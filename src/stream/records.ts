@@ -1,6 +1,7 @@
 /** The types of the records that a stream task reads and writes. */
 
 import type { Long } from "../core/bytes/long.ts";
+import type { Serdes } from "./serdes/serde.ts";
 import { smallCopyOf } from "./serdes/small_bytes.ts";
 
 export interface Header {
@@ -55,6 +56,8 @@ export interface SinkRecord {
   readonly partitionKey?: Uint8Array | undefined;
   /** The program's custom partitioner. It returns the record's partition, given the partition `count`. */
   readonly partitioner?: ((count: number) => number) | undefined;
+  /** In a test: the serdes that read the key and the value as the program wrote them. */
+  readonly exactSerdes?: Serdes | undefined;
 }
 
 /** Copies a record for a short wait. That is necessary because a serde may use its bytes again. */

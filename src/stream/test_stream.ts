@@ -1,5 +1,6 @@
 /** Runs a program in a test: without a broker, and with a clock that the test sets. */
 
+import { isDeepStrictEqual } from "node:util";
 import { UsageError } from "../core/errors.ts";
 import { addTo } from "../core/collections/lists.ts";
 import { checked } from "./dsl/options.ts";
@@ -9,7 +10,8 @@ import { declared } from "./graph/program.ts";
 import type { Header, SinkRecord } from "./records.ts";
 import { OrderPlan } from "./graph/order_plan.ts";
 import { givenSchemas } from "./serdes/given_schemas.ts";
-import type { SchemaText, Serdes } from "./serdes/serde.ts";
+import type { AnySerde, SchemaText, Serdes } from "./serdes/serde.ts";
+import { shownValue } from "./serdes/values.ts";
 import { topologyOf } from "./graph/subtopologies.ts";
 import { serdesOfSource } from "./graph/topology.ts";
 
@@ -43,6 +45,11 @@ export interface TestOptions {
    * stands for those whose subject is missing here.
    */
   readonly schemas?: Readonly<Record<string, SchemaText>>;
+  /**
+   * Whether `read` returns text and bytes as the program wrote them, and numbers with all digits. Otherwise it parses
+   * all that looks like JSON, and prints a warning if that changes a key or value. `false` ends the warning.
+   */
+  readonly exact?: boolean;
 }
 
 export interface StreamTest {
@@ -58,16 +65,38 @@ export interface StreamTest {
   read<V = unknown, K = unknown>(topic: string): TestOutput<V, K>[];
 }
 
+/** Describes how `found` differs from what the program wrote; null if it does not, or if that cannot be read. */
+function changeOf(found: unknown, readExactly: () => unknown): string | null {
+  try {
+    const written = readExactly();
+    return isDeepStrictEqual(found, written)
+      ? null
+      : `returns ${shownValue(found)} where the program wrote ${shownValue(written)}`;
+  } catch {
+    return null;
+  }
+}
+
 /**
  * Starts a stream program for a test, without a broker. `declare` is a function that calls `stream` and `table`, or `()
  * => import("./app.ts")`.
  */
-export async function testStream(declare: () => unknown, options: TestOptions = {}): Promise<StreamTest> {
-  const { applicationId = "test", idleTimeout, schemas = {} } = checked("testStream", options, [
+export function testStream(declare: () => unknown, options: TestOptions = {}): Promise<StreamTest> {
+  return startTest(declare, options);
+}
+
+/** Like {@link testStream}. `onMisread` takes the warning of `read`, which otherwise joins the test's `warnings`. */
+export async function startTest(
+  declare: () => unknown,
+  options: TestOptions,
+  onMisread?: (text: string) => void,
+): Promise<StreamTest> {
+  const { applicationId = "test", idleTimeout, schemas = {}, exact } = checked("testStream", options, [
     "applicationId",
     "startMs",
     "idleTimeout",
     "schemas",
+    "exact",
   ]);
   const program = await declared(declare);
   const topology = topologyOf(program, applicationId);
@@ -89,6 +118,18 @@ export async function testStream(declare: () => unknown, options: TestOptions = 
   const serdesOf = (topic: string, serdes: Serdes | undefined) => {
     if (serdes !== undefined) return serdes;
     throw new UsageError(`the program does not use the topic "${topic}"`);
+  };
+  let mayWarn = exact === undefined;
+  const decode = (topic: string, bytes: Uint8Array | null, usual: AnySerde, exactSerde = usual) => {
+    if (bytes === null) return null;
+    const found = (exact ? exactSerde : usual).deserialize(bytes, topic);
+    const change = mayWarn && exactSerde !== usual
+      ? changeOf(found, () => exactSerde.deserialize(bytes, topic))
+      : null;
+    if (change === null) return found;
+    mayWarn = false;
+    (onMisread ?? warn)(`read("${topic}") ${change}; give testStream the option { exact: true }`);
+    return found;
   };
   return {
     warnings,
@@ -122,9 +163,9 @@ export async function testStream(declare: () => unknown, options: TestOptions = 
           serdes !== undefined && source === undefined && (sink?.name ?? topic) === topic
         )?.serdes,
       );
-      return records.map(({ key, value, timestamp, headers }): TestOutput<V, K> => ({
-        key: key && keySerde.deserialize(key, topic),
-        value: value && valueSerde.deserialize(value, topic),
+      return records.map(({ key, value, timestamp, headers, exactSerdes }): TestOutput<V, K> => ({
+        key: decode(topic, key, keySerde, exactSerdes?.keySerde),
+        value: decode(topic, value, valueSerde, exactSerdes?.valueSerde),
         timestamp,
         headers,
       }));

@@ -332,6 +332,7 @@ export class KStream<K, V> {
     });
     const make = writing(typeof topic === "string" ? { name: topic } : topic as never, {
       ...serdes,
+      isTest: () => program.schemas.isTest,
       onKey: (key, bytes, to) => keys.note(key, bytes, to),
       partitioner: partitioner as Partitioner | undefined,
       hasSourceKey: hasSourceKey && serdes.keySerde === keySerde,

@@ -5,15 +5,13 @@
  * It remembers one key of each shape, not the keys themselves, so the number of keys does not matter.
  */
 
-import { inspect } from "node:util";
 import { isSameList } from "../../core/collections/lists.ts";
 import { isRecord, typeOf } from "../../schemas/typed.ts";
 import { type AnySerde, jsonSerde, plainSerde } from "./serde.ts";
-import { jsonOf, sortedKey, storedText, valueOfStored } from "./values.ts";
+import { jsonOf, shownValue, sortedKey, storedText, valueOfStored } from "./values.ts";
 
 /** How many shapes of keys are watched. */
 const MAX_SHAPES = 1_000;
-const SHOWN_LENGTH = 80;
 const QUOTE = 0x22;
 
 /** The kinds of text as which other types are written. */
@@ -47,11 +45,6 @@ function shapeOf(key: unknown): string {
   return `${shape}}`;
 }
 
-function shown(key: unknown): string {
-  const text = inspect(key, { breakLength: Infinity, depth: 4 });
-  return text.length > SHOWN_LENGTH ? `${text.slice(0, SHOWN_LENGTH)}…` : text;
-}
-
 /** A key as a store has it. */
 const stored = (key: unknown) => valueOfStored(storedText(key));
 const sortedShapeOf = (key: unknown) => shapeOf(sortedKey(key, () => {}));
@@ -83,13 +76,15 @@ export class SinkKeys {
     if (examples.has(shape)) return;
     const storedShape = sortedShapeOf(attempt(() => stored(key)) ?? key);
     const writtenShape = shapeOf(this.#plainest(key, bytes, topic));
-    const other = examples.values()
+    const other = [...examples.values()]
       .find((one) => (one.storedShape === storedShape) !== (one.writtenShape === writtenShape));
-    examples.set(shape, { text: shown(key), storedShape, writtenShape });
+    examples.set(shape, { text: shownValue(key), storedShape, writtenShape });
     if (other === undefined) return;
     this.#examples = null;
     this.#warn(
-      `the keys ${other.text} and ${shown(key)} of "${topic}" have two forms; with equal content they are ` +
+      `the keys ${other.text} and ${
+        shownValue(key)
+      } of "${topic}" have two forms; with equal content they are ` +
         (other.storedShape === storedShape
           ? "one row in a store and two keys in the topic"
           : "two rows in a store and one key in the topic, where they replace each other") +

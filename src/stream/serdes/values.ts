@@ -9,6 +9,7 @@
  */
 
 import { Buffer } from "node:buffer";
+import { inspect } from "node:util";
 import { UsageError } from "../../core/errors.ts";
 import {
   isFields as isJsonObject,
@@ -23,6 +24,7 @@ import { refusePromise } from "../promises.ts";
 /** The prefix that marks a text as a value with type tags. Valid JSON never begins with this prefix. */
 const TYPED = "~";
 const MAX_DEPTH = 1_000;
+const SHOWN_LENGTH = 80;
 /** The binary types that are rejected, because `JSON.stringify` would write `{}` and lose their bytes. */
 const OPAQUE_BYTES = new Set(["ArrayBuffer", "SharedArrayBuffer", "DataView", "Blob", "File"]);
 
@@ -176,6 +178,12 @@ export function storedText(value: unknown, isExact = false): string {
 
 export function valueOfStored(text: string): unknown {
   return text.startsWith(TYPED) ? untyped(JSON.parse(text.slice(TYPED.length))) : JSON.parse(text);
+}
+
+/** The beginning of a value as JavaScript writes it, for a message. */
+export function shownValue(value: unknown): string {
+  const text = inspect(value, { breakLength: Infinity, compact: true, depth: 4 });
+  return text.length > SHOWN_LENGTH ? `${text.slice(0, SHOWN_LENGTH)}…` : text;
 }
 
 /** Parses JSON, and returns integers outside the safe range of a number as `bigint`. */

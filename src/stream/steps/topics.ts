@@ -6,6 +6,7 @@ import { SCHEMA_HEADERS } from "../../schemas/wire_format.ts";
 import type { MakeStep, Step, TopicName } from "../graph/node.ts";
 import { lossCheckOf } from "../task/record_problems.ts";
 import type { Header, SourceRecord } from "../records.ts";
+import { exactSerdeOf } from "../serdes/exact_serde.ts";
 import { type AnySerde, missingFor, type Serdes } from "../serdes/serde.ts";
 import type { TaskParts } from "../task/task_parts.ts";
 import { typeOf } from "../../schemas/typed.ts";
@@ -95,6 +96,8 @@ export interface WritingOptions extends Serdes {
    */
   readonly hasSourceKey?: boolean;
   readonly hasSourceValue?: boolean;
+  /** Whether the program runs in a test, which reads the records back. */
+  readonly isTest?: () => boolean;
   /** Gets each key that is serialized, with its bytes. */
   readonly onKey?: (key: unknown, bytes: Uint8Array, topic: string) => void;
   /** Returns an explicit partition for a record. If it is absent, the key determines the partition. */
@@ -112,8 +115,16 @@ function checkedPartition(partition: number, count: number): number {
 
 export const writing = (
   name: TopicName | ((value: unknown, key: unknown) => string),
-  { keySerde, valueSerde, hasSourceKey = false, hasSourceValue = false, partitionOf, partitioner, onKey }:
-    WritingOptions,
+  {
+    keySerde,
+    valueSerde,
+    hasSourceKey = false,
+    hasSourceValue = false,
+    partitionOf,
+    partitioner,
+    onKey,
+    isTest,
+  }: WritingOptions,
 ): MakeStep =>
 (task) => {
   const fixed = typeof name === "function" ? null : task.topic(name);
@@ -129,6 +140,7 @@ export const writing = (
   // timestamp.
   const sent = isInternal ? task.mark("sent") : { ms: Infinity };
   const warn = (warning: string) => task.warn(warning);
+  const isRead = isTest?.() ?? false;
   const write: Step = (given, value, timestamp, headers) => {
     const key = inForm === null ? given : inForm(given);
     if (timestamp > sent.ms) sent.ms = timestamp;
@@ -153,6 +165,9 @@ export const writing = (
       partitionKey: key === null || partitionOf || partitioner
         ? undefined
         : keySerde.partitionKey?.(key, topic),
+      exactSerdes: isRead
+        ? { keySerde: exactSerdeOf(keySerde, key), valueSerde: exactSerdeOf(valueSerde, value) }
+        : undefined,
     });
   };
   if (!keySerde.beforeWriting && !valueSerde.beforeWriting) return write;

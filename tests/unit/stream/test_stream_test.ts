@@ -1,7 +1,9 @@
 /** Programs run in a test and by `sluice stream test`, without a broker. */
 
 import assert from "node:assert/strict";
-import { stream, table, testStream } from "../../../src/stream/index.ts";
+import process from "node:process";
+import { Decimal, stream, table, testStream } from "../../../src/package/stream_library.ts";
+import type { TestOutput } from "../../../src/stream/test_stream.ts";
 import { runCommand } from "../../harness/command.ts";
 
 const program = new URL("spent_program.ts", import.meta.url).pathname;
@@ -135,4 +137,48 @@ Deno.test("a test warns when a backlog of its input would be processed in anothe
     await app.send("b", { key: "k", value: 7 });
     assert.match(app.warnings.join(), /sort the test's input by time/);
   }
+});
+
+Deno.test("an exact test reads what the program wrote, and any other test is told where it does not", async () => {
+  const digits = new Decimal("0.12345678901234567891");
+  const emitted: string[] = [];
+  const { write } = process.stderr;
+  process.stderr.write = (text) => emitted.push(String(text)) > 0;
+  try {
+    for (
+      const [written, guessed] of [
+        ["10115", 10115],
+        ["1.10", 1.1],
+        ["null", null],
+        ['{"a":1}', { a: 1 }],
+        [Uint8Array.of(255), "\ufffd"],
+        [{ n: 2n ** 60n + 1n }, { n: 2 ** 60 }],
+        [[digits], [Number(digits)]],
+        ["ann", "ann"],
+        [1e20, 1e20],
+      ]
+    ) {
+      for (const exact of [true, false, undefined]) {
+        const declare = () => stream("in", { value: "text" }).map(() => [written, written]).to("out");
+        const app = await testStream(declare, exact === undefined ? {} : { exact });
+        for (const value of ["a", "b"]) await app.send("in", { value });
+        const [{ key, value }] = app.read("out") as [TestOutput<unknown, unknown>];
+        assert.deepEqual([key, value, app.warnings], [...Array(2).fill(exact ? written : guessed), []]);
+        const isTold = exact === undefined && written !== guessed;
+        assert.match(emitted.splice(0).join(""), isTold ? /^.*read\("out"\) .*exact: true.*\n$/ : /^$/);
+      }
+    }
+  } finally {
+    process.stderr.write = write;
+  }
+});
+
+Deno.test("an exact test reads each record with the serde of the sink that wrote it", async () => {
+  const app = await testStream(() => {
+    const numbers = stream<number>("in");
+    numbers.mapValues((one) => one).to(() => "out", { value: "int" });
+    numbers.mapValues((one) => BigInt(one) ** 20n).to("out");
+  }, { exact: true });
+  await app.send("in", { value: 7 });
+  assert.deepEqual(app.read("out").map(({ value }) => value), [7, 7n ** 20n]);
 });

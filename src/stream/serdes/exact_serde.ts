@@ -1,0 +1,17 @@
+/** Reads back what a program has written in a test, where the written value shows what its bytes mean. */
+
+import { typedValueOf } from "../../schemas/json/values.ts";
+import { type AnySerde, isBytes, jsonSerde, plainSerde, serdeOf, textSerde } from "./serde.ts";
+import { textOfBytes } from "./small_bytes.ts";
+import { isJson } from "./values.ts";
+
+const typedJsonSerde: AnySerde = { ...jsonSerde, deserialize: (bytes) => typedValueOf(textOfBytes(bytes)) };
+
+/** Returns the serde that reads the bytes that `serde` has made of `value`, without a guess and with all digits. */
+export function exactSerdeOf(serde: AnySerde, value: unknown): AnySerde {
+  if (serde !== plainSerde && serde.serialize !== jsonSerde.serialize) return serde;
+  if (serde === plainSerde && typeof value === "string") return textSerde;
+  if (serde === plainSerde && isBytes(value)) return serdeOf("bytes");
+  // A plain number stays one, however large it is.
+  return isJson(value) ? jsonSerde : typedJsonSerde;
+}
