@@ -1,7 +1,7 @@
 /** Runs the pieces of a task's work so that each one succeeds completely, or fails without a trace. */
 
 import type { Change, Step } from "../graph/node.ts";
-import type { SourceRecord } from "../records.ts";
+import { ownedRecord, type SourceRecord } from "../records.ts";
 import { bytesOfText } from "../serdes/small_bytes.ts";
 import { jsonOf } from "../serdes/values.ts";
 import type { Journal } from "./journal.ts";
@@ -23,6 +23,12 @@ export interface Failure {
 
 /** Returns what is to blame when an attempt fails. */
 type Blame = () => Omit<Failure, "error">;
+
+/** The record or delayed result behind work that goes on later. All results of one record share it. */
+export interface Cause extends Pick<Failure, "topic" | "record"> {
+  hasFailed: boolean;
+  isLate: boolean;
+}
 
 export const noRecord = (timestamp: number): SourceRecord => ({
   offset: -1,
@@ -49,6 +55,9 @@ export class Attempts {
   /** The error that a {@link guarded} step has kept from the user's code in the current attempt. */
   #hidden: { readonly error: unknown } | null = null;
   #isInTimer = false;
+  /** What the current attempt would blame, and its cause once a step has asked for that. */
+  #blame: Blame | null = null;
+  #cause: Cause | null = null;
 
   /** `journal` is null if each failure ends the task, so that nothing needs undoing. */
   constructor(journal: Journal | null, report: (failure: Failure) => void) {
@@ -56,10 +65,25 @@ export class Attempts {
     this.#report = report;
   }
 
-  /** Runs `act`. If it throws, undoes its changes and reports the failure. Throws only when the task has ended. */
-  run(act: () => void, blame: Blame): void {
+  /** The cause of the current attempt. */
+  get cause(): Cause {
+    if (this.#cause !== null) return this.#cause;
+    const { topic, record } = this.#blame?.() ?? { topic: "", record: noRecord(0) };
+    const cause = { topic, record: ownedRecord(record), hasFailed: false, isLate: false };
+    return this.#blame === null ? cause : this.#cause = cause;
+  }
+
+  /**
+   * Runs `act`. If it throws, undoes its changes and reports the failure. Throws only when the task has ended. Of all
+   * attempts that continue one `cause`, only the first failure is reported.
+   */
+  run(act: () => void, blame: Blame, cause: Cause | null = null): void {
     const outer = this.#hidden;
+    const outerBlame = this.#blame;
+    const outerCause = this.#cause;
     this.#hidden = null;
+    this.#blame = blame;
+    this.#cause = cause;
     const savepoint = this.#journal?.begin();
     try {
       act();
@@ -68,11 +92,15 @@ export class Attempts {
     }
     const failure = this.#hidden as Attempts["end"];
     this.#hidden = outer;
+    this.#blame = outerBlame;
+    this.#cause = outerCause;
     try {
       if (this.end !== null) throw this.end.error;
       if (failure === null) return this.#journal?.commit();
       if (endsTask(failure.error)) throw failure.error;
       this.#journal?.rollBack(savepoint!);
+      if (cause?.hasFailed) return;
+      if (cause !== null) cause.hasFailed = true;
       const failed = { ...blame(), ...failure };
       if (this.#journal === null) this.#report(failed);
       else this.#journal.afterwards(() => this.#report(failed));

@@ -435,18 +435,27 @@ export class Task implements TaskParts {
   }
 
   origin(): Origin {
-    return { topic: this.sourceTopic, source: ownedRecord(this.source), orderMs: this.#orderMs };
+    const { cause } = this.#attempts;
+    // The cause of a delayed result is not the source record.
+    const source = cause.topic === "" ? ownedRecord(this.source) : cause.record;
+    return { topic: this.sourceTopic, source, orderMs: this.#orderMs, cause };
   }
 
-  resume({ topic, source, orderMs }: Origin, act: () => void): void {
+  resume({ topic, source, orderMs, cause }: Origin, act: () => void): void {
     if (this.#attempts.end !== null) return;
     this.sourceTopic = topic;
     this.source = source;
     this.#orderMs = orderMs;
     this.#isFromLoop = this.#inputs.get(topic)?.isInLoop ?? false;
-    this.#isLate = false;
+    this.#isLate = cause.isLate;
+    const blame = () => ({
+      topic: cause.topic,
+      record: cause.record,
+      isPartial: mayFailPartly(this.subtopology),
+    });
     try {
-      this.#attempts.run(act, () => ({ topic, record: source, isPartial: mayFailPartly(this.subtopology) }));
+      this.#attempts.run(act, blame, cause);
+      cause.isLate = this.#isLate;
     } catch {
       // The task has ended. The next call into it throws the error.
       this.work.wake();

@@ -1,6 +1,7 @@
 /** The interfaces through which a stream operator uses the task that runs it, for example to access a store. */
 
 import type { AsyncWork } from "./async_work.ts";
+import type { Cause } from "./attempts.ts";
 import type { Step, TopicName } from "../graph/node.ts";
 import type { OperatorTime } from "./operator_time.ts";
 import type { SinkRecord, SourceRecord } from "../records.ts";
@@ -21,6 +22,7 @@ export interface Origin {
   readonly source: SourceRecord;
   /** The record's place in the order of the input; see order_header.ts. */
   readonly orderMs: number;
+  readonly cause: Cause;
 }
 
 export interface TaskParts {

@@ -202,3 +202,30 @@ Deno.test("a task that was closed passes nothing on", async () => {
   answer.resolve("x");
   await flushed;
 });
+
+Deno.test("a record fails once, however many of its results fail after an asynchronous step", async () => {
+  const later = (value: string) => Promise.resolve(value).then(accept);
+  const run = await tolerantRun(() => {
+    const words = stream<string[]>("in").flatMapValues((all) => all);
+    words.mapValuesAsync(later).to("out");
+    words.mapValuesAsync((word) => Promise.resolve(word)).mapValuesAsync(later).to("other");
+  });
+  await run.give("in", "a", ["good", "bad", "bad"]);
+  await run.give("in", "a", ["bad"]);
+  assert.deepEqual(run.failures.map(({ record }) => textOf(record.value!)), [
+    '["good","bad","bad"]',
+    '["bad"]',
+  ]);
+});
+
+Deno.test("a closed window fails on its own after an asynchronous step, too", async () => {
+  const run = await tolerantRun(() =>
+    stream("in").groupByKey().window(10, { emit: "onClose" }).count().toStream()
+      .mapValuesAsync(() => Promise.reject(new Error("refused"))).to("out")
+  );
+  for (const [key, time] of [["a", 1], ["b", 2], ["c", 20]] as const) await run.give("in", key, 1, time);
+  assert.deepEqual(
+    run.failures.map(({ topic, record }) => [topic, JSON.parse(textOf(record.key!)!).key]),
+    [["", "a"], ["", "b"]],
+  );
+});
