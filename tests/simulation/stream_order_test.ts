@@ -406,3 +406,18 @@ Deno.test("a join of windows is told", async () => {
   const topology = topologyOf(await declared(() => counts("a").join(counts("b"), () => 1)), "app");
   assert.match(new OrderPlan(topology).warnings().join(), /looks up the windows of store "a-count"/);
 });
+
+for (const [partitions, isTold] of [[1, false], [3, true]] as const) {
+  Deno.test(`a topic that ${partitions} tasks write for a join is ${isTold ? "told" : "in order"}`, async () => {
+    const declare = () => [customersBy().to("mid", json), stream("a").join(table("mid"), () => 1).to("out")];
+    const topology = topologyOf(await declared(declare), "app");
+    const lab = new StreamLab(realHost, 1);
+    await lab.run(async () => {
+      await lab.createTopics(["a", "mid", "out"], 3);
+      await lab.createTopics(["b"], partitions);
+      lab.start({ topology });
+      await lab.untilDone(topology, 1_000);
+    });
+    assert.equal(/several tasks write topic "mid"/.test(lab.warnings.join()), isTold);
+  });
+}

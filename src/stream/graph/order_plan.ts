@@ -69,9 +69,31 @@ export class OrderPlan {
     return this.#flow.before(topic).flatMap((one) => this.#flow.readerOf(one).sources);
   }
 
-  /** The warnings about results that depend on timing or on the partitions. */
-  warnings(): string[] {
-    return [...this.#loopWarnings(), ...this.#delayWarnings(), ...this.#windowWarnings()];
+  /**
+   * The warnings about results that depend on timing or on the partitions. `partitionsOf` is asked only about topics
+   * that tasks read.
+   */
+  warnings(partitionsOf: (topic: string) => number = () => 1): string[] {
+    return [
+      ...this.#loopWarnings(),
+      ...this.#delayWarnings(),
+      ...this.#windowWarnings(),
+      ...this.#mixWarnings(partitionsOf),
+    ];
+  }
+
+  /** A topic of the user gets no order header, so its reader cannot sort what several tasks have written. */
+  #mixWarnings(partitionsOf: (topic: string) => number): string[] {
+    const flow = this.#flow;
+    return [...this.#inputs].filter(([topic, { upstream, isOrdered, isInLoop }]) => {
+      if (upstream.length === 0 || isOrdered || isInLoop) return false;
+      const writers = new Set(flow.before(topic).map((one) => flow.readerOf(one)));
+      return writers.size > 1 || this.sourcesOfWriters(topic).some((one) => partitionsOf(one) > 1);
+    }).map(([topic]) =>
+      `several tasks write topic "${topic}", which the program also reads; where they write to the same ` +
+      "partition, their records lose the order of time, and the results depend on when the program runs; " +
+      "instead of reading the topic, go on from the stream that you write to it, with toTable() for a table"
+    );
   }
 
   /** A store drops a window when its own operator has closed it, however far the other side of a join has come. */

@@ -23,7 +23,7 @@ import { LateRecords } from "./late_records.ts";
 import { OrderPlan } from "../graph/order_plan.ts";
 import { ProblemCounts } from "./problem_counts.ts";
 import { defaultStreamOptions, type StreamOptions } from "./options.ts";
-import { taskCount } from "./topics/partition_counts.ts";
+import { type PartitionCounts, taskCount } from "./topics/partition_counts.ts";
 import { watchTopics } from "./topics/topic_changes.ts";
 import { withMatchingTopics } from "./topics/patterns.ts";
 import { prepareQueries, QueryServer } from "./state/query_server.ts";
@@ -62,6 +62,7 @@ export class StreamInstance {
   readonly #late: LateRecords;
   readonly #problems: ProblemCounts;
   readonly #firstTopics: FirstTopics = new Map();
+  readonly #warned = new Set<string>();
   #application: Application | null = null;
   #queries: QueryServer | null = null;
   #hasPreparedQueries = false;
@@ -169,6 +170,7 @@ export class StreamInstance {
     const haveTopicsChanged = watchTopics(cluster, topology);
     await application.checkBeforeSession();
     this.#taskCounts = topology.subtopologies.map((one) => taskCount(one, counts));
+    this.#warnOfOrder(topology, counts);
     await this.#startQueries();
     const session = this.#session = await Session.open(this.#clusters, { ...this.#options, topology }, {
       limits: await this.#readLimits(),
@@ -196,8 +198,15 @@ export class StreamInstance {
     const application = new Application(cluster, topology, { isAccepted: acceptsStateChanges });
     await application.check();
     await endRetention(cluster, topology);
-    for (const warning of new OrderPlan(topology).warnings()) cluster.options.logger.warn(warning);
     return application;
+  }
+
+  /** Logs each warning once. A later session may have more of them, because topics have grown or match a pattern. */
+  #warnOfOrder(topology: Topology, counts: PartitionCounts): void {
+    for (const warning of new OrderPlan(topology).warnings((topic) => counts.get(topic) ?? 1)) {
+      if (!this.#warned.has(warning)) this.#clusters.writes.options.logger.warn(warning);
+      this.#warned.add(warning);
+    }
   }
 
   async #readLimits(): Promise<TopicLimits> {
