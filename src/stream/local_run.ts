@@ -6,6 +6,7 @@ import { copyOfRecord, type SinkRecord, type SourceRecord } from "./records.ts";
 import { type Failure, type LateRecord, type RecordProblem, Task } from "./task/task.ts";
 import { OUT_OF_ORDER } from "./task/record_problems.ts";
 import { dependsOnMerge, Flow } from "./graph/flow.ts";
+import { LocalTime } from "./local_time.ts";
 import { readersOf, type Topology } from "./graph/topology.ts";
 
 export interface LocalRunOptions {
@@ -25,6 +26,7 @@ export interface LocalRunOptions {
 
 export class LocalRun {
   readonly #tasks: readonly Task[];
+  readonly #time: LocalTime;
   readonly #topology: Topology;
   /** The tasks that read each topic. */
   readonly #readers = new Map<string, readonly Task[]>();
@@ -56,6 +58,7 @@ export class LocalRun {
       late: (late: LateRecord) => options.late?.(late),
       warn: (problem: RecordProblem) => options.warn?.(problem),
     };
+    this.#time = new LocalTime(topology);
     this.#tasks = topology.subtopologies.map((subtopology) =>
       new Task(topology, {
         subtopology,
@@ -63,6 +66,7 @@ export class LocalRun {
         partition: 0,
         wallMs: options.wallMs,
         globals: this.#globals,
+        isTimeHeld: this.#time.holds(subtopology),
       })
     );
     for (const task of this.#tasks) task.start();
@@ -102,7 +106,7 @@ export class LocalRun {
     const quietMs = wallMs - this.#last.wallMs;
     if (this.#last.timeMs < 0 || quietMs < (this.#options.idleTimeoutMs ?? Infinity)) return;
     for (const task of this.#tasks) {
-      task.advanceTo(this.#last.timeMs + quietMs);
+      task.advanceTo(Math.min(this.#last.timeMs + quietMs, this.#time.limitOf(task)));
       await this.#settle();
     }
   }
@@ -131,7 +135,7 @@ export class LocalRun {
       const next = this.#waiting.takeFirst();
       if (next === undefined) {
         for (const task of this.#tasks) await task.flush();
-        if (this.#waiting.size === 0) return;
+        if (this.#waiting.size === 0 && !this.#time.raise(this.#tasks)) return;
         continue;
       }
       if (this.#globalTopics.has(next.topic)) await this.#globals.update(next.topic, next.record);

@@ -155,7 +155,7 @@ export class KTable<K, V> {
     };
     const node = made.program.add([made.node], {
       kind: "suppress",
-      delays: true,
+      delayMs: options.ms + (options.until === "windowCloses" ? made.windowMs ?? 0 : 0),
       stores: [state.store],
       make: suppressing(state, options),
     });

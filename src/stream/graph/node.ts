@@ -59,8 +59,11 @@ export interface Node {
   readonly looksUp?: true;
   /** Set for an aggregate of a table. It takes each former row back, so only the last rows count. */
   readonly subtracts?: true | undefined;
-  /** Set if the operator holds results back until their time is over, and then emits them with their old timestamps. */
-  readonly delays?: true;
+  /**
+   * Set if the operator holds results back until their time is over, and then emits them with their old timestamps. No
+   * result that it holds is further behind its stream time than this.
+   */
+  readonly delayMs?: number;
   /** Set if a record may wait in the operator while the task goes on, as for an asynchronous call. */
   readonly waits?: true;
   /** Set for a source that extracts the time of a record from its content. Throws if the record is invalid. */

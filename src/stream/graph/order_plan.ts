@@ -112,7 +112,7 @@ export class OrderPlan {
     const flow = this.#flow;
     const joins = [...this.#inputs.keys()].flatMap((topic) => {
       const nodes = flow.nodesOf(topic);
-      const delayed = flow.behind(nodes.filter(({ delays }) => delays));
+      const delayed = flow.behind(nodes.filter(({ delayMs }) => delayMs !== undefined));
       // A table with a history has the row of a record's own time, whenever the record comes.
       const ofRecords = delayed.filter(({ looksUp, stores }) =>
         looksUp && stores[0]?.historyMs === undefined

@@ -28,7 +28,7 @@ export interface RunningTaskParts {
   readonly fill: TableFill;
   readonly inputs: readonly Input[];
   readonly plan: OrderPlan;
-  /** Whether all records come from one partition, so that no other partition can hold stream time back. */
+  /** Whether all records come from one partition, and no delay holds stream time back either. */
   readonly hasOneSource?: boolean;
   /** Whether an operator before the task holds results back. */
   readonly isDelayed?: boolean;

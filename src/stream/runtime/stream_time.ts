@@ -10,7 +10,7 @@
  * 3. When the task has read up to these end offsets, raise its limit to the times from step 1.
  *
  * An upstream task commits only after its output is stored. So at step 3, the task has read all output that the
- * upstream tasks produced up to those times.
+ * upstream tasks produced up to those times. If they hold results back, the limit is lower by the longest delay.
  */
 
 import { findOffsets, LATEST } from "../../client/offsets.ts";
@@ -18,7 +18,7 @@ import { markIn } from "../task/marks.ts";
 import { internalTopics, type Subtopology } from "../graph/topology.ts";
 import { isBehind, positionsIn, type ProgressParts } from "./order/progress.ts";
 import type { RunningTask } from "./running_task.ts";
-import { getsDelayed, heldSubtopologies, upstreamOf, usesTime } from "./topics/upstream.ts";
+import { delayBefore, getsDelayed, heldSubtopologies, upstreamOf, usesTime } from "../graph/upstream.ts";
 
 /**
  * The delay, in milliseconds, with which idle upstream tasks follow the time of the other upstream tasks.
@@ -42,6 +42,7 @@ interface StreamTimeParts extends ProgressParts {
 interface Progress {
   /** Whether the task's topics have unprocessed records, not counting repartition topics. */
   readonly isBehind: boolean;
+  readonly offsets: string;
   readonly timeMs: number;
   /** The largest timestamp that the task has read or written. */
   readonly latestMs: number;
@@ -109,7 +110,7 @@ export class StreamTime {
       for (const one of isHeld ? upstreamOf(topology, subtopology) : []) {
         before.push(...await this.#progressOf(one));
       }
-      const limitMs = this.#limitFor(subtopology, before);
+      const limitMs = this.#limitFor(subtopology, before) - delayBefore(topology, subtopology);
       const inputs = own.flatMap((one) => one.inputs);
       const offsets = await findOffsets(cluster, inputs, { timestamp: LATEST });
       const ends = new Map(inputs.map((input, index) => [input, offsets[index]!]));
@@ -126,8 +127,9 @@ export class StreamTime {
     const followed = this.#followed.get(running);
     if (followed === undefined) return;
     const { waiting, quiet, clockMs } = followed;
+    const isDelayed = this.#delayed.has(running.subtopology);
     // A delayed result may be far older than its place in the order, so it must not wait in the input meanwhile.
-    const has = this.#delayed.has(running.subtopology) ? "hasProcessed" : "hasRead";
+    const has = isDelayed ? "hasProcessed" : "hasRead";
     const isRead = (ends: ReadonlyMap<string, number>) =>
       running.inputs.every((input) => !this.#internal.has(input.topic) || input[has](ends.get(input.topic)!));
     // Does not advance the time while asynchronous steps are running, because their results may have earlier
@@ -136,8 +138,10 @@ export class StreamTime {
     while (waiting.length > 0 && isRead(waiting[0]!.ends)) {
       running.raiseTimeLimit(waiting.shift()!.limitMs);
     }
-    if (quiet?.offsets === offsetsOf(running) && clockMs > running.task.streamTimeMs) {
-      running.task.advanceTo(clockMs);
+    // Upstream tasks that hold results back follow the clock, too, and this task must not pass them.
+    const idleMs = Math.min(clockMs, isDelayed ? running.local.state.timeLimitMs : Infinity);
+    if (quiet?.offsets === offsetsOf(running) && idleMs > running.task.streamTimeMs) {
+      running.task.advanceTo(idleMs);
     }
   }
 
@@ -178,7 +182,7 @@ export class StreamTime {
       running.inputs.some(({ topic, offset }) => offset < ends.get(topic)!);
     // The idle timeout also restarts when an upstream task makes progress. The upstream task may have a backlog, and
     // may produce records for this task's partition only later.
-    const stamp = before.map(({ latestMs }) => latestMs).join();
+    const stamp = before.map((one) => one.offsets).join();
     if (isBehind || followed.quiet?.offsets !== offsets || this.#stamps.get(running) !== stamp) {
       followed.quiet = isBehind ? null : { sinceMs: nowMs, offsets, timeMs };
       followed.clockMs = -1;
@@ -211,6 +215,7 @@ export class StreamTime {
       const timeMs = markIn(marks, "time");
       return {
         isBehind: ofTask.some((one) => isBehind(one) && !(isHeld && this.#internal.has(one.topic))),
+        offsets: ofTask.map(({ offset }) => offset).join(),
         timeMs,
         latestMs: Math.max(timeMs, markIn(marks, "sent")),
         limitMs: isHeld ? markIn(marks, "limit") : null,

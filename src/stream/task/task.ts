@@ -91,6 +91,8 @@ export interface TaskOptions {
   readonly memory?: StateMemory;
   /** The task's stores, if the host has created them; the task closes them. */
   readonly state?: TaskState;
+  /** Whether stream time waits for {@link Task.raiseTimeLimit}. A given `state` knows this itself. */
+  readonly isTimeHeld?: boolean;
   readonly globals?: GlobalTables;
 }
 
@@ -158,7 +160,10 @@ export class Task implements TaskParts {
     this.subtopology = options.subtopology;
     this.#internal = internalTopics(topology);
     this.#state = options.state ??
-      new TaskState(this.subtopology.stores, options.memory ?? new StateMemory(), topology);
+      new TaskState(this.subtopology.stores, options.memory ?? new StateMemory(), {
+        keyForm: topology.keyForm,
+        isTimeHeld: options.isTimeHeld ?? false,
+      });
     this.#state.onChange = (topic, key, value, timestamp) =>
       this.#host.send(topic, { key, value, timestamp, headers: NO_HEADERS, partition: this.partition });
     this.#state.wallMs = () => this.wallMs;

@@ -2,7 +2,7 @@
 
 import { messageOf } from "../../../src/core/errors.ts";
 import { Prng } from "../../../src/core/prng.ts";
-import { usesTime } from "../../../src/stream/runtime/topics/upstream.ts";
+import { usesTime } from "../../../src/stream/graph/upstream.ts";
 import type { Host } from "../scheduler.ts";
 import { recordOf, topologyOfTrial, writtenOf } from "./local_trial.ts";
 import type { InputRecord } from "./model/model.ts";

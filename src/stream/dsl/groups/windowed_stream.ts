@@ -32,6 +32,11 @@ function closesAfter(windows: Windows): number {
   return windows.kind === "sliding" ? windows.graceMs + 1 : windows.graceMs;
 }
 
+/** Returns how far the timestamp of a result can be before the end of its window. That of a session is its end. */
+function lengthOf(windows: Windows): number {
+  return windows.kind === "session" ? 0 : windows.kind === "time" ? windows.sizeMs : windows.differenceMs;
+}
+
 function retentionOf(windows: Windows): number {
   if (windows.kind === "time") return windows.sizeMs + windows.graceMs + (windows.onClose ? 1 : 0);
   if (windows.kind === "session") return windows.gapMs + windows.graceMs;
@@ -40,7 +45,7 @@ function retentionOf(windows: Windows): number {
 
 function layoutOf(windows: Windows): Pick<TimeStoreOptions, "layout" | "windowMs"> {
   if (windows.kind === "session") return { layout: "sessions" };
-  const windowMs = windows.kind === "time" ? windows.sizeMs : windows.differenceMs;
+  const windowMs = lengthOf(windows);
   return { layout: `${windows.kind} windows of ${windowMs} ms`, windowMs };
 }
 
@@ -97,7 +102,7 @@ function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<W
       kind,
       code: of.code,
       stores: [state.store],
-      ...windows.onClose && { delays: true },
+      ...windows.onClose && { delayMs: lengthOf(windows) + closesAfter(windows) },
       make: of.make(own),
     });
   });
@@ -107,6 +112,7 @@ function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<W
     keySerde: windowedSerde(keySerde),
     valueSerde,
     closesAfterMs: closesAfter(windows),
+    windowMs: lengthOf(windows),
     sendPrevious: () => state.sendsPrevious = true,
     view: () => windowView(state, isSession),
   });

@@ -114,7 +114,7 @@ export function joinStreams(one: StreamParts, two: StreamParts, options: JoinOpt
     program.add([node], {
       kind: kind === "inner" ? "join" : `${kind}Join`,
       stores: [...stores],
-      ...kind !== "inner" && { delays: true },
+      ...kind !== "inner" && { delayMs: Math.max(afterMs, kind === "outer" ? beforeMs : 0) + graceMs },
       make: joiningStreams(streamJoin, side),
     })
   );

@@ -12,7 +12,7 @@ import { type StateSummary, TaskState } from "../../task/task_state.ts";
 import type { Subtopology, Topology } from "../../graph/topology.ts";
 import type { StateDirectory } from "./state_directory.ts";
 import type { TopicLimits } from "../topics/topic_limits.ts";
-import { heldSubtopologies } from "../topics/upstream.ts";
+import { heldSubtopologies } from "../../graph/upstream.ts";
 
 /** The minimum time between checkpoints, in milliseconds. */
 const CHECKPOINT_INTERVAL_MS = 2_000;

@@ -3,8 +3,9 @@
  * limits the stream time of the reading subtopology.
  */
 
-import { reachable } from "../../../core/collections/reachable.ts";
-import type { Subtopology, Topology } from "../../graph/topology.ts";
+import { reachable } from "../../core/collections/reachable.ts";
+import type { Node } from "./node.ts";
+import { type Subtopology, topicOf, type Topology } from "./topology.ts";
 
 function writersOf({ subtopologies }: Topology, { sources }: Subtopology): Subtopology[] {
   return subtopologies.filter(({ repartitions }) =>
@@ -28,7 +29,37 @@ export function upstreamOf(topology: Topology, subtopology: Subtopology): Subtop
 
 /** Whether an operator before `subtopology` holds results back, and then emits them with their old timestamps. */
 export function getsDelayed(topology: Topology, subtopology: Subtopology): boolean {
-  return [...ancestorsOf(topology, subtopology)].some(({ nodes }) => nodes.some(({ delays }) => delays));
+  return [...ancestorsOf(topology, subtopology)].some(({ nodes }) =>
+    nodes.some(({ delayMs }) => delayMs !== undefined)
+  );
+}
+
+const hasProcessor = ({ nodes }: Subtopology) => nodes.some(({ hasTimers }) => hasTimers);
+
+/**
+ * How far the stream time of `subtopology` stays behind that of its upstream tasks, so that the results which these
+ * still hold back are not late. The timers of a processor follow its records, so its time does not stay behind.
+ */
+export function delayBefore(topology: Topology, subtopology: Subtopology): number {
+  if (hasProcessor(subtopology)) return 0;
+  const longest = new Map<Node, number>();
+  // The largest sum of delays on a way from `node` to the subtopology; -Infinity if there is no way.
+  const from = (node: Node): number => {
+    const { sink, children, delayMs = 0 } = node;
+    if (sink?.repartition && subtopology.sources.includes(topicOf(topology.applicationId, sink))) {
+      return delayMs;
+    }
+    if (!longest.has(node)) longest.set(node, delayMs + Math.max(...children.map(from)));
+    return longest.get(node)!;
+  };
+  return Math.max(0, ...upstreamOf(topology, subtopology).flatMap(({ nodes }) => nodes.map(from)));
+}
+
+/** Whether a {@link delayBefore} keeps the stream time of `subtopology` back: its own, or one further upstream. */
+export function staysBehind(topology: Topology, subtopology: Subtopology): boolean {
+  if (hasProcessor(subtopology)) return false;
+  return delayBefore(topology, subtopology) > 0 ||
+    upstreamOf(topology, subtopology).some((one) => staysBehind(topology, one));
 }
 
 /** Whether anything in a subtopology depends on stream time. */
