@@ -421,3 +421,18 @@ for (const [partitions, isTold] of [[1, false], [3, true]] as const) {
     assert.equal(/several tasks write topic "mid"/.test(lab.warnings.join()), isTold);
   });
 }
+
+test(
+  "a window closes although only one task before it has a later record from a topic that it reads directly",
+  () =>
+    stream("a").merge(stream("b").repartition()).groupBy(() => "all").window("1s", { emit: "onClose" })
+      .count()
+      .toStream(() => "count").to("out", json),
+  async ({ lab, produce, start, results }) => {
+    await produce("b", [["k", 1, OLD_MS]]);
+    await produce("a", [["k", 1, OLD_MS + HOUR_MS]]);
+    start();
+    await lab.sleep(10_000);
+    assert.deepEqual(await results(), [1]);
+  },
+);

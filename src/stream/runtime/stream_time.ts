@@ -111,12 +111,13 @@ export class StreamTime {
         before.push(...await this.#progressOf(one));
       }
       const limitMs = this.#limitFor(subtopology, before) - delayBefore(topology, subtopology);
+      const directMs = isHeld ? await this.#directMsOf(subtopology) : -1;
       const inputs = own.flatMap((one) => one.inputs);
       const offsets = await findOffsets(cluster, inputs, { timestamp: LATEST });
       const ends = new Map(inputs.map((input, index) => [input, offsets[index]!]));
       for (const running of own) {
         const ofTask = new Map(running.inputs.map((input) => [input.topic, ends.get(input)!]));
-        if (isHeld) this.#addLimit(running, Math.max(limitMs, this.#directLimit(running)), ofTask);
+        if (isHeld) this.#addLimit(running, Math.max(limitMs, this.#directLimit(running, directMs)), ofTask);
         this.#watchQuiet(running, ofTask, before);
       }
     }
@@ -155,14 +156,21 @@ export class StreamTime {
    * Lets a topic that the task reads directly move its time, {@link IDLE_MS} later, while the upstream tasks are idle.
    * Upstream tasks that delay results may still have older ones, so these hold the time back.
    */
-  #directLimit(running: RunningTask): number {
+  #directLimit(running: RunningTask, ofAllMs: number): number {
     const { cluster } = this.#parts;
     const followed = this.#stateOf(running);
     const { direct } = followed;
     const atMs = cluster.options.clock.monotonicMs();
     if (direct !== null && atMs - direct.atMs < IDLE_MS) return -1;
-    followed.direct = { atMs, ms: running.directMs };
+    followed.direct = { atMs, ms: Math.max(running.directMs, ofAllMs) };
     return direct === null || this.#delayed.has(running.subtopology) ? -1 : direct.ms;
+  }
+
+  /** The largest `directMs` that a task of `subtopology` has committed. A quiet task would otherwise stay behind. */
+  async #directMsOf({ sources }: Subtopology): Promise<number> {
+    const direct = sources.filter((topic) => !this.#internal.has(topic));
+    const positions = direct.length === 0 ? [] : await positionsIn(this.#parts, direct);
+    return positions.reduce((most, { marks }) => Math.max(most, markIn(marks, "direct")), -1);
   }
 
   #addLimit(running: RunningTask, limitMs: number, ends: ReadonlyMap<string, number>): void {

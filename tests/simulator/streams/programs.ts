@@ -59,9 +59,14 @@ const text = { value: "text" } as const;
 const extracted = { ...text, timestamp: (value: string) => parseInt(value) };
 export const topicOf = ({ salt }: Pick<Tree, "salt">) => `in${salt}`;
 
-function windowed(records: Any, salt: number): Any {
+function windowed(records: Any, salt: number, emit: { readonly emit?: "onClose" } = {}): Any {
   const size = 40 + salt;
-  const windows = [tumbling(size), hopping(size, 25, { grace: 10 }), session(size), sliding(size)][salt % 4];
+  const windows = [
+    tumbling(size, emit),
+    hopping(size, 25, { grace: 10, ...emit }),
+    session(size, emit),
+    sliding(size, emit),
+  ][salt % 4];
   return records.groupByKey().windowedBy(windows).aggregate(() => "", mix, ...salt % 4 === 2 ? [mix] : []);
 }
 
@@ -206,6 +211,12 @@ const operators: Readonly<Record<string, Operator>> = {
     "final",
     "stream",
     ([one], salt) => windowed(one, salt).suppress(untilWindowCloses()).toStream(windowKey),
+    { groups },
+  ),
+  windowsOnClose: of(
+    "final",
+    "stream",
+    ([one], salt) => windowed(one, salt, { emit: "onClose" }).toStream(windowKey),
     { groups },
   ),
   ...Object.fromEntries(["leftJoin", "outerJoin"].map((join) => [

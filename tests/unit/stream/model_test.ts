@@ -13,8 +13,8 @@ const STREAMS =
 
 /** The cases that the model leaves out. The generated programs have none of this. */
 const LEFT_OUT = new RegExp([
-  // Timers, `transformValues`, suppression by a time limit, and windows with `emit: "onClose"`.
-  "process|transformValues|suppress-(time|count|groupBy|join)|-final",
+  // Timers, `transformValues`, and suppression by a time limit.
+  "process|transformValues|suppress-(time|count|groupBy|join)",
   // Sliding windows over records that are out of order.
   "sliding",
   // Aggregates that record each passing state of a table, while one record changes both sides of a join.
@@ -38,11 +38,18 @@ for (const name of Object.keys(goldenCases).filter((name) => !LEFT_OUT.test(name
       return topic === null ? [] : [{ topic, key, value, time }];
     });
     const { written } = runModel((sources) => declareWith(sources, name), input);
+    // After a quiet time, Kafka Streams expires hopping windows with `emit: "onClose"` before it has emitted them.
+    const emitted = new Set(
+      steps.flatMap((lines) => lines.slice(1)).flatMap(([topic, key]) => topic === "out" ? key : []),
+    );
+    const isLostThere = (key: string) => name.startsWith("hopping-final") && !emitted.has(key);
     assert.deepEqual(
       summaryOf(
         name,
         [...written].flatMap(([topic, events]) =>
-          events.filter(({ isEarly }) => !isEarly).map(({ key, value }) => [topic, key, value])
+          events.filter(({ isEarly, key }) => !isEarly && !isLostThere(key)).map((
+            { key, value },
+          ) => [topic, key, value])
         ),
       ),
       summaryOf(

@@ -187,8 +187,25 @@ class Groups {
       ? sessions(events, windows, fold)
       : slidingWindows(events.filter(isComplete), windows, fold);
     const openMs = windows.kind === "session" ? windows.gapMs : windows.kind === "sliding" ? 1 : 0;
-    return new Table(changes, sink, { closesAfterMs: openMs + windows.graceMs });
+    const closesAfterMs = openMs + windows.graceMs;
+    if (!windows.onClose) return new Table(changes, sink, { closesAfterMs });
+    // A session is still open at the end of its gap.
+    const lastMs = windows.kind === "session" ? closesAfterMs : closesAfterMs - 1;
+    return new Table(
+      finalsOf(changes, windows.kind === "sliding" ? events.filter(isComplete) : events, lastMs),
+      sink,
+    );
   }
+}
+
+/** The last change of each window, once `clock` is more than `lastMs` past the window's end. */
+function finalsOf(changes: readonly Event[], clock: readonly Event[], lastMs: number): Event[] {
+  const last = new Map(changes.map((change) => [idOf(change.key), change]));
+  return inOrder(
+    [...last.values()].filter(isComplete).flatMap((one) =>
+      delayed(one, clock, one.key.end + lastMs, one.key.key)
+    ),
+  );
 }
 
 /** Replaces the value of each event with the aggregate of its key so far. */
@@ -240,11 +257,8 @@ class Table {
 
   /** Knows only `untilWindowCloses()`. */
   suppress(): Table {
-    const last = new Map(this.changes.map((change) => [idOf(change.key), change]));
     const clock = this.changes.map((change) => ({ ...change, key: change.key.key }));
-    const finals = [...last.values()].filter(isComplete)
-      .flatMap((one) => delayed(one, clock, one.key.end + this.traits.closesAfterMs! - 1, one.key.key));
-    return new Table(inOrder(finals), this.sink);
+    return new Table(finalsOf(this.changes, clock, this.traits.closesAfterMs! - 1), this.sink);
   }
 
   groupBy(make: Fn) {
