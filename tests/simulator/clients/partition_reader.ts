@@ -102,7 +102,7 @@ export class PartitionReader {
     if (leader === null) return null;
     const follower = this.#follower;
     this.#follower = -1;
-    const near = follower < 0 ? null : await this.#session.node(follower);
+    const near = follower < 0 ? null : await this.#session.readReplica(follower, this.topic, this.partition);
     return near === null
       ? { ...leader, isNear: false }
       : { ...leader, connection: near, nodeId: follower, isNear: true };

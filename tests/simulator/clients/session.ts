@@ -176,6 +176,12 @@ export class Session {
     return address === undefined ? null : await this.#connectionTo(address);
   }
 
+  /** Like {@link node}, for a preferred read replica. One that is unknown makes the partition's metadata stale. */
+  readReplica(nodeId: number, topic: KnownTopic, partition: number): Promise<ClientConnection | null> {
+    if (!this.#brokers.has(nodeId)) this.#stale.add(leaderKey(topic, partition));
+    return this.node(nodeId);
+  }
+
   /** A request to the leader of a partition has failed: refresh the leader before the next attempt. */
   async onLeaderTrouble(topic: KnownTopic, partition: number): Promise<void> {
     this.#stale.add(leaderKey(topic, partition));

@@ -22,6 +22,8 @@ export interface Damage {
 
 export class DamageLedger {
   #open: Damage[] = [];
+  /** The damage of replicas that were deleted or moved away, which their nodes learn a little later. */
+  #leaving: Damage[] = [];
   readonly #exists: (damage: Damage) => boolean;
 
   /** `exists` tells whether the node still has to hold that replica. */
@@ -41,8 +43,9 @@ export class DamageLedger {
 
   /** Whether the files or offsets of a replica may be wrong. */
   has(node: SimNode, { topicId, index }: Pick<Partition, "topicId" | "index">): boolean {
-    return this.#open.length > 0 &&
-      this.#current().some((one) => one.node === node && one.topicId === topicId && one.index === index);
+    return this.#open.length + this.#leaving.length > 0 &&
+      [...this.#current(), ...this.#leaving]
+        .some((one) => one.node === node && one.topicId === topicId && one.index === index);
   }
 
   /** The damage that nodes must find and repair by themselves: everything except bit flips in an active segment. */
@@ -57,6 +60,8 @@ export class DamageLedger {
   }
 
   #current(): readonly Damage[] {
+    this.#leaving = [...this.#leaving, ...this.#open.filter((damage) => !this.#exists(damage))]
+      .filter((damage) => replicaOf(damage) !== undefined);
     return this.#open = this.#open.filter((damage) => this.#exists(damage) && !isRepaired(damage));
   }
 }

@@ -56,7 +56,9 @@ export class CommittedReader {
     const { topic, partition, position } = this;
     const leader = await this.#session.leader(topic, partition);
     if (leader === null) return [];
-    const near = this.#follower < 0 ? null : await this.#session.node(this.#follower);
+    const near = this.#follower < 0
+      ? null
+      : await this.#session.readReplica(this.#follower, topic, partition);
     const { maxBytes, maxWaitMs } = limits;
     const wanted = {
       partition,
