@@ -77,3 +77,14 @@ Deno.test("an aggregate warns when the schema id of its keys changes", async () 
   const counts = () => stream<number, object>("a", options).groupByKey().count().to("out", out);
   assert.match((await run(counts, [["a", "a-key"], ["a", "b-key"]])).warnings, /schema ids differ/);
 });
+
+Deno.test("a foreign-key join finds rows whose keys have a schema, or is refused", async () => {
+  const lookUp = () =>
+    table<number, object>("a", options)
+      .join(table<number, object>("b", options), (id): object => ({ id }), (one) => one).to(
+        "out",
+        out,
+      );
+  assert.deepEqual(await run(lookUp, OWN), { count: KEYS, warnings: "" });
+  await assert.rejects(run(lookUp, [["a", "a-key"], ["b", "a-key"]]), /the join cannot find its rows/);
+});

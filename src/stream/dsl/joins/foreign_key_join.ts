@@ -31,12 +31,15 @@ export function joinByForeignKey(
   const label = `${left.label}-${right.label}`;
   const chosen = options.store === undefined ? undefined : `${options.store}-foreign-key`;
   const name = program.nameOf(chosen, `${label}-foreign-key`);
-  const topicFor = (what: string): TopicName => ({
-    name: `${name}-${what}`,
+  const asked: TopicName = {
+    name: `${name}-subscription`,
     repartition: { partitions: null },
-  });
-  const asked = { ...topicFor("subscription"), keySchemaId: right.keySerde.writerId };
-  const answered = { ...topicFor("response"), keySchemaId: left.keySerde.writerId };
+    keySerde: right.keySerde,
+  };
+  const answered: TopicName = {
+    name: `${name}-response`,
+    repartition: { partitions: null, hasPartitioner: true },
+  };
   const [keySerde, valueSerde] = [innerOf(left.keySerde), innerOf(left.valueSerde)];
   const foreignKeySerde = innerKeyOf(right.keySerde);
   const askedSerdes = { keySerde: foreignKeySerde, valueSerde: subscriptionSerde(keySerde) };

@@ -21,7 +21,7 @@ const MAX_KEYS = 1_000;
 const MAX_IDS = 20;
 
 const REMEDY = 'place the keys by their values: stream(topic, options).repartition({ key: "json" }), ' +
-  "followed by toTable() for a table, on each side of a join";
+  'followed by toTable() for a table, on each side of a join; if the program has state, then run "sluice stream reset"';
 
 /** What the keys of a topic have shown. */
 interface Seen {

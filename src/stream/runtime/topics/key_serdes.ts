@@ -40,7 +40,10 @@ export class KeySerdes {
       for (const one of group) this.#unchecked.delete(one);
       return this.#cluster.options.logger.warn(
         "the joined topics have different key serdes, so records with the same key may not be joined",
-        { reason: `"${topic}" and "${other}"; repartition({ key }) one side with the serde of the other` },
+        {
+          reason: `"${topic}" and "${other}"; repartition({ key }) one side with the serde of the other, ` +
+            'and run "sluice stream reset"',
+        },
       );
     }
   }
