@@ -85,6 +85,8 @@ export class LogDirectory {
    * since. They drop the checksum from the checkpoint of log start offsets, which must be read before that of the high watermarks.
    */
   wasAdopted = false;
+  /** Whether Kafka or an earlier release wrote the cleaner's checkpoint, which then has no checksum. */
+  wasCompactedByOthers = false;
   /** The checkpoint files that were missing or corrupt at the start. */
   readonly unread = new Set<CheckpointKind>();
   readonly #disk: Disk;
@@ -145,6 +147,8 @@ export class LogDirectory {
         // Another program rewrites this file first, within seconds.
         this.wasAdopted = false;
         this.isHighWatermarkStale = true;
+      } else if (kind === "cleanerOffsets") {
+        this.wasCompactedByOthers = offsets.size > 0 && !hasChecksum(this.#disk.readFile(path));
       }
       this.#isAdopted = this.wasAdopted;
       return offsets;

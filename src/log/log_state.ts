@@ -9,6 +9,7 @@ export interface LogOffsets {
   readonly logEndOffset: number;
   readonly highWatermark: number;
   readonly firstDirtyOffset: number;
+  readonly deletionsEnd: number;
 }
 
 export class LogState {
@@ -19,7 +20,7 @@ export class LogState {
   /** All records below this offset are compacted. It is saved in `cleaner-offset-checkpoint`. */
   firstDirtyOffset: number;
   /**
-   * See {@link PartitionLog.deletionsEnd}. It starts at the first dirty offset, because a pass removes only the
+   * See {@link PartitionLog.deletionsEnd}. It starts at or after the first dirty offset, because a pass removes only the
    * tombstones and markers that an earlier pass has compacted.
    */
   deletionsEnd: number;
@@ -36,7 +37,8 @@ export class LogState {
   constructor(offsets: LogOffsets, producers: ProducerState, options: { readonly clean: boolean }) {
     this.logStartOffset = offsets.logStartOffset;
     this.logEndOffset = offsets.logEndOffset;
-    this.firstDirtyOffset = this.deletionsEnd = offsets.firstDirtyOffset;
+    this.firstDirtyOffset = offsets.firstDirtyOffset;
+    this.deletionsEnd = offsets.deletionsEnd;
     this.#highWatermark = offsets.highWatermark;
     this.clean = options.clean;
     this.#producers = producers;

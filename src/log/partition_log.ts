@@ -104,11 +104,6 @@ export class PartitionLog {
     this.#topicId = loaded.topicId;
     this.#config = loaded.config;
     const state = this.#state = new LogState(loaded, producers, loaded);
-    // The checkpoint file of the cleaner may be lost, and omits a log whose topic has stopped compacting.
-    state.deletionsEnd = Math.min(
-      Math.max(state.deletionsEnd, loaded.holdings?.deletionsEnd ?? 0, loaded.holdings?.cleanedTo ?? 0),
-      state.logEndOffset,
-    );
     const tail = new LogTail(context.tailCache, () => state.truncations);
     const flusher = new LogFlusher(context, this, { epochs, recoveryPoint });
     const inventory = new Inventory(this, { flusher }, loaded.holdings);

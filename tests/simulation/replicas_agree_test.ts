@@ -48,6 +48,16 @@ async function compactAway(staged: StagedCluster, offset: number): Promise<void>
   }
 }
 
+/** Writes until broker 1 has compacted all that it has now. */
+async function compactAll(staged: StagedCluster): Promise<void> {
+  const { log } = staged.replica(1, "t")!;
+  for (const endOffset = log.logEndOffset; log.firstDirtyOffset <= endOffset;) {
+    assert(log.logEndOffset < endOffset + 200, "the log is compacted");
+    await fill(staged, 9);
+    await staged.wait(1000);
+  }
+}
+
 /** Changes the cleanup policy of "t", which broker 2 leads. */
 async function stopCompacting(staged: StagedCluster): Promise<void> {
   const configs = [{ name: "cleanup.policy", configOperation: 0, value: "delete" }];
@@ -158,6 +168,94 @@ async function lessCompacted(options?: Parameters<typeof twoReplicas>[1]): Promi
   return staged;
 }
 
+const KEYS = Array.from({ length: 30 }, (_, at) => `k${String(at).padStart(2, "0")}`);
+
+async function writeKeys(staged: StagedCluster): Promise<void> {
+  for (const key of KEYS) await staged.write("t", [{ key, value: "v" }]);
+}
+
+async function assertTable(staged: StagedCluster, keys: readonly string[]): Promise<void> {
+  await staged.preferLeaders();
+  assert.deepEqual(tableOf(await staged.read("t")), ["fill=x", ...keys.map((key) => `${key}=v`)]);
+}
+
+Deno.test("a truncation lowers the checkpoint of compaction", async () => {
+  const staged = await twoReplicas(COMPACTED);
+  await compactAll(staged);
+  const checkpoint = () =>
+    new TextDecoder().decode(
+      (staged.node(1).machine.medium.entryAt("/data/cleaner-offset-checkpoint") as FileContent).view(),
+    );
+  await staged.stop(1);
+  assert.match(checkpoint(), /^t 0 /m);
+  await compactAway(staged, await staged.write("t", [{ key: "gone", value: null }]));
+  staged.node(1).start();
+  await staged.reach(() => staged.replica(1, "t")?.log.logEndOffset === 0);
+  await staged.reach(() => !staged.replica(1, "t")!.log.isBusy);
+  assert.doesNotMatch(checkpoint(), /^t 0 /m);
+});
+
+Deno.test("an inventory from before the last compaction hides no missing segment", async () => {
+  const staged = await twoReplicas({ ...COMPACTED, "min.compaction.lag.ms": "3000" });
+  await writeKeys(staged);
+  await fill(staged, 9);
+  await staged.wait(1000);
+  const inventory = logOf(staged.backUp(1)).get(".sluice_inventory")!;
+  await staged.reach(() => staged.replica(1, "t")!.log.firstDirtyOffset >= KEYS.length);
+  await staged.wait(1000);
+  await staged.stop(1);
+  place(logOf(staged.node(1).machine.medium.root), ".sluice_inventory", inventory);
+  removeSegment(staged, 1, 1);
+  await staged.start();
+  await assertTable(staged, KEYS);
+});
+
+Deno.test("an older copy of a log's directory is compacted from its own start", async () => {
+  const staged = await twoReplicas({
+    ...COMPACTED,
+    "min.compaction.lag.ms": "3000",
+    "delete.retention.ms": "3000",
+  });
+  for (const value of ["secret", null]) await staged.write("t", [{ key: "gone", value }]);
+  await fill(staged, 18);
+  await staged.stop(1);
+  const older = logOf(staged.backUp(1));
+  await staged.start();
+  await staged.reach(() => staged.replica(1, "t")!.log.firstDirtyOffset > 2);
+  await staged.wait(100);
+  await staged.stop(1);
+  place(staged.node(1).machine.medium.entryAt("/data") as Directory, "t-0", older);
+  staged.node(1).machine.wasDamaged = true;
+  await staged.start();
+  for (let rounds = 0; rounds < 4; rounds++) {
+    await fill(staged, 9);
+    await staged.wait(4000);
+  }
+  await assertTable(staged, []);
+});
+
+for (const restarts of [false, true]) {
+  Deno.test(`an older copy of a segment brings no key back${restarts ? ", though its broker restarts" : ""}`, async () => {
+    const staged = await twoReplicas(COMPACTED);
+    await staged.write("t", [{ key: "gone", value: "secret" }]);
+    await writeKeys(staged);
+    await compactAll(staged);
+    const { name, content } = segmentFiles(logOf(staged.backUp(1)))[0]!;
+    await compactAway(staged, await staged.write("t", [{ key: "gone", value: null }]));
+    await compactAll(staged);
+    await staged.stop(1);
+    place(logOf(staged.node(1).machine.medium.root), name, content);
+    staged.node(1).machine.wasDamaged = true;
+    if (restarts) {
+      await staged.stop(2);
+      await staged.start(1);
+      await staged.stop(1);
+    }
+    await staged.start();
+    await assertTable(staged, KEYS);
+  });
+}
+
 Deno.test("a repair warns that deleted keys may return if no replica in sync is whole", async () => {
   const staged = await lessCompacted({ lines: 1e6 });
   await staged.stop(2);
@@ -167,7 +265,7 @@ Deno.test("a repair warns that deleted keys may return if no replica in sync is 
   await staged.start();
   await staged.preferLeaders();
   assert(tableOf(await staged.read("t")).includes("kept=v"));
-  assert.match(staged.transcript.lines().join("\n"), /may bring deleted keys back\s+partition=t-0/);
+  assert.match(staged.transcript.lines().join("\n"), /may bring back deleted keys.*\s+partition=t-0/);
 });
 
 Deno.test("a replica that has emptied its log stays out of the ISR until it has fetched", async () => {

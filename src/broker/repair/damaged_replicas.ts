@@ -12,7 +12,7 @@
 import type { NodeId } from "../../core/ids.ts";
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import type { Logger } from "../../core/logger.ts";
-import { isReported, isUnreadable, type OffsetRange, rangeText } from "../../log/damage/integrity.ts";
+import { isReported, isUnreadable, type OffsetRange } from "../../log/damage/integrity.ts";
 import { repairSegments } from "../../log/damage/segment_repair.ts";
 import type { LogManager } from "../../log/log_manager.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
@@ -60,6 +60,9 @@ const ABSENT_MS = 60_000;
  */
 const REPAIRS_AT_ONCE = 2;
 const END_CHECKS_AT_ONCE = 64;
+
+/** What to do with a damaged log: repair the damage alone, copy the whole log again, or wait for another replica. */
+type Way = "repair" | "copy again" | "wait";
 
 /** The repair state of one replica. */
 interface Care {
@@ -232,34 +235,40 @@ export class DamagedReplicas {
   async #repair(partition: Partition, care: Care): Promise<void> {
     const { log } = partition;
     const isAlone = partition.state.replicas.length === 1;
-    const { others, logger } = this.#parts;
-    let mustCopyAgain = false;
-    await repairSegments(log, async (range) => {
-      const unknown = { kind: "unknown", to: range.to } as const;
-      if (mustCopyAgain) return unknown;
-      const copy = await findCopy(others, partition, range);
-      if (copy.source === undefined || !mayReviveKeys(log, range, copy.source)) return copy;
-      const soundness = care.mayRevive ? "damaged" : await soundnessInSync(others, partition);
-      mustCopyAgain = soundness === "whole";
-      if (soundness !== "damaged") return unknown;
-      if (!care.mayRevive) {
-        logger.warn(
-          "no replica in sync is whole, so the repair of a compacted log may bring deleted keys back",
-          {
-            partition: log.name,
-            offsets: rangeText(range),
-            source: copy.source.id,
-          },
-        );
-      }
-      care.mayRevive = true;
-      return copy;
-    }, { isAlone });
-    if (mustCopyAgain) return await this.#copyAgain(partition, care);
+    const { others } = this.#parts;
+    let way: Way = "repair";
+    const { staleSegments } = log.integrity;
+    const [staleAt] = staleSegments.keys();
+    if (staleAt !== undefined) way = await this.#wayAround(partition, care, staleAt);
+    if (way === "repair") {
+      staleSegments.clear();
+      await repairSegments(log, async (range) => {
+        const unknown = { kind: "unknown", to: range.to } as const;
+        if (way !== "repair") return unknown;
+        const copy = await findCopy(others, partition, range);
+        if (copy.source === undefined || !mayReviveKeys(log, range, copy.source)) return copy;
+        way = await this.#wayAround(partition, care, range.from);
+        return way === "repair" ? copy : unknown;
+      }, { isAlone });
+    }
+    if (way === "copy again") return await this.#copyAgain(partition, care);
     if (partition.isLeader && partition.tier !== null) leaveToStore(log);
     const isReadable = () =>
       !log.isBusy && log.integrity.needsRepair && !log.integrity.ranges.some(isUnreadable);
     if (isReadable()) await partition.role.pause(() => isReadable() ? log.finishRepair() : Promise.resolve());
+  }
+
+  /** Decides about a repair that may bring deleted keys back, and warns if it cannot be avoided. */
+  async #wayAround(partition: Partition, care: Care, offset: number): Promise<Way> {
+    if (care.mayRevive) return "repair";
+    const soundness = await soundnessInSync(this.#parts.others, partition);
+    if (soundness !== "damaged") return soundness === "whole" ? "copy again" : "wait";
+    care.mayRevive = true;
+    this.#parts.logger.warn(
+      "no replica in sync is whole, so the repair of a compacted log may bring back deleted keys and aborted records",
+      { partition: partition.log.name, offset },
+    );
+    return "repair";
   }
 
   /** Empties the log, so that its fetcher fills it again. It waits until the controller counts on this replica no more. */

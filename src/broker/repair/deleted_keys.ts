@@ -5,7 +5,7 @@
  * - The other replica still has records whose tombstones or markers this one has dropped.
  */
 
-import type { NodeId } from "../../core/ids.ts";
+import { NO_NODE, type NodeId } from "../../core/ids.ts";
 import type { OffsetRange } from "../../log/damage/integrity.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { batches } from "../../records/batch.ts";
@@ -36,7 +36,8 @@ export async function soundnessInSync(
   others: Pick<OtherReplicas, "of" | "ask">,
   partition: Partition,
 ): Promise<Soundness> {
-  let best: Soundness = "damaged";
+  // A follower without a leader serves nobody, so it can wait for one.
+  let best: Soundness = partition.state.leader === NO_NODE ? "silent" : "damaged";
   for (const id of others.of(partition).filter((one) => partition.state.isr.includes(one))) {
     const soundness = await soundnessOf(others, partition, id);
     if (soundness === "whole") return soundness;

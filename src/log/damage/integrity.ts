@@ -76,6 +76,11 @@ export class LogIntegrity implements SavedDamage {
   restoredAt = -1;
   /** Counts the repairs that have changed a segment or the end of the log. */
   repairs = 0;
+  /**
+   * The compacted segments that were found with another size than the inventory lists, with the listed size by base
+   * offset. Such a file may be an older copy, whose batches are sound but hold deleted keys.
+   */
+  readonly staleSegments = new Map<number, number>();
   /** The damaged ranges, sorted by start offset. */
   #ranges: readonly DamagedRange[] = NO_DAMAGE.ranges;
 
@@ -142,6 +147,7 @@ export class LogIntegrity implements SavedDamage {
   onTruncated(offset: number, expectedEnd: number): void {
     this.remove({ from: offset, to: Infinity }, ...DAMAGE_KINDS);
     this.expectedEnd = expectedEnd;
+    for (const base of this.staleSegments.keys()) if (base >= offset) this.staleSegments.delete(base);
   }
 
   /** Called when the records below `offset` were deleted. They no longer need repair. */

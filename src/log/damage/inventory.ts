@@ -207,7 +207,7 @@ export class Inventory {
   }
 
   #holdings(): Holdings {
-    const { segments: { list }, integrity: { ranges, expectedEnd }, logEndOffset } = this.#log;
+    const { segments: { list }, integrity: { ranges, expectedEnd, staleSegments }, logEndOffset } = this.#log;
     const { firstDirtyOffset, deletionsEnd } = this.#log;
     const { settledOffset } = this.#parts.flusher;
     const settled = list.filter((_, index) => (list[index + 1]?.baseOffset ?? Infinity) <= settledOffset);
@@ -222,7 +222,11 @@ export class Inventory {
     // copied here. Otherwise the inventory would differ from its file, and the file would be rewritten at every start.
     const ofOpen = this.#isClosing ? [] : this.#saved?.aborted.filter((one) => one.baseOffset === baseOffset);
     return {
-      closed: settled.map(({ baseOffset, sizeBytes }) => ({ baseOffset, sizeBytes })),
+      // A stale segment keeps its listed size, so that the doubt survives a restart.
+      closed: settled.map(({ baseOffset, sizeBytes }) => ({
+        baseOffset,
+        sizeBytes: staleSegments.get(baseOffset) ?? sizeBytes,
+      })),
       open: isEmpty ? null : { baseOffset, writtenTo: logEndOffset },
       aborted: [...aborted, ...ofOpen ?? []],
       ranges,

@@ -16,6 +16,11 @@ export interface FoundFiles {
   readonly epochs: readonly EpochEntry[];
   /** The offset in the cleaner's checkpoint file; 0 by default. */
   readonly firstDirtyOffset?: number | undefined;
+  /**
+   * True if no other program has compacted the log. If the cleaner's checkpoint is then ahead of the inventory, the
+   * inventory or the whole directory may be an older copy.
+   */
+  readonly isCompactionOwn?: boolean;
   /** The end of a segment that was read and found to hold the offsets of listed segments after it; 0 by default. */
   readonly mergedTo?: number;
   /**
@@ -30,6 +35,8 @@ export interface InventoryFindings {
   /** The base offsets of the missing segments. An empty file must be created for each, and a repair fills it later. */
   readonly absent: readonly number[];
   readonly damage: readonly (DamagedRange & { readonly reason: string })[];
+  /** The segments that have records but not their listed size, with that size by base offset. */
+  readonly resized: ReadonlyMap<number, number>;
   /** Each segment below this offset is already synced to disk, and so are its index files. */
   readonly settledOffset: number;
   /** The expected minimum log end offset. */
@@ -43,6 +50,7 @@ export interface InventoryFindings {
 export const NO_FINDINGS: InventoryFindings = {
   absent: [],
   damage: [],
+  resized: new Map(),
   settledOffset: 0,
   endOffset: 0,
   listedTo: 0,
@@ -57,10 +65,10 @@ function sizesOf({ names, sizeOf }: FoundFiles, suffix: string): Map<number, num
 }
 
 /**
- * Returns the offset below which Kafka or an older release has compacted the log since the inventory was saved. Those
- * programs leave the inventory as it is.
+ * Returns the offset below which the log was compacted since the inventory was saved. Kafka and older releases leave
+ * the inventory as it is.
  */
-function compactedByOthers(
+function compactedSince(
   { closed, cleanedTo }: Holdings,
   found: FoundFiles,
   segments: Map<number, number>,
@@ -125,9 +133,11 @@ export function checkInventory(holdings: Holdings, found: FoundFiles): Inventory
     base > (closed[0] ?? open).baseOffset && base < open.baseOffset && !listed.has(base)
   );
   if (unlisted !== undefined) return { ...NO_FINDINGS, outdated: `it lacks the segment ${unlisted}` };
-  const compactedTo = compactedByOthers(holdings, found, segments);
+  const compactedTo = compactedSince(holdings, found, segments);
   const absent: number[] = [];
   const damage: InventoryFindings["damage"][number][] = [];
+  const resized = new Map<number, number>();
+  let changedFrom = Infinity;
   const noteAbsent = (from: number, to: number) => {
     absent.push(from);
     damage.push(absence(from, to));
@@ -136,9 +146,10 @@ export function checkInventory(holdings: Holdings, found: FoundFiles): Inventory
     const to = (closed[index + 1] ?? open).baseOffset;
     const size = segments.get(from);
     if (size === sizeBytes || to <= startOffset || deleted.get(from) === sizeBytes) continue;
-    if (from < compactedTo) continue;
-    if (size === undefined) noteAbsent(from, to);
+    if (from < compactedTo) changedFrom = Math.min(changedFrom, from);
+    else if (size === undefined) noteAbsent(from, to);
     else {
+      if (size > 0) resized.set(from, sizeBytes);
       const reason = `${offsetName(from)}${LOG_SUFFIX} has ${size} bytes, expected ${sizeBytes}`;
       damage.push({ kind: size < sizeBytes ? "shortened" : "suspect", from, to, reason });
     }
@@ -153,11 +164,15 @@ export function checkInventory(holdings: Holdings, found: FoundFiles): Inventory
   const findings = {
     absent,
     damage,
+    resized,
     settledOffset,
-    listedTo: Math.max(settledOffset, compactedTo),
+    // Sluice's compaction leaves no gap between segments, so the changed ones can be checked without the inventory.
+    listedTo: found.isCompactionOwn
+      ? Math.min(settledOffset, changedFrom)
+      : Math.max(settledOffset, compactedTo),
     endOffset: found.isAllWritten ? writtenTo : settledOffset,
   };
-  return compactedTo === 0
+  return compactedTo === 0 || found.isCompactionOwn && changedFrom === Infinity
     ? findings
     : { ...findings, outdated: `the log was compacted up to ${compactedTo} since` };
 }

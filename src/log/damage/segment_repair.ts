@@ -58,6 +58,8 @@ export async function repairSegments(
   { isAlone = false }: Pick<RepairOptions, "isAlone"> = {},
 ): Promise<void> {
   const { integrity, segments } = log;
+  // A log that is being emptied has no segment for a moment.
+  if (log.isBusy) return;
   let offset = segments.first.baseOffset;
   for (let range; !log.isBusy && (range = integrity.unreadableFrom(offset)) !== undefined;) {
     const segment = segments.list[segments.indexOf(Math.max(offset, range.from))]!;

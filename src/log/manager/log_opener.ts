@@ -114,6 +114,7 @@ export class LogOpener {
       isStartUnknown: directory.unread.has("logStartOffsets"),
       isStartComplete: lastEnd === "closed" && directory.wasOurs && !directory.unread.has("logStartOffsets"),
       isAdopted: directory.wasAdopted && !isNamesake,
+      isCompactionOwn: directory.wasAdopted && !directory.wasCompactedByOthers,
       cleanShutdown: lastEnd === "closed",
       isAllWritten: lastEnd === "killed",
       isRepairable: true,

@@ -83,6 +83,7 @@ export class OpenLogs {
         await directory.writeCheckpoint("recoveryPoints");
         await directory.writeCheckpoint("logStartOffsets");
         await directory.writeCheckpoint("highWatermarks");
+        if (log.config.cleanupCompact) await directory.writeCheckpoint("cleanerOffsets");
       },
       saveStart: () => directory.writeCheckpoint("logStartOffsets"),
       onFailed: (error) => {

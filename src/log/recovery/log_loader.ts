@@ -67,6 +67,8 @@ export interface OpenLogOptions {
    * The first uncompacted offset, from the file `cleaner-offset-checkpoint`; 0 if the file has no entry for this log.
    */
   readonly firstDirtyOffset?: number;
+  /** True if neither Kafka nor an earlier release has compacted the log since its inventory was saved. */
+  readonly isCompactionOwn?: boolean;
   /**
    * Called when records have been lost from the log, possibly including acknowledged records. Not called for a loss
    * that is normal after the process was killed.
@@ -121,6 +123,7 @@ function* openFound(context: LogContext, found: FoundSegments, saved: OpenLogOpt
   const { log, opened } = yield* assemble(context, found, {
     ...{ ...options, epochs, holdings, topicId },
     recoveryPoint: Math.max(recoveryPoint, findings.settledOffset),
+    ...compactionOffsets(saved, holdings),
   });
   if (isRepairable) markDamage(log, { opened, findings }, { ...options, isAllWritten });
   else if (opened.suspects.length > 0) {
@@ -136,6 +139,22 @@ function* openFound(context: LogContext, found: FoundSegments, saved: OpenLogOpt
   return log;
 }
 
+/**
+ * Returns how far the log is compacted. In doubt, the first dirty offset is the lower one: a pass that begins too late
+ * drops a tombstone and keeps its key.
+ */
+function compactionOffsets(
+  { firstDirtyOffset = 0, isCompactionOwn = false }: OpenLogOptions,
+  holdings: Holdings | null,
+): Pick<LoadedLog, "firstDirtyOffset" | "deletionsEnd"> {
+  const listed = isCompactionOwn ? holdings === null ? 0 : holdings.cleanedTo : null;
+  return {
+    firstDirtyOffset: Math.min(firstDirtyOffset, listed ?? Infinity),
+    // The cleaner's checkpoint may be lost, and omits a log whose topic has stopped compacting.
+    deletionsEnd: Math.max(firstDirtyOffset, holdings?.deletionsEnd ?? 0, holdings?.cleanedTo ?? 0),
+  };
+}
+
 function markDamage(
   log: PartitionLog,
   { opened, findings }: { readonly opened: OpenedSegments; readonly findings: InventoryFindings },
@@ -146,6 +165,9 @@ function markDamage(
   for (const { reason, ...range } of findings.damage) {
     integrity.add(range);
     log.reportDamage(reason);
+  }
+  for (const [baseOffset, sizeBytes] of findings.resized) {
+    if (baseOffset < log.deletionsEnd) integrity.staleSegments.set(baseOffset, sizeBytes);
   }
   for (const { baseOffset, reason } of opened.suspects) log.noteDamage(reason, baseOffset);
   integrity.remove({ from: logEndOffset, to: Infinity }, ...DAMAGE_KINDS);
@@ -172,7 +194,7 @@ function* assemble(
   options:
     & OpenLogOptions
     & { readonly epochs: LeaderEpochCache | null }
-    & Pick<LoadedLog, "holdings" | "topicId">,
+    & Pick<LoadedLog, "holdings" | "topicId" | "firstDirtyOffset" | "deletionsEnd">,
 ): Steps<{ readonly log: PartitionLog; readonly opened: OpenedSegments }> {
   const { directory, config, cleanShutdown, holdings, epochs: known } = options;
   const { names } = found;
@@ -228,7 +250,8 @@ function* assemble(
     logEndOffset,
     highWatermark: Math.min(Math.max(options.highWatermark, logStartOffset), logEndOffset),
     recoveryPoint,
-    firstDirtyOffset: Math.min(options.firstDirtyOffset ?? 0, logEndOffset),
+    firstDirtyOffset: Math.min(options.firstDirtyOffset, logEndOffset),
+    deletionsEnd: Math.min(options.deletionsEnd, logEndOffset),
     epochs,
     producers,
     namesMayBeLost: !opened.isDurable,
@@ -338,6 +361,7 @@ export function createLog(
     highWatermark: startOffset,
     recoveryPoint: startOffset,
     firstDirtyOffset: startOffset,
+    deletionsEnd: startOffset,
     epochs: new LeaderEpochCache(),
     producers: new ProducerState(),
     namesMayBeLost: true,
