@@ -95,6 +95,16 @@ Deno.test("work: after a timeout, the child of a wrapper script has time to clea
   assert.deepEqual([await work.ended, work.log()], [0, ["cleaned"]]);
 });
 
+Deno.test("work: a closed standard output stops the worker, and the jobs wait", async () => {
+  await sluice(["produce", "piped"], "a\nb\n");
+  const work = startWork("piped", "--exit", ...script("exit 141"));
+  work.process.stdout.breaksAfter = 0;
+  assert.equal(await work.ended, 1);
+  assert.match(work.process.stderr.text, /standard output is closed/);
+  const next = startWork("piped", "--exit", ...script('echo "$(cat)" >>"$LOG"'));
+  assert.deepEqual([await next.ended, next.log().sort()], [0, ["a", "b"]]);
+});
+
 Deno.test("work: SIGTERM finishes the running job, and the others keep their deliveries", async () => {
   await sluice(["produce", "stopping"], "a\nb\n");
   const note = 'echo "$(cat) $SLUICE_DELIVERY_COUNT" >>"$LOG"';

@@ -67,7 +67,7 @@ export const listJobs = operation({
   tag: "Consumer groups",
   summary: "Lists the waiting, running and failed jobs of a share group",
   description:
-    "Dead letters are listed until a redrive has sent them back. The user needs READ on the topics, DESCRIBE_CONFIGS on the group, and DESCRIBE on the group `GROUP.redrive`.",
+    "Dead letters are listed until a redrive has sent them back. Brokers hide the topics that a user may not describe. The user needs READ on the topics, DESCRIBE_CONFIGS on the group, and DESCRIBE on the group `GROUP.redrive`.",
   needs: [GroupRight.DESCRIBE, GroupRight.DESCRIBE_CONFIGS],
   input: {
     group: groupId,
@@ -192,7 +192,9 @@ async function placesOf(cluster: Cluster, group: string): Promise<TopicPartition
 
 /** Names the partitions of the group's topics for which the group has no state. */
 async function unseenPartitions(cluster: Cluster, places: readonly TopicPartition[]): Promise<string[]> {
-  if (places.length === 0) return ["no worker has seen a partition yet, so no jobs are listed"];
+  if (places.length === 0) {
+    return ["no worker has seen a partition of a topic that this user may describe, so no jobs are listed"];
+  }
   const seen = new Set(places.map(keyOf));
   const topics = await Promise.all(
     [...new Set(places.map(({ topic }) => topic))].map((topic) => partitionsOf(cluster, topic)),

@@ -127,7 +127,13 @@ export const redriveGroup = changeOperation({
           ? [`the next redrive sends ${offsetsText(next, position)} again, unless it begins at ${position}`]
           : [],
         ...doubtWarnings(trial.progress),
-        ...isCut ? [`the limit of ${counted(limit, "letter")} leaves the rest for another redrive`] : [],
+        ...isCut
+          ? [
+            `the limit of ${
+              counted(limit, "letter")
+            } leaves the rest for another redrive, which sends a record again if it has a second letter there`,
+          ]
+          : [],
       ].join("; ");
       if (next > range.begin) {
         steps.push({
@@ -236,7 +242,8 @@ async function send(cluster: Cluster, redrive: Redrive, range: LetterRange): Pro
 
 function isRefusalOfRecord(error: Error): boolean {
   return error instanceof BrokerError &&
-    (error.code === ErrorCode.MESSAGE_TOO_LARGE || wrongRecordCodes.has(error.code));
+    (error.code === ErrorCode.MESSAGE_TOO_LARGE || error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED ||
+      wrongRecordCodes.has(error.code));
 }
 
 function fingerprintOf({ key, value, headers }: Content): string {

@@ -8,6 +8,7 @@ import { messageOf, UsageError } from "../../core/errors.ts";
 import { sum } from "../../core/collections/lists.ts";
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { type RunningCommand, startCommand, whyNotRunnable } from "../../platform/adapters/user_command.ts";
+import { BrokenPipeError } from "../../platform/process.ts";
 import { within } from "../../platform/time/within.ts";
 import type { CliContext } from "../context.ts";
 import { CommandError } from "../exit.ts";
@@ -28,6 +29,8 @@ const MAX_VARIABLE_BYTES = 120_000;
 /** How long a timed-out command may take to exit after SIGTERM, before it gets SIGKILL. */
 const KILL_AFTER_MS = 2_000;
 const POLL_MS = 20;
+/** How a command ends that writes to a closed pipe: by the signal, or with the exit code that a shell makes of it. */
+const BROKEN_PIPE: readonly unknown[] = ["SIGPIPE", 141];
 /** How many characters from the end of a command's standard error are kept for the failure reason. */
 const DETAIL_LENGTH = 500;
 
@@ -72,6 +75,16 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
     }
   }
 
+  /** Throws if nobody reads standard output any more, because every job would then fail. Only a write shows that. */
+  async function checkOutput(): Promise<void> {
+    try {
+      await process.stdout.write(encodeUtf8("\n"));
+    } catch (error) {
+      if (!(error instanceof BrokenPipeError)) throw error;
+      throw new CommandError("cannot run jobs: standard output is closed");
+    }
+  }
+
   async function run(delivery: Delivery, signal: AbortSignal): Promise<Outcome> {
     const variables = [...fieldsOf(delivery)].map(([name, value]) => [PREFIX + name, value] as const);
     const bytes = sum(variables.map((pair) => encodeUtf8(pair.join("=")).length));
@@ -100,6 +113,7 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
       throw new CommandError(`cannot run "${words[0]}": ${messageOf(error)}`);
     }
     if (end === 0) return ACCEPTED;
+    if (BROKEN_PIPE.includes(end)) await checkOutput();
     const summary = end === null
       ? signal.aborted ? messageOf(signal.reason) : `timeout after ${jobTimeoutMs} ms`
       : `${typeof end === "number" ? "exit code" : "ended by"} ${end}`;
