@@ -8,6 +8,8 @@ import { readersOf, type Subtopology, topicOf, type Topology } from "./topology.
 /** Returns `nodes` and the operators after them in their subtopology. */
 export const nodesFrom = (nodes: Iterable<Node>): Node[] => [...reachable(nodes, (node) => node.children)];
 
+export const holdsBack = ({ delayMs }: Node): boolean => delayMs !== undefined;
+
 export const changedStores = ({ stores, reads = [] }: Node): StoreSpec[] =>
   stores.filter((one) => !reads.includes(one));
 

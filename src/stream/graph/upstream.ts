@@ -4,6 +4,7 @@
  */
 
 import { reachable } from "../../core/collections/reachable.ts";
+import { Flow, holdsBack } from "./flow.ts";
 import type { Node } from "./node.ts";
 import { type Subtopology, topicOf, type Topology } from "./topology.ts";
 
@@ -27,11 +28,14 @@ export function upstreamOf(topology: Topology, subtopology: Subtopology): Subtop
   return writersOf(topology, subtopology).filter((one) => !ancestorsOf(topology, one).has(subtopology));
 }
 
-/** Whether an operator before `subtopology` holds results back, and then emits them with their old timestamps. */
+/**
+ * Whether `subtopology` gets results that an operator has held back, and has then emitted with their old timestamps.
+ * Delays in other branches of the upstream tasks do not count.
+ */
 export function getsDelayed(topology: Topology, subtopology: Subtopology): boolean {
-  return [...ancestorsOf(topology, subtopology)].some(({ nodes }) =>
-    nodes.some(({ delayMs }) => delayMs !== undefined)
-  );
+  const flow = new Flow(topology);
+  const delays = [...ancestorsOf(topology, subtopology)].flatMap(({ nodes }) => nodes).filter(holdsBack);
+  return flow.behind(delays).some((node) => node.source !== undefined && subtopology.nodes.includes(node));
 }
 
 const hasProcessor = ({ nodes }: Subtopology) => nodes.some(({ hasTimers }) => hasTimers);
