@@ -5,7 +5,14 @@ import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import { encodeUtf8, textOf } from "../../src/core/bytes/bytes.ts";
 import { declared } from "../../src/stream/graph/program.ts";
 import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
-import { type KStream, session, stream, untilWindowCloses } from "../../src/stream/index.ts";
+import {
+  type KStream,
+  session,
+  store,
+  stream,
+  testStream,
+  untilWindowCloses,
+} from "../../src/stream/index.ts";
 import type { Any } from "../simulator/streams/model/events.ts";
 import { StreamLab } from "../simulator/streams/stream_lab.ts";
 import { tolerantRun } from "../unit/stream/tolerant_run.ts";
@@ -31,11 +38,60 @@ const delays: Record<string, readonly [() => KStream<Any, Any>, number]> = {
   ],
 };
 
+const join = (all: Any, one: Any): Any => `${all} ${one}`;
+
+/** The times at which a timer behind a repartition topic runs, in a backlog of 30 seconds on three partitions. */
+async function ticksOf(input: () => KStream<Any, Any>) {
+  const declare = () =>
+    input().selectKey(() => "all").repartition().process(({ schedule, forward }) => {
+      schedule("10s", "stream", (nowMs) => forward({ key: "tick", value: nowMs }));
+      return () => {};
+    }).to("out");
+  const topology = topologyOf(await declared(declare), "app");
+  const lab = new StreamLab(realHost, 1);
+  return await lab.run(async () => {
+    await lab.createTopics(["left", "right", "side", "out"], 3);
+    const recordAt = (at: number) => ({
+      key: encodeUtf8(`k${at}`),
+      value: encodeUtf8("1"),
+      timestamp: 1_000 * at,
+      headers: [],
+    });
+    await lab.produce("left", Array.from({ length: 30 }, (_, at) => recordAt(at)));
+    lab.start({ topology });
+    await lab.untilDone(topology, 4_000);
+    const ticks = (await lab.read("out")).map(({ value }) => textOf(value!));
+    return { ticks, warnings: lab.warnings.join() };
+  });
+}
+
 for (const [name, [delayed, count]] of Object.entries(delays)) {
   const declare = () =>
     delayed().groupBy(() => "all").window("1m", { emit: "onClose" }).count()
       .toStream((_, { start }) => `${start}`).filter((_, start) => start === "0").to("out");
   const expected = [`0 ${count}`];
+
+  Deno.test(`${name} in another branch does not stop the timers behind a repartition topic`, async () => {
+    const { ticks, warnings } = await ticksOf(() => (delayed().to("side"), stream("left")));
+    assert.deepEqual([ticks, warnings], [["0", "10000", "20000"], ""]);
+  });
+
+  Deno.test(`timers behind ${name} and a repartition topic are warned of`, async () => {
+    const { warnings } = await ticksOf(() => delayed().selectKey(() => "all").merge(stream("left")));
+    assert.match(warnings, /holds results back.* timers/);
+  });
+
+  Deno.test(`a fold that gets the results of ${name} out of order is warned of`, async () => {
+    const told = { store: "told" };
+    const rekeyed = () => delayed().selectKey(() => "all");
+    for (
+      const declare of [
+        () => rekeyed().groupByKey().reduce(join, "", told),
+        () => rekeyed().groupByKey().window("1m").aggregate(() => "", join, told),
+        () => rekeyed().repartition().process(() => () => {}, { stores: { told: store() } }),
+      ]
+    ) assert.match((await testStream(declare)).warnings.join(), /told" .* held back/);
+  });
 
   Deno.test(`a test counts the results of ${name} in their window`, async () => {
     const run = await tolerantRun(declare);
@@ -83,4 +139,19 @@ Deno.test("the idle timeout closes the last window behind results that were held
     await lab.sleep(30_000);
     assert.deepEqual([(await lab.read("out")).length, lab.warnings], [1, []]);
   });
+});
+
+Deno.test("a fold in the task of a delay is warned of only if it gets other records, too", async () => {
+  const joined = delays["a left join"]![0];
+  const warningsOf = async (declare: () => unknown) => (await testStream(declare)).warnings.join();
+  assert.equal(await warningsOf(() => joined().groupByKey().reduce(join)), "");
+  assert.equal(await warningsOf(() => joined().groupBy(String).count()), "");
+  const rows = () => counts().suppress(untilWindowCloses()).groupBy((count) => ["all", count]);
+  assert.equal(await warningsOf(() => rows().reduce(join, join)), "");
+  assert.match(
+    await warningsOf(() => joined().merge(stream("other")).groupByKey().reduce(join)),
+    /held back/,
+  );
+  const both = () => joined().groupByKey().cogroup(join).cogroup(stream("other").groupByKey(), join);
+  assert.match(await warningsOf(() => both().aggregate(() => "")), /held back/);
 });

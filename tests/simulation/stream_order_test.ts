@@ -380,7 +380,9 @@ Deno.test("windows of closed windows lose nothing of a backlog that they are slo
     start();
     await results();
     await lab.sleep(5_000);
-    assert.deepEqual([await results(), lab.warnings], [Array(10).fill(100), []]);
+    assert.deepEqual([await results(), lab.warnings.length], [Array(10).fill(100), 1]);
+    // The program cannot know that the function is a sum.
+    assert.match(lab.warnings[0]!, /store "a-reduce" .* unless any order gives the same/);
   });
 });
 

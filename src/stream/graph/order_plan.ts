@@ -1,6 +1,6 @@
 /** Finds out where the results of a program depend on the order of records, and what each task must wait for. */
 
-import { changedStores, Flow, isFold, nodesFrom } from "./flow.ts";
+import { changedStores, Flow, holdsBack, isFold, nodesFrom } from "./flow.ts";
 import type { Node } from "./node.ts";
 import { internalTopics, type Subtopology, type Topology } from "./topology.ts";
 import { SUBSCRIPTIONS } from "../stores/subscription_store.ts";
@@ -40,6 +40,19 @@ function needsOrder(node: Node, subtopology: Subtopology): boolean {
     lookUpsOf(node, subtopology).length > 0;
 }
 
+/** The operators at which the results of `delay` leave their task, or meet other records. */
+function mixersAfter(delay: Node, { nodes }: Subtopology): Node[] {
+  const sharesStore = (one: Node, other: Node) =>
+    changedStores(one).some((store) => changedStores(other).includes(store));
+  // Each side of a join and each member of a cogroup has a node of its own.
+  const sides = nodes.filter((one) => holdsBack(one) && sharesStore(one, delay));
+  const after = nodesFrom(sides.flatMap(({ children }) => children));
+  const others = nodes.filter((one) => !sides.includes(one) && !after.includes(one));
+  return after.filter((node) =>
+    node.sink !== undefined || others.some((one) => one.children.includes(node) || sharesStore(one, node))
+  );
+}
+
 export class OrderPlan {
   readonly #flow: Flow;
   readonly #inputs: ReadonlyMap<string, InputPlan>;
@@ -77,6 +90,7 @@ export class OrderPlan {
     return [
       ...this.#loopWarnings(),
       ...this.#delayWarnings(),
+      ...this.#foldWarnings(),
       ...this.#windowWarnings(),
       ...this.#mixWarnings(partitionsOf),
     ];
@@ -112,7 +126,7 @@ export class OrderPlan {
     const flow = this.#flow;
     const joins = [...this.#inputs.keys()].flatMap((topic) => {
       const nodes = flow.nodesOf(topic);
-      const delayed = flow.behind(nodes.filter(({ delayMs }) => delayMs !== undefined));
+      const delayed = flow.behind(nodes.filter(holdsBack));
       // A table with a history has the row of a record's own time, whenever the record comes.
       const ofRecords = delayed.filter(({ looksUp, stores }) =>
         looksUp && stores[0]?.historyMs === undefined
@@ -123,6 +137,19 @@ export class OrderPlan {
       `the results of the join with store "${name}" depend on when the program runs and on its partitions: its ` +
       "records or rows are held back by suppress, onClose or an outer join; join before that, or look the rows " +
       "up in a table with a history"
+    );
+  }
+
+  /** Results that were held back have no fixed place among those of other tasks, or of other branches. */
+  #foldWarnings(): string[] {
+    const flow = this.#flow;
+    const delays = [...this.#inputs.keys()].flatMap((topic) => flow.nodesOf(topic)).filter(holdsBack);
+    const folds = flow.behind(delays.flatMap((delay) => mixersAfter(delay, flow.subtopologyOf(delay))))
+      .filter((node) => isFold(node) && !node.subtracts);
+    return [...new Set(folds.map(({ stores }) => stores[0]!.name))].map((name) =>
+      `the aggregate or processor with store "${name}" gets records that were held back by suppress, onClose or an ` +
+      "outer join, in an order that depends on when the program runs and on its partitions; so do its results, " +
+      "unless any order gives the same, as for a sum; aggregate before the delay, or sort by a time in the values"
     );
   }
 

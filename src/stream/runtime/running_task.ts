@@ -12,7 +12,7 @@ import { Merge } from "./order/merge.ts";
 import { mayOvertake, type OrderPlan } from "../graph/order_plan.ts";
 import { SortedInput } from "./order/sorted_input.ts";
 import { TimeWait } from "./order/time_wait.ts";
-import { TIME_BEHIND } from "../task/record_problems.ts";
+import { TIME_BEHIND, TIME_DELAYED } from "../task/record_problems.ts";
 import type { LocalState } from "./state/local_state.ts";
 import type { TableFill } from "./state/table_fill.ts";
 
@@ -80,6 +80,8 @@ export class RunningTask {
   readonly #timeWait: TimeWait | null;
   /** Whether the next record has waited for stream time in vain. */
   #isOverdue = false;
+  /** Whether delays keep the records from waiting for stream time, and no warning has said so yet. */
+  #owesDelayWarning: boolean;
   #isPrepared = false;
 
   constructor(parts: RunningTaskParts) {
@@ -102,6 +104,7 @@ export class RunningTask {
     const hasDirect = plans.some(({ upstream }) => upstream.length === 0);
     const isLimited = local.state.isTimeHeld && isInOrder && !hasDirect && !hasOneSource && !isDelayed;
     this.#timeWait = isLimited ? new TimeWait(clock) : null;
+    this.#owesDelayWarning = isDelayed === true && !hasOneSource;
     this.#direct = local.state.isTimeHeld && isInOrder && hasDirect ? local.state.marks.of("direct") : null;
   }
 
@@ -153,8 +156,7 @@ export class RunningTask {
         if (pending !== undefined) await pending;
         const problem = lane === this.#plainLane ? null : this.merge.pass(lane);
         if (problem !== null) this.task.warn(problem);
-        if (this.#isOverdue) this.task.warn(TIME_BEHIND);
-        this.#isOverdue = false;
+        this.#warnOfTime();
         this.#lastOffset = input.head!.offset;
         input.advance();
         last = input;
@@ -242,6 +244,14 @@ export class RunningTask {
   raiseTimeLimit(limitMs: number): void {
     this.#timeLimitMs = Math.max(this.#timeLimitMs, limitMs);
     this.task.raiseTimeLimit(Math.min(this.#timeLimitMs, this.merge.earliestMs));
+  }
+
+  #warnOfTime(): void {
+    if (this.#isOverdue) this.task.warn(TIME_BEHIND);
+    this.#isOverdue = false;
+    if (!this.#owesDelayWarning || !this.task.isTimeWatched) return;
+    this.#owesDelayWarning = false;
+    this.task.warn(TIME_DELAYED);
   }
 
   #awaitsTime(lane: Lane): boolean {
