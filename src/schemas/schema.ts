@@ -46,8 +46,11 @@ export interface SchemaSource {
   readonly references: readonly (readonly [name: string, text: string])[];
 }
 
-/** Takes a sentence about a number that has lost digits in a float or double, with its field. */
-export type OnRounding = (text: string) => void;
+/**
+ * Takes a sentence about a number that has lost digits in a float or double, with its field. A number that changes in
+ * another way, such as by its unit, comes with a `hint` of its own.
+ */
+export type OnRounding = (text: string, hint?: string) => void;
 
 /** A parsed and validated schema. */
 export interface Schema<Model = unknown> {

@@ -222,8 +222,8 @@ class SchemaSerde {
     }
   }
 
-  #onRounding(topic: string, hint: string): OnRounding {
-    return (text) => this.#warnOnce(hint, topic, `${text}; ${hint}`);
+  #onRounding(topic: string, usualHint: string): OnRounding {
+    return (text, hint = usualHint) => this.#warnOnce(hint, topic, `${text}; ${hint}`);
   }
 
   #warnOnce(kind: string, topic: string, text: string): void {

@@ -11,6 +11,7 @@ import { Path } from "../../path.ts";
 import { type OnRounding, SchemaError } from "../../schema.ts";
 import { entriesOf, isRecord } from "../../typed.ts";
 import { bothReadings, describe, type ScalarType, storedOf } from "./scalars.ts";
+import { UNIT_HINT, unitMistakeOf } from "./time_units.ts";
 import { type AvroType, nameOf, type RecordType, type UnionType } from "../types.ts";
 import { choicesOf, closestChoice, defaultChoice, givenFields, typedChoice } from "./unions.ts";
 
@@ -120,6 +121,10 @@ class Encoder {
     if (this.#onRounding && !isDefault && (type.kind === "float" || type.kind === "double")) {
       const rounding = roundingOf(value, type.kind);
       if (rounding !== null) this.#onRounding(this.#path.describe(rounding));
+    }
+    if (this.#onRounding && !isDefault && (type.kind === "int" || type.kind === "long")) {
+      const mistake = unitMistakeOf(type, value, this.#isTyped);
+      if (mistake !== null) this.#onRounding(this.#path.describe(mistake), UNIT_HINT);
     }
     switch (type.kind) {
       case "null":

@@ -191,3 +191,36 @@ Deno.test("an Avro reader warns when its double cannot hold the writer's long", 
   assert.deepEqual(await read(5n), { got: [{ a: 5 }], warnings: "" });
   assert.match((await read(2n ** 53n + 1n)).warnings, /a: the number 9007199254740993 is rounded .*"reader"/);
 });
+
+Deno.test("a time that is copied to a field of another unit keeps its instant, fails or is warned of", async () => {
+  const timeOf = (logicalType: string) =>
+    avro({
+      name: "t",
+      type: ["null", { type: logicalType === "time-millis" ? "int" : "long", logicalType }],
+    });
+  const value = schema({ typed: true });
+  const units = ["millis", "micros", "nanos"];
+  for (
+    const [kind, t, all] of [
+      ["timestamp", "2023-11-14T22:13:20Z", units],
+      ["local-timestamp", "1985-11-14T22:13:20", units],
+      ["time", "00:00:20", units.slice(0, 2)],
+    ] as const
+  ) {
+    for (const [from, to] of all.flatMap((from) => all.map((to) => [from, to]))) {
+      const app = await testStream(
+        () => stream("in", { value }).mapValues((one) => one).to("out", { value }),
+        {
+          schemas: { "in-value": timeOf(`${kind}-${from}`), "out-value": timeOf(`${kind}-${to}`) },
+        },
+      );
+      await app.send("in", { value: { t } });
+      const isKept = from === to || `${kind}-${from}` === "timestamp-millis";
+      const warning = `^the values of "out": t: .* a time in ${from}.* ${kind}-${to}; convert`;
+      assert.match(app.warnings.join(), isKept ? /^$/ : new RegExp(warning));
+    }
+  }
+  for (const t of [0n, 5n, -1n, 253_402_300_799_999n, 2n ** 63n - 1n]) {
+    assert.equal((await received(timeOf("timestamp-millis"), { typed: true }, { t })).warnings, "");
+  }
+});
