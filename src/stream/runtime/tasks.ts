@@ -305,7 +305,9 @@ export class Tasks {
         },
       );
     }
-    outbox.send(topic, letter);
+    // The record may have failed for its timestamp, which this topic would refuse, too.
+    const isRefused = limits.timeProblem(topic, letter.timestamp) !== null;
+    outbox.send(topic, isRefused ? { ...letter, timestamp: clusters.writes.brokerWallMs() } : letter);
   }
 }
 

@@ -43,7 +43,7 @@ export class KeyValueStore<K, V> implements Store {
   put(key: K, value: V | null, timestamp: number): void {
     const id = this.keys.idOf(key);
     const held = this.#values.heldOf(value);
-    this.#parts.checkSize(id, held);
+    this.#parts.checkRow(id, held, timestamp);
     if (this.#scans.length > 0 && this.#rows.get(id) === null) {
       for (const added of this.#scans) added.add(id);
     }

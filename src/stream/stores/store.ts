@@ -18,8 +18,8 @@ export interface StoreParts {
   totals<T extends Record<string, number>>(first: T): T;
   /** Writes a record to the changelog without waiting for the next commit. */
   changed(key: Uint8Array, value: Uint8Array | null, timestamp: number): void;
-  /** Throws when a row is too large for the changelog. */
-  checkSize(id: string, held: Held | null): void;
+  /** Throws when the changelog would refuse a row for its size or its timestamp. */
+  checkRow(id: string, held: Held | null, timestamp: number): void;
   /** Returns the current upper limit of the task's stream time. A store must not use a later time to expire rows. */
   timeLimitMs(): number;
   readonly keyForm: KeyForm;

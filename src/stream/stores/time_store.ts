@@ -140,7 +140,7 @@ export class TimeStore<K, V> implements Store {
     if (time < this.#firstHeld) return false;
     const id = this.#idOf(this.keys.idOf(key), time, second);
     const held = this.#values.heldOf(value);
-    this.#parts.checkSize(id, held);
+    this.#parts.checkRow(id, held, timestamp);
     this.#index(id, time, held);
     this.#rows.put(id, held, timestamp);
     return true;

@@ -89,7 +89,7 @@ export class VersionedStore<K, V> implements Store {
   put(key: K, value: V | null, timestamp: number): Placed {
     const keyId = this.keys.idOf(key);
     const held = this.#values.heldOf(value);
-    this.#parts.checkSize(keyId, held);
+    this.#parts.checkRow(keyId, held, timestamp);
     const [last] = this.#until(keyId, Infinity);
     if (!this.#set(keyId, held, timestamp)) return "expired";
     this.#log(keyId, { held, timestamp });

@@ -32,6 +32,8 @@ export interface StateOptions {
   readonly isTimeHeld?: boolean;
   /** Returns the maximum size of a row (key plus value) that the changelog `topic` accepts, in bytes. */
   readonly maxRowBytes?: (topic: string) => number;
+  /** Says why the changelog `topic` would refuse a timestamp; null if it would not. */
+  readonly timeProblem?: (topic: string, timestamp: number) => string | null;
 }
 
 /** The data that a task saves in its database besides the rows of its stores. */
@@ -152,7 +154,7 @@ export class TaskState {
   #partsOf(
     { name, changelog: { topic } }: StoreDescription,
     memory: StateMemory,
-    { keyForm = new KeyForm(), maxRowBytes }: StateOptions,
+    { keyForm = new KeyForm(), maxRowBytes, timeProblem = () => null }: StateOptions,
   ): StoreParts {
     const maxBytes = maxRowBytes?.(topic) ?? Infinity;
     const { journal } = this;
@@ -164,14 +166,20 @@ export class TaskState {
           this.onChange(topic, key, value, timestamp);
         }),
       rows: (keyOf = bytesOfId) => {
-        const log: LogRow = (id, value, timestamp) => this.onChange(topic, keyOf(id), value, timestamp);
+        const log: LogRow = (id, value, timestamp) => {
+          // The removal of an expired row has the time of its window, which no check has seen.
+          const isRefused = value === null && timeProblem(topic, timestamp) !== null;
+          this.onChange(topic, keyOf(id), value, isRefused ? this.wallMs() : timestamp);
+        };
         const rows = new Rows(name, memory, log, journal);
         this.#rows.set(`${this.#rows.size} ${name}`, rows);
         return rows;
       },
       totals: (first) => this.#totals[name] = journal.watch(first),
       timeLimitMs: () => this.timeLimitMs,
-      checkSize(id: string, held: Held | null) {
+      checkRow(id: string, held: Held | null, timestamp: number) {
+        const problem = timeProblem(topic, timestamp);
+        if (problem !== null) throw new UsageError(problem);
         const length = held === null || typeof held === "number" ? 0 : held.length;
         // Skips the exact size check if the row fits even at three UTF-8 bytes per character.
         if (id.length + 3 * length <= maxBytes) return;

@@ -76,6 +76,7 @@ export class LocalState {
       keyForm: topology.keyForm,
       isTimeHeld: heldSubtopologies(topology).has(subtopology),
       maxRowBytes: (topic) => limits.maxRowBytes(topic),
+      timeProblem: (topic, timestamp) => limits.timeProblem(topic, timestamp),
     });
   }
 

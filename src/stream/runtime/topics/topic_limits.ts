@@ -95,7 +95,8 @@ export class TopicLimits {
     if (record.key === null && this.#compacted.has(topic)) {
       throw new UsageError(`a record without a key cannot be written to the compacted topic "${topic}"`);
     }
-    this.#checkTime(topic, record.timestamp);
+    const problem = this.timeProblem(topic, record.timestamp);
+    if (problem !== null) throw new UsageError(problem);
     if (this.fits(topic, record)) return;
     const bytes = recordBytes(record);
     const limit = bytes > this.#maxRequestBytes
@@ -104,16 +105,15 @@ export class TopicLimits {
     throw new UsageError(`a record of about ${bytes} bytes is too large for topic "${topic}": ${limit}`);
   }
 
-  #checkTime(topic: string, timestamp: number): void {
+  /** Says why the topic would refuse a timestamp; null if it would not. */
+  timeProblem(topic: string, timestamp: number): string | null {
     const limits = this.#timeLimits.get(topic);
-    if (limits === undefined) return;
+    if (limits === undefined) return null;
     const aheadMs = timestamp - this.#nowMs();
     const [side, limitMs] = aheadMs > 0 ? ["after", limits.afterMs] : ["before", limits.beforeMs];
-    if (Math.abs(aheadMs) <= limitMs) return;
-    throw new UsageError(
-      `the timestamp ${timestamp} is too far from the present for topic "${topic}": its ` +
-        `message.timestamp.${side}.max.ms is ${limitMs}`,
-    );
+    if (Math.abs(aheadMs) <= limitMs) return null;
+    return `the timestamp ${timestamp} is too far from the present for topic "${topic}": its ` +
+      `message.timestamp.${side}.max.ms is ${limitMs}`;
   }
 
   #maxBatchBytes(topic: string): number {
