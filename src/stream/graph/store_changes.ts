@@ -11,6 +11,7 @@ import { formatOf } from "../serdes/serde.ts";
 import { changedStores } from "./flow.ts";
 import type { Node, TopicName } from "./node.ts";
 import type { StoreSpec } from "../stores/store.ts";
+import { JOINED_RECORDS } from "../stores/time_store.ts";
 import { type Placement, placementsOf } from "./placements.ts";
 import { topicOf, type Topology } from "./topology.ts";
 
@@ -23,6 +24,8 @@ export interface KnownStore {
   readonly keys?: string | undefined;
   readonly values?: string | undefined;
   readonly closing?: string | undefined;
+  /** How long it keeps rows or their history. Absent if for ever, or if it is not known. */
+  readonly keptMs?: number | undefined;
   /**
    * A hash of the topics and functions upstream of the store. It distinguishes the stores of two operators of the same
    * kind.
@@ -83,6 +86,7 @@ export function knownStores({ applicationId, subtopologies, families }: Topology
     keys: spec.serdes && formatOf(spec.serdes.keySerde),
     values: spec.serdes && formatOf(spec.serdes.valueSerde),
     closing: spec.closing,
+    keptMs: spec.historyMs ?? spec.retentionMs ?? undefined,
     origin: originOf(ownerOf(spec)),
     sources: topicsAbove([ownerOf(spec)], ({ repartition }) => repartition === undefined),
     repartitions: topicsAbove(writersOf(spec), ({ repartition }) => repartition !== undefined),
@@ -97,6 +101,14 @@ export interface StoreChanges {
   readonly conflicts: readonly string[];
   /** Descriptions of the changes that need only a warning: added stores, removed stores, partly changed sources, and windows that close otherwise. */
   readonly notes: readonly string[];
+}
+
+function closingNote({ closing: former }: KnownStore, { name, layout, closing }: KnownStore): string {
+  return layout === JOINED_RECORDS
+    ? `the join with store "${name}" had ${former}, and now has ${closing}; pairs with a record from before the ` +
+      'change may be missing; "sluice stream reset" joins all input again'
+    : `the windows of store "${name}" had ${former}, and now have ${closing}; windows from before the change may ` +
+      "be written again with only their new records, or never";
 }
 
 export function storeChanges(former: readonly KnownStore[], now: readonly KnownStore[]): StoreChanges {
@@ -130,9 +142,11 @@ export function storeChanges(former: readonly KnownStore[], now: readonly KnownS
         `${store[misread]}`;
     }
     if (differs("closing")) {
+      mixed.push(closingNote(before, store));
+    } else if (store.layout !== JOINED_RECORDS && (store.keptMs ?? 0) > (before.keptMs ?? Infinity)) {
       mixed.push(
-        `the windows of store "${store.name}" had ${before.closing}, and now have ${store.closing}; windows from ` +
-          "before the change may be written again with only their new records, or never",
+        `store "${store.name}" kept its rows for ${before.keptMs} ms, and now keeps them for ${store.keptMs} ms; ` +
+          'those that it has dropped stay missing, unless you run "sluice stream reset"',
       );
     }
     const [had = [], has = []] = [before.sources, store.sources];

@@ -18,10 +18,13 @@ import {
 import type { Rows } from "./rows/rows.ts";
 import type { Store, StoreParts, StoreSpec } from "./store.ts";
 
+/** The layout of the stores of a join of streams. */
+export const JOINED_RECORDS = "records of a join";
+
 export interface TimeStoreOptions {
   readonly name: string;
   readonly layout: string;
-  readonly closing?: string;
+  readonly closing?: string | undefined;
   readonly keySerde: AnySerde;
   readonly valueSerde: AnySerde;
   /** How long rows are kept, in milliseconds of stream time. Null keeps them until they are removed explicitly. */

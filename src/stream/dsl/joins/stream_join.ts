@@ -9,7 +9,7 @@ import {
 } from "../../steps/joins/stream_joins.ts";
 import { type AnySerde, innerOf, serdeAfter } from "../../serdes/serde.ts";
 import { listSerde } from "../../stores/list_serde.ts";
-import { timeStore } from "../../stores/time_store.ts";
+import { JOINED_RECORDS, timeStore } from "../../stores/time_store.ts";
 import type { StreamParts } from "../parts.ts";
 import { partitionedByKey } from "../repartition.ts";
 import { type Duration, msOf } from "../groups/windows.ts";
@@ -38,6 +38,8 @@ interface SideOptions extends Pick<JoinSide, "isLeft" | "beforeMs" | "afterMs"> 
   readonly name: string;
   readonly keySerde: AnySerde;
   readonly retentionMs: number;
+  /** The window of the join in words. One store has it, so that a change is told once. */
+  readonly closing?: string;
   /**
    * Whether a record of this side is also emitted if it finds no match. This happens when it is too late for a match to
    * arrive.
@@ -47,11 +49,11 @@ interface SideOptions extends Pick<JoinSide, "isLeft" | "beforeMs" | "afterMs"> 
 
 /** Prepares one side of the join: partitions the stream like the other side, and declares stores for its records. */
 function sideOf(stream: StreamParts, options: SideOptions): StreamParts & { readonly side: JoinSide } {
-  const { name, keySerde, retentionMs, isOuter, isLeft, beforeMs, afterMs } = options;
+  const { name, keySerde, retentionMs, closing, isOuter, isLeft, beforeMs, afterMs } = options;
   const placed = partitionedByKey(stream, { name, keySerde, purpose: "join", keepsNullKeys: isOuter });
   const store = {
     name,
-    layout: "records of a join",
+    layout: JOINED_RECORDS,
     retentionMs,
     keySerde: innerOf(placed.keySerde),
     valueSerde: innerOf(placed.valueSerde),
@@ -69,7 +71,7 @@ function sideOf(stream: StreamParts, options: SideOptions): StreamParts & { read
       isLeft,
       beforeMs,
       afterMs,
-      store: timeStore(store),
+      store: timeStore({ ...store, closing }),
       unmatched: isOuter ? timeStore(unmatched) : null,
     },
   };
@@ -93,6 +95,7 @@ export function joinStreams(one: StreamParts, two: StreamParts, options: JoinOpt
   const left = sideOf(one, {
     ...common,
     name: `${name}-left`,
+    closing: `before ${beforeMs} ms, after ${afterMs} ms and grace ${graceMs} ms`,
     isLeft: true,
     isOuter: kind !== "inner",
     beforeMs,

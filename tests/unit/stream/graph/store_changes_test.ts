@@ -1,7 +1,7 @@
 /** A changed program never begins with an empty store, or with another operator's, without a word. */
 
 import assert from "node:assert/strict";
-import { stream } from "../../../../src/stream/index.ts";
+import { stream, table, windowStore } from "../../../../src/stream/index.ts";
 import { declared } from "../../../../src/stream/graph/program.ts";
 import { knownStores, storeChanges } from "../../../../src/stream/graph/store_changes.ts";
 import { topologyOf } from "../../../../src/stream/graph/subtopologies.ts";
@@ -81,5 +81,26 @@ Deno.test("another built-in serde is a conflict, and windows that close otherwis
       (await changesOf(windows(options), windows({}))).notes,
       /^the windows of store "in-count" had/,
     );
+  }
+});
+
+Deno.test("another window of a join is noted once", async () => {
+  const joined = (options: object) => () =>
+    stream("a").join(stream("b"), () => 1, { within: 100, ...options });
+  assert.deepEqual(await changesOf(joined({}), joined({ before: 100 })), NONE);
+  for (const options of [{ within: "10s" }, { within: 50 }, { before: 0, after: 200 }, { grace: 1 }]) {
+    const { conflicts, notes } = await changesOf(joined(options), joined({}));
+    assert.match(notes, /^the join with store "a-b-join-left" had .*, and now has before 100 ms, .* missing/);
+    assert.deepEqual([conflicts, notes.match(/store "/g)!.length], ["", 1]);
+  }
+});
+
+Deno.test("a store that keeps its rows for longer is noted", async () => {
+  const history = (history: number) => () => table("a", { history });
+  const retention = (retention: number) => () =>
+    stream("a").process(() => () => {}, { stores: { rows: windowStore({ retention }) } });
+  for (const keeping of [history, retention]) {
+    assert.match((await changesOf(keeping(5), keeping(9))).notes, /for 5 ms, and now .* for 9 ms/);
+    assert.deepEqual(await changesOf(keeping(9), keeping(5)), NONE);
   }
 });
