@@ -137,6 +137,39 @@ test("a redrive sends two jobs that had the same offset and content in two topic
   assert.equal((await readAll(wire, { topic })).length, 3);
 });
 
+test("a redrive warns of a compacted topic, and of a start behind all letters", async (wire) => {
+  const topic = freshTopic("replacing");
+  const group = `${topic}-workers`;
+  await createTopic(wire, topic, { configs: { "cleanup.policy": "compact" } });
+  await using kafka = await client();
+  await kafka.send(topic, { key: "k", value: "old" });
+  const worker = kafka.work(topic, {}, ({ reject }) => reject());
+  await eventually(async () => assert.equal((await readAll(wire, { topic: `dlq.${group}` })).length, 1));
+  await worker.close();
+  const redrive = async (...words: string[]) =>
+    (await runCommand(["group", "redrive", group, ...words, "-b", bootstrapOf(shared.address)])).stderr;
+  assert.match(await redrive("--from", "latest"), /earlier ones stay for the next redrive/);
+  assert.match(await redrive("--dry-run"), /1 letter for the compacted topic .* replaces a newer job/);
+});
+
+test("a handler that chooses its retry and then throws keeps the error as its reason", async (wire) => {
+  const topic = freshTopic("reason");
+  await createTopic(wire, topic);
+  await using kafka = await client();
+  await kafka.send(topic, { value: 1 });
+  kafka.work(topic, {}, ({ retryIn }) => {
+    retryIn("1h");
+    throw new Error("database is down");
+  });
+  await eventually(async () => {
+    const { jobs: [job] } = await kafka.admin.listJobs({ group: `${topic}-workers` });
+    assert.deepEqual([job?.reason, Date.parse(job?.due ?? "") > Date.now() + 3_000_000], [
+      "database is down",
+      true,
+    ]);
+  });
+});
+
 test("a job that fits into its topic only without compression is sent back", async (wire) => {
   const topic = freshTopic("random");
   const group = `${topic}-workers`;
@@ -395,6 +428,7 @@ for (const kind of ["whole", "copy"]) {
       kind === "copy" ? "[null,40000,5]" : "[40000,5]",
     );
     await becomes(async () => (await progressOf(wire, queue))[1], kind === "copy" ? 0 : 1);
-    assert.match(shared.broker.stderr, new RegExp(`a dead letter is too large.*${queue.groupId}`));
+    const logged = new RegExp(`a dead letter is too large.*${queue.groupId}`);
+    await until(() => logged.test(shared.broker.stderr), "the broker's warning");
   });
 }

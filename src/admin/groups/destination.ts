@@ -18,15 +18,23 @@ const LARGE_BYTES = 16_384;
 
 export class Destination {
   readonly topic: string;
-  /** 0 if the topic is missing. */
-  readonly partitionCount: number;
+  /** 0 if the topic is missing; null if the user may not use it. */
+  readonly partitionCount: number | null;
   /** Empty if the user may not read them. */
   readonly #configs: ReadonlyMap<string, string | null>;
 
-  private constructor(topic: string, partitionCount: number, configs: ReadonlyMap<string, string | null>) {
+  private constructor(
+    topic: string,
+    partitionCount: number | null,
+    configs: ReadonlyMap<string, string | null>,
+  ) {
     this.topic = topic;
     this.partitionCount = partitionCount;
     this.#configs = configs;
+  }
+
+  static denied(topic: string): Destination {
+    return new Destination(topic, null, new Map());
   }
 
   static async of(cluster: Cluster, topic: string): Promise<Destination> {
@@ -34,7 +42,12 @@ export class Destination {
       if (error instanceof BrokerError && codes.includes(error.code)) return [];
       throw error;
     };
-    const partitions = await partitionsOf(cluster, topic).catch(noneIf(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION));
+    const partitions = await partitionsOf(cluster, topic).catch((error) =>
+      error instanceof BrokerError && error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED
+        ? null
+        : noneIf(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)(error)
+    );
+    if (partitions === null) return Destination.denied(topic);
     const configs = await describeConfigs(cluster, { type: ResourceType.TOPIC, name: topic })
       .catch(noneIf(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.TOPIC_AUTHORIZATION_FAILED));
     return new Destination(
@@ -44,11 +57,16 @@ export class Destination {
     );
   }
 
+  get isCompacted(): boolean {
+    return this.#configs.get("cleanup.policy")?.includes("compact") ?? false;
+  }
+
   /** Says why the topic would refuse a record; null if no reason is known. */
   whyRefused(record: ProducerRecord): string | null {
     const { topic } = this;
+    if (this.partitionCount === null) return `this user is not authorized to use topic "${topic}"`;
     if (this.partitionCount === 0) return `topic "${topic}" does not exist`;
-    if (record.key === null && this.#configs.get("cleanup.policy")?.includes("compact")) {
+    if (record.key === null && this.isCompacted) {
       return `it has no key, and topic "${topic}" is compacted`;
     }
     if (this.#fitsUncompressed(record)) return null;

@@ -147,6 +147,9 @@ export const redriveGroup = changeOperation({
       steps.push(step(changeOf(range, next, range.end), refuse, refuse));
       break;
     }
+    const idle = all.filter(({ begin, end }, at) => begin >= end && unsent[at]!.begin < end).map((range) =>
+      `no letter of ${keyOf(range)} is that late, so its earlier ones stay for the next redrive`
+    );
     const pinned = ranges.map(({ partition, end }) => ({ partition, offset: end }));
     return {
       steps,
@@ -154,7 +157,7 @@ export const redriveGroup = changeOperation({
       ...from === undefined && { pinnedInput: { limit, skipUnsendable, ends: pinned } },
       output() {
         const { sent, gone } = dryRun ? trial : real;
-        return { topic, sent, gone, left, ...warningsOf(all.map(deletionWarning)) };
+        return { topic, sent, gone, left, ...warningsOf([...all.map(deletionWarning), ...idle]) };
       },
     };
   },
@@ -175,10 +178,10 @@ function jumpWarning({ begin, end }: LetterRange, position: number): string[] {
     : [`this redrive and later ones skip ${offsetsText(position, begin)}`];
 }
 
-/** Warns of letters that are not whole, and whose records may therefore come back incomplete or wrong. */
+/** Warns of letters whose records may come back incomplete or wrong, or may replace others. */
 function doubtWarnings({ doubts, next }: Progress): string[] {
   const kinds = Map.groupBy(doubts.filter(({ at }) => at < next), ({ why }) => why);
-  return Array.from(kinds, ([why, { length }]) => `${counted(length, "letter")} without ${why}`);
+  return Array.from(kinds, ([why, { length }]) => `${counted(length, "letter")} ${why}`);
 }
 
 function deletionWarning({ deleted = 0, ...range }: LetterRange): string | undefined {
@@ -198,7 +201,7 @@ interface Progress {
   sent: number;
   /** The offsets of the letters that were passed over. */
   readonly goneAt: number[];
-  /** The letters that are not whole, with what they lack and what follows from that. */
+  /** The letters that need a warning, each with a text that continues "a letter". */
   readonly doubts: { readonly at: number; readonly why: string }[];
   /** The topics that letters go back to. */
   readonly topics: Set<string>;
@@ -352,18 +355,17 @@ class Redrive {
     const destinations = new Map<string, Destination>();
     for (const letter of letters) {
       const { topic, partition, offset } = letter;
-      if (!destinations.has(topic)) {
-        for (const right of [TopicRight.READ, TopicRight.WRITE]) this.#options.caller.demand(right, topic);
-        destinations.set(topic, await Destination.of(this.#cluster, topic));
-      }
+      if (!destinations.has(topic)) destinations.set(topic, await this.#destinationOf(topic));
       const destination = destinations.get(topic)!;
-      const hasPartition = partition < destination.partitionCount;
-      const content = await this.#contentOf(letter, hasPartition);
+      const hasPartition = partition < (destination.partitionCount ?? 0);
+      const content = destination.partitionCount === null
+        ? letter.copy
+        : await this.#contentOf(letter, hasPartition);
       const id = `${keyOf(letter)}@${offset} ${letter.origin} ${content && fingerprintOf(content)}`;
       if (this.#seen.has(id)) {
         if (letter.origin === "" && content !== null) {
           const why =
-            "an origin: an earlier letter has the same offset and content, so only that one is sent";
+            "without an origin: an earlier letter has the same offset and content, so only that one is sent";
           this.progress.doubts.push({ at: letter.at, why });
         }
         continue;
@@ -381,11 +383,25 @@ class Redrive {
       const record = { ...content, headers, partition: hasPartition ? partition : undefined };
       const [last, refusal] = [parcels.at(-1), destination.whyRefused(record)];
       const isAlone = refusal !== null || destination.isDoubtful(record);
+      if (refusal === null && destination.isCompacted) {
+        const why =
+          `for the compacted topic "${topic}": each replaces a newer job with its key, even one that has not run`;
+        this.progress.doubts.push({ at: letter.at, why });
+      }
       const entry = { at: letter.at, record };
       if (last?.destination === destination && !last.isAlone && !isAlone) last.records.push(entry);
       else parcels.push({ destination, records: [entry], refusal, isAlone });
     }
     return parcels;
+  }
+
+  async #destinationOf(topic: string): Promise<Destination> {
+    const { caller, skipUnsendable } = this.#options;
+    for (const right of [TopicRight.READ, TopicRight.WRITE]) {
+      if (skipUnsendable && !caller.has(right, topic)) return Destination.denied(topic);
+      caller.demand(right, topic);
+    }
+    return await Destination.of(this.#cluster, topic);
   }
 
   /** Sends a parcel. Returns the first letter at which the redrive must stop, with the reason. */
@@ -395,7 +411,7 @@ class Redrive {
   ): Promise<{ readonly at: number; readonly error: unknown } | null> {
     const { topic } = destination;
     const producer = producers && producers[destination.compressionOf(records[0]!.record)];
-    this.progress.topics.add(topic);
+    if (refusal === null) this.progress.topics.add(topic);
     const errors = await Promise.all(
       records.map(({ record }) =>
         refusal ?? (producer && storeRecords(producer, topic, [record]).then(() => null, asError))
@@ -437,13 +453,13 @@ class Redrive {
       // A record that is newer than its dead letter cannot be the original record. The topic must have been recreated.
       if (original === undefined || original.timestamp > letter.timestamp + CLOCK_SKEW_MS) return null;
       doubt(
-        "a copy: the record at the same offset is sent, which is another one if the topic was created again",
+        "without a copy: the record at the same offset is sent, which is another one if the topic was created again",
       );
       return original.content;
     }
     const isSame = (part: "key" | "value") => isSameList(original!.content[part] ?? [], copy[part] ?? []);
     if (original !== undefined && isSame("key") && isSame("value")) return original.content;
-    doubt("headers: the original record is gone, so only its key and value are sent");
+    doubt("without headers: the original record is gone, so only its key and value are sent");
     return copy;
   }
 

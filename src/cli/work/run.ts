@@ -13,8 +13,8 @@ import type { Jobs } from "./jobs.ts";
 import { serviceJobs } from "./service_jobs.ts";
 
 const WAITING =
-  "waiting for unfinished records; each is delayed, held by another worker, or waiting to be retried or " +
-  "written to the dead-letter topic";
+  "waiting for unfinished records; each is delayed, held by another worker, behind an open transaction, " +
+  "or waiting to be retried or written to the dead-letter topic";
 
 export async function runWork(options: WorkOptions, context: CliContext): Promise<void> {
   const jobs = jobsOf(options, context);

@@ -105,7 +105,7 @@ async function runJob<V, K>(
     if (!(error instanceof BrokerError)) throw error;
     return { type: "release", reason: error.message };
   }
-  let outcome: Outcome | null = null;
+  let outcome = null as Outcome | null;
   let hasEnded = false;
   const choose = (call: string, chosen: Outcome) => {
     if (!hasEnded) return void (outcome = chosen);
@@ -117,7 +117,7 @@ async function runJob<V, K>(
   };
   const reject = (reason = "no reason was given") =>
     choose("reject", { type: "reject", reason: messageOf(reason) });
-  const retryIn = (delay: Duration, reason = "the handler asked for a retry") =>
+  const retryIn = (delay: Duration, reason = NO_RETRY_REASON) =>
     choose("retryIn", { type: "release", reason: messageOf(reason), retryAfterMs: retryMsOf(delay) });
   try {
     const { deliveryCount } = delivery;
@@ -125,12 +125,15 @@ async function runJob<V, K>(
     const job = withSignal(Object.assign(record, { deliveryCount, reject, retryIn }), lock);
     await (timeouts === null ? handle(job) : timeouts.run(delivery, lock, () => handle(job)));
   } catch (error) {
-    outcome ??= { type: "release", reason: messageOf(error) };
+    if (outcome === null || outcome.type === "release" && outcome.reason === NO_RETRY_REASON) {
+      outcome = { ...outcome, type: "release", reason: messageOf(error) };
+    }
   }
   hasEnded = true;
   return outcome ?? { type: "accept" };
 }
 
+const NO_RETRY_REASON = "the handler asked for a retry";
 const LOCK = Symbol("lock");
 /** All jobs share this getter. A getter for each would give every job its own hidden class, which is slow. */
 const SIGNAL_PROPERTY = {
