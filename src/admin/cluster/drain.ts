@@ -11,7 +11,15 @@ import { OperationError } from "../errors.ts";
 import { boolean, list, struct, withDefault } from "../schema.ts";
 import { needing, planOf, type Step, step } from "../plan.ts";
 import { checkBrokers, runningBrokers } from "./brokers.ts";
-import { moveOf, moveSteps, type PlannedMove, plannedMove, throttle } from "./moves.ts";
+import {
+  moveOf,
+  moveSteps,
+  moveWarnings,
+  type PlannedMove,
+  plannedMove,
+  throttle,
+  warnings,
+} from "./moves.ts";
 import { type Cluster } from "../../client/cluster.ts";
 
 const nameOf = ({ topic, index }: Pick<BalancePartition, "topic" | "index">) => `${topic}-${index}`;
@@ -85,15 +93,12 @@ export const drainBroker = changeOperation({
     throttle,
     dryRun: withDefault(boolean({ description: "Only show the moves." }), false),
   },
-  output: struct({ moves: list(plannedMove) }),
+  output: struct({ moves: list(plannedMove), warnings }),
   isDryRun: ({ dryRun }) => dryRun,
   async plan(cluster, { broker, fewerReplicas, throttle }) {
     const moves = drainMoves(await balanceFacts(cluster), broker, { fewerReplicas });
-    return {
-      steps: [cordonStep(cluster, broker, true), ...moveSteps(cluster, moves, throttle)],
-      facts: moves,
-      output: () => ({ moves }),
-    };
+    const steps = [cordonStep(cluster, broker, true), ...await moveSteps(cluster, moves, throttle)];
+    return { steps, facts: moves, output: () => ({ moves, ...moveWarnings(steps) }) };
   },
 });
 

@@ -17,10 +17,11 @@ import type { PartitionMove } from "../../placement/balance_plan.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Change } from "../change.ts";
 import { OperationError } from "../errors.ts";
-import { partitionIndex } from "../fields.ts";
-import { batch, errorOf, errorsByName, type Step } from "../plan.ts";
+import { partitionIndex, warningsOf } from "../fields.ts";
+import { batch, changesIn, errorOf, errorsByName, type Step } from "../plan.ts";
 import { type Infer, integer, list, named, nullable, optional, string, struct } from "../schema.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
+import { moveLosses } from "./move_losses.ts";
 
 export const plannedMove = named(
   "PlannedMove",
@@ -41,6 +42,10 @@ export const throttle = optional(integer({
   description: "Bytes per second that each broker may copy. The limit stays until `removeThrottles` is run.",
   minimum: 1,
 }));
+
+export const warnings = optional(
+  list(string(), { description: "Present if moves delete records: which, and why." }),
+);
 
 export function moveOf({ topic, index, from, to, sizeBytes }: PartitionMove): PlannedMove {
   return { topic, partition: index, from, to, sizeBytes: sizeBytes ?? null };
@@ -110,13 +115,23 @@ export async function failedMoves(cluster: Cluster, moves: readonly AwaitedMove[
 }
 
 /** The steps that set the throttle, if there is one, and then start or cancel the moves. */
-export function moveSteps(cluster: Cluster, moves: readonly WantedMove[], bytesPerSecond?: number): Step[] {
-  const changes = moves.map(({ from, to, sizeBytes, ...place }): Change => ({
-    ...{ action: "change", kind: "partition", name: keyOf(place) },
-    details: [to === null ? "cancel its move" : `replicas: ${from.join() || "unknown"} -> ${to.join()}`],
-    ...sizeBytes !== null && { sizeBytes },
-    ...to !== null && to.length < from.length && { risk: "data" },
-  }));
+export async function moveSteps(
+  cluster: Cluster,
+  moves: readonly WantedMove[],
+  bytesPerSecond?: number,
+): Promise<Step[]> {
+  const losses = await moveLosses(cluster, moves);
+  const changes = moves.map((move): Change => {
+    const { from, to, sizeBytes } = move;
+    const warning = losses.warnings.get(move);
+    return {
+      ...{ action: "change", kind: "partition", name: keyOf(move) },
+      details: [to === null ? "cancel its move" : `replicas: ${from.join() || "unknown"} -> ${to.join()}`],
+      ...sizeBytes !== null && { sizeBytes },
+      ...to !== null && to.length < from.length && { risk: "data" },
+      ...warning !== undefined && { risk: "data", warning },
+    };
+  });
   const wanted = moves.map(({ topic, partition, to }) => ({ topic, partition, replicas: to }));
   const cancelled = new Set(moves.filter(({ to }) => to === null).map(keyOf));
   const errorsOf = (outcomes: readonly Outcome[]) =>
@@ -133,7 +148,7 @@ export function moveSteps(cluster: Cluster, moves: readonly WantedMove[], bytesP
     check: async () => errorsOf(await checkReassignments(cluster, wanted)),
     needs: () => [[ClusterRight.ALTER]],
     isIndependent: true,
-  });
+  }).map((one) => ({ ...one, caveat: losses.caveat }));
   if (bytesPerSecond === undefined || moves.length === 0) return steps;
   const throttled = moves.map(({ topic, partition, from, to }) => (
     { topic, partition, sources: from, adding: to?.filter((id) => !from.includes(id)) ?? [] }
@@ -142,6 +157,13 @@ export function moveSteps(cluster: Cluster, moves: readonly WantedMove[], bytesP
     throttleStep("replication", bytesPerSecond, () => setThrottle(cluster, throttled, bytesPerSecond)),
     ...steps,
   ];
+}
+
+/** The warnings of these steps as a field of an output, for callers who do not look at the plan. */
+export function moveWarnings(steps: readonly Step[]): { readonly warnings?: string[] } {
+  return warningsOf(
+    changesIn({ steps }).map(({ kind, name, warning }) => warning && `${kind} ${name}: ${warning}`),
+  );
 }
 
 /** The step that sets a throttle. `send` makes one request for each broker and topic. */

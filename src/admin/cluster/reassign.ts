@@ -12,7 +12,7 @@ import { changeOperation, operation } from "../operation.ts";
 import { planOf } from "../plan.ts";
 import { list, optional, struct } from "../schema.ts";
 import { checkBrokers } from "./brokers.ts";
-import { moveSteps, movesTo, mustMoveOnce, plannedMove, throttle } from "./moves.ts";
+import { moveSteps, movesTo, moveWarnings, mustMoveOnce, plannedMove, throttle, warnings } from "./moves.ts";
 import { reassignment, reassignmentOf } from "./status.ts";
 
 const MAX_PARTITIONS = 100_000;
@@ -29,7 +29,7 @@ export const reassignPartitions = changeOperation({
     }),
     throttle,
   },
-  output: struct({ moves: list(plannedMove) }),
+  output: struct({ moves: list(plannedMove), warnings }),
   async plan(cluster, { partitions: named, throttle }) {
     // The same move twice is no contradiction.
     const partitions = [...new Map(named.map((one) => [`${keyOf(one)} ${one.replicas}`, one])).values()];
@@ -47,7 +47,8 @@ export const reassignPartitions = changeOperation({
         `topic "${topic}" has no partition ${partition}; its last one is ${last}`,
       );
     }
-    return { steps: moveSteps(cluster, moves, throttle), facts: moves, output: () => ({ moves }) };
+    const steps = await moveSteps(cluster, moves, throttle);
+    return { steps, facts: moves, output: () => ({ moves, ...moveWarnings(steps) }) };
   },
 });
 
@@ -68,7 +69,7 @@ export const cancelReassignments = changeOperation({
       to: null,
       sizeBytes: null,
     }));
-    return planOf(...moveSteps(cluster, moves));
+    return planOf(...await moveSteps(cluster, moves));
   },
 });
 

@@ -4,11 +4,13 @@ import {
   moveOf,
   moveSteps,
   movesTo,
+  moveWarnings,
   mustMoveOnce,
   type PlannedMove,
   plannedMove,
   throttle,
   type WantedMove,
+  warnings,
 } from "./moves.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import { balanceFacts } from "../../client/admin/moves/balance_input.ts";
@@ -58,9 +60,12 @@ export const assignmentPlan = operation({
   description: "The plan has no moves when the brokers are balanced.",
   needs: [ClusterRight.DESCRIBE, TopicRight.DESCRIBE],
   input: { maxMoves },
-  output: struct({ moves: list(plannedMove) }),
+  output: struct({ moves: list(plannedMove), warnings }),
   waitsFor: "controller",
-  run: async (cluster, { maxMoves }) => ({ moves: await balancingMoves(cluster, maxMoves) }),
+  async run(cluster, { maxMoves }) {
+    const moves = await balancingMoves(cluster, maxMoves);
+    return { moves, ...moveWarnings(await moveSteps(cluster, moves)) };
+  },
 });
 
 const requestedMove = struct({
@@ -102,6 +107,7 @@ export const rebalance = changeOperation({
       to: nullable(list(integer())),
       problem: optional(problemSchema),
     })),
+    warnings,
   }),
   isDryRun: ({ dryRun }) => dryRun,
   hasStarted: ({ dryRun, moves }) => !dryRun && moves.length > 0,
@@ -112,8 +118,9 @@ export const rebalance = changeOperation({
       ? await balancingMoves(cluster, maxMoves)
       : await movesTo(cluster, requested.map(({ to, ...place }) => ({ ...place, replicas: to })));
     const moves = planned.map(({ topic, partition, to }) => ({ topic, partition, to }));
+    const steps = await moveSteps(cluster, planned, throttle);
     return {
-      steps: moveSteps(cluster, planned, throttle),
+      steps,
       facts: planned,
       ...moves.length > 0 && moves.length <= MAX_MOVES && { pinnedInput: { moves, throttle } },
       output(results) {
@@ -124,6 +131,7 @@ export const rebalance = changeOperation({
           moves: moves.map((one, at) =>
             errors[at] ? { ...one, problem: problemBody(problemOf(errors[at])) } : one
           ),
+          ...moveWarnings(steps),
         };
       },
     };

@@ -17,7 +17,7 @@ import { changeOperation } from "../operation.ts";
 import { needing, planOf, type Step, step } from "../plan.ts";
 import { boolean, struct, withDefault } from "../schema.ts";
 import { cordonStep, drainMoves, fewerReplicas } from "./drain.ts";
-import { moveSteps, throttle } from "./moves.ts";
+import { moveSteps, moveWarnings, throttle, warnings } from "./moves.ts";
 import { idsOf, voterRemovalStep } from "./quorum.ts";
 import { counted } from "../../core/text/amounts.ts";
 
@@ -37,7 +37,7 @@ export const removeNode = changeOperation({
       false,
     ),
   },
-  output: struct({ isRemoved: boolean() }),
+  output: struct({ isRemoved: boolean(), warnings }),
   async plan(cluster, { node, fewerReplicas, throttle, acceptLoss }) {
     await cluster.refresh([]);
     const [{ brokers }, quorum] = await Promise.all([
@@ -67,12 +67,13 @@ export const removeNode = changeOperation({
     const isRemoved = moves.length + running.length === 0;
     // A stopped broker cannot be cordoned. A removed one is uncordoned, because a new node may reuse its id.
     const cordon = broker?.isFenced === false ? [cordonStep(cluster, node, !isRemoved)] : [];
+    const moving = await moveSteps(cluster, moves, throttle);
     return {
       steps: isRemoved
         ? [...voterSteps, ...cordon, removalStep(cluster, node, lost.size)]
-        : [...cordon, ...moveSteps(cluster, moves, throttle)],
+        : [...cordon, ...moving],
       facts: [...moves, ...running],
-      output: () => ({ isRemoved }),
+      output: () => ({ isRemoved, ...moveWarnings(moving) }),
     };
   },
 });

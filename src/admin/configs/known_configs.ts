@@ -29,14 +29,23 @@ export async function knownConfigs(
   if (cluster.brokers.size === 0) await cluster.refresh([]);
   const now = await readableConfigs(cluster, resource);
   const views = await Promise.all(
-    brokersToAsk(cluster, resource, { now, changes }).map(async (brokerId) => {
-      const ofBroker = await readableConfigs(cluster, broker(brokerId), brokerId) ?? [];
-      const isTopic = resource.type === ResourceType.TOPIC;
-      const entries = isTopic ? await readableConfigs(cluster, resource, brokerId) ?? [] : ofBroker;
-      return withCoarseRetention(entries, ofBroker);
-    }),
+    brokersToAsk(cluster, resource, { now, changes }).map((brokerId) =>
+      configsOn(cluster, resource, brokerId)
+    ),
   );
   return { now, effective: views.length > 0 ? views : [withCoarseRetention(now ?? [], now ?? [])] };
+}
+
+/** The configs in effect on one broker: those of a topic, or else its own. Empty if it tells none. */
+export async function configsOn(
+  cluster: Cluster,
+  resource: ConfigResource,
+  brokerId: number,
+): Promise<ConfigEntry[]> {
+  const ofBroker = await readableConfigs(cluster, broker(brokerId), brokerId) ?? [];
+  const isTopic = resource.type === ResourceType.TOPIC;
+  const entries = isTopic ? await readableConfigs(cluster, resource, brokerId) ?? [] : ofBroker;
+  return withCoarseRetention(entries, ofBroker);
 }
 
 /**
@@ -74,7 +83,7 @@ function withCoarseRetention(
  * The configs of a resource; null if the broker refuses to describe them, or if the one with `brokerId` is down. The
  * change may succeed anyway, for example on a new topic that this broker has not heard of.
  */
-async function readableConfigs(
+export async function readableConfigs(
   cluster: Cluster,
   resource: ConfigResource,
   brokerId?: number,

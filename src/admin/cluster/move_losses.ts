@@ -1,0 +1,65 @@
+/** Finds the moves that delete records, because a topic inherits other defaults on its new brokers. */
+
+import { type ConfigEntry, ResourceType } from "../../client/admin/configs.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { readableConfigs } from "../configs/known_configs.ts";
+import { decidesLoss, lossesOf } from "../configs/losses.ts";
+import type { WantedMove } from "./moves.ts";
+
+export interface MoveLosses {
+  /** A warning for each move that deletes records. */
+  readonly warnings: ReadonlyMap<WantedMove, string>;
+  /** Set if some moves could not be checked. */
+  readonly caveat: string | undefined;
+}
+
+/** Compares each new replica and new preferred leader with the broker that serves the partition now. */
+export async function moveLosses(cluster: Cluster, moves: readonly WantedMove[]): Promise<MoveLosses> {
+  const limitsOn = limitReader(cluster);
+  const warnings = new Map<WantedMove, string>();
+  const unchecked = new Set<number>();
+  for (const move of moves) {
+    const { topic, partition, from, to } = move;
+    const leaderId = cluster.known(topic)?.partitions[partition]?.leaderId ?? -1;
+    const source = [leaderId, ...from].find((id) => cluster.brokers.has(id)) ?? from[0];
+    if (to === null || source === undefined) continue;
+    const losses: string[] = [];
+    for (const target of to.filter((id, at) => id !== source && (at === 0 || !from.includes(id)))) {
+      // Brokers with the same defaults, which is the usual case, need no request for each topic.
+      const defaults = await Promise.all([limitsOn(source), limitsOn(target)]);
+      if (defaults[0] !== null && valuesOf(defaults[0]) === valuesOf(defaults[1] ?? [])) continue;
+      const [now, changes] = await Promise.all([limitsOn(source, topic), limitsOn(target, topic)]);
+      if (now === null || changes === null) unchecked.add(now === null ? source : target);
+      else {
+        const found = lossesOf({ source: "topic", changes, defaults: [] }, now);
+        losses.push(...found.map((text) => `on broker ${target}, ${text}`));
+      }
+    }
+    if (losses.length === 0) continue;
+    warnings.set(move, `${losses.join("; ")}; to keep them, first set that config on topic "${topic}"`);
+  }
+  const ids = [...unchecked].sort((a, b) => a - b).join(", ");
+  const caveat =
+    `not checked: whether the new brokers keep fewer records; cannot read the configs on broker ${ids}`;
+  return { warnings, caveat: unchecked.size > 0 ? caveat : undefined };
+}
+
+function valuesOf(entries: readonly ConfigEntry[]): string {
+  return entries.map(({ name, value }) => `${name}=${value}`).join();
+}
+
+/** Returns a function that reads, once, the configs that decide what a broker keeps of a topic, or by default. */
+function limitReader(cluster: Cluster) {
+  const read = new Map<string, ConfigEntry[] | null>();
+  return async (brokerId: number, topic?: string) => {
+    const key = `${brokerId} ${topic ?? ""}`;
+    if (!read.has(key) && cluster.brokers.has(brokerId)) {
+      const resource = topic === undefined
+        ? { type: ResourceType.BROKER, name: String(brokerId) }
+        : { type: ResourceType.TOPIC, name: topic };
+      const entries = await readableConfigs(cluster, resource, brokerId);
+      read.set(key, entries && entries.filter(({ name }) => decidesLoss(name)));
+    }
+    return read.get(key) ?? null;
+  };
+}
