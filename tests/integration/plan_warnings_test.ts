@@ -62,6 +62,31 @@ Deno.test("a new topic for the cluster's own state gets a warning unless it keep
     "topic create _schemas",
     "topic _schemas: it is internal, and will hold all schemas, which its retention may delete",
   );
+  await sluice("topic delete _schemas --force --yes");
+});
+
+Deno.test("the cluster's own state is guarded against the defaults that it inherits", async () => {
+  await sluice("topic create _schemas -c cleanup.policy=compact");
+  await sluice("config set log.cleanup.policy=compact --all-brokers");
+  await warns(
+    "config set cleanup.policy --topic _schemas",
+    "topic _schemas: it is internal, and holds all schemas; " +
+      "without its own cleanup.policy, a change of the brokers' defaults may delete them",
+  );
+  await using kafka = await connect(bootstrapOf(shared.address));
+  const [{ id }] = JSON.parse((await sluice("cluster status -o json")).stdout).brokers;
+  for (const change of ["=delete --all-brokers", " --all-brokers", `=delete --broker ${id}`]) {
+    const { code, stderr } = await sluice(`config set log.cleanup.policy${change}`);
+    assert.deepEqual([code, /topic "_schemas": it is internal[^]*--force/.test(stderr)], [1, true], stderr);
+  }
+  assert.match((await sluice("apply -", "configs: {log.cleanup.policy: delete}")).stderr, /it is internal/);
+  assert.equal((await sluice("config set log.cleanup.policy --all-brokers --force")).code, 0);
+  assert.equal((await sluice("config set log.retention.ms=1s --all-brokers")).code, 1);
+  const { changes } = await kafka.admin.plan("alterClusterConfigs", {
+    configs: { "log.retention.bytes": "9" },
+  });
+  assert.match(changes[0]!.warning!, /also applies to the internal topic "_schemas"/);
+  await sluice("topic delete _schemas --force --yes");
 });
 
 Deno.test("an imported or cloned offset outside its partition gets a warning, and is committed", async () => {
@@ -188,5 +213,31 @@ Deno.test({
       assert.match((await run("topic alter own -d retention.ms --dry-run")).stderr, /lowered from 5d to 1d/);
       await run(`config set log.retention.ms --broker ${id}`);
     }
+  },
+});
+
+Deno.test({
+  name: "a move to a broker whose defaults keep less names the loss",
+  sanitizeOps: false,
+  sanitizeResources: false,
+  async fn() {
+    await using nodes = await startCluster();
+    await using kafka = await connect(nodes.bootstrap);
+    const run = (line: string) => runCommand([...line.split(" "), "-b", nodes.bootstrap]);
+    await run("topic create heir -p 1 -r 1");
+    await run("topic create own -p 1 -r 1 -c retention.ms=5d -c cleanup.policy=delete");
+    await run("cluster reassign -p heir:0=1 -p own:0=1 --execute --wait");
+    await run("config set log.retention.ms=1h --broker 2");
+    await run("config set log.cleanup.policy=compact --broker 3");
+    const planned = async (topic: string, replicas: number[]) =>
+      (await kafka.admin.plan("reassignPartitions", { partitions: [{ topic, partition: 0, replicas }] }))
+        .changes.map(({ risk, warning }) => `${risk} ${warning}`).join();
+    assert.match(await planned("heir", [2]), /^data on broker 2, retention.ms is lowered from 7d to 1h/);
+    assert.match(await planned("heir", [1, 3]), /^data on broker 3, cleanup.policy gains compact/);
+    assert.equal(await planned("own", [2, 3]), "undefined undefined");
+    assert.match((await run("cluster drain 1 --plan")).stderr, /partition heir-0: on broker [23]/);
+    const moves = [{ topic: "heir", partition: 0, to: [2] }];
+    const { warnings } = await kafka.admin.rebalance({ moves, dryRun: true });
+    assert.match(warnings!.join(), /^partition heir-0: on broker 2/);
   },
 });

@@ -14,9 +14,10 @@ import { baseName } from "../../config/listeners/listener_prefix.ts";
 import { brokerTable, definitionIn, type Table, topicTable } from "../../config/table.ts";
 import type { Change } from "../change.ts";
 import { type Step, step } from "../plan.ts";
-import { guardOwnState } from "../topics/own_state.ts";
+import { guardOwnState, inheritanceWarning } from "../topics/own_state.ts";
 import { type KnownConfigs, knownConfigs } from "./known_configs.ts";
-import { delaysCompaction, lossesOf } from "./losses.ts";
+import { decidesLoss, delaysCompaction, lossesOf } from "./losses.ts";
+import { guardInheritors } from "./own_state.ts";
 import { sentValue, tableOf } from "./values.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 
@@ -67,7 +68,10 @@ export async function configStep(
   if (source === "topic" && lossesBy(acting.filter(({ name }) => !delaysCompaction(name))).length > 0) {
     guardOwnState("delete records of", resource.name, options);
   }
-  const warnings = [...losses, ...futile.filter((reason) => reason !== null)];
+  const ofOwnState = resource.type === ResourceType.BROKER && losses.length > 0
+    ? await guardInheritors(cluster, { resource, edit: { ...edit, changes: acting } }, options)
+    : [inheritanceWarning(resource.name, givenUp(acting, known))];
+  const warnings = [...losses, ...ofOwnState, ...futile].filter((text) => text !== null);
   const change: Change = {
     action: "change",
     ...source === "cluster" ? { kind: "config", name: "all brokers" } : { kind: source, name: resource.name },
@@ -83,6 +87,14 @@ export async function configStep(
       await alterConfigs(cluster, resource, sent, { validateOnly }),
     );
   return { ...step(change, () => send(false), () => send(true)), ground: topic?.topicId };
+}
+
+/** The configs of a topic that decide which records it keeps, and that it will inherit after these changes. */
+function givenUp(changes: readonly ConfigChange[], { now }: KnownConfigs): string[] {
+  return changes.filter(({ name, value }) =>
+    value === null && decidesLoss(name) && !delaysCompaction(name) &&
+    now?.some((one) => one.name === name && one.source === "topic")
+  ).map(({ name }) => name);
 }
 
 function asSent<T extends ConfigChange>(table: Table, configs: readonly T[]): T[] {

@@ -20,6 +20,8 @@ export const force = withDefault(
   false,
 );
 
+export const OWN_STATE_TOPICS: readonly string[] = [...CONTENTS.keys()];
+
 export function holdsOwnState(topic: string): boolean {
   return CONTENTS.has(topic);
 }
@@ -33,6 +35,13 @@ export function expiryWarning(topic: string, configs: ReadonlyMap<string, string
     return undefined;
   }
   return `it is internal, and will hold ${CONTENTS.get(topic)}, which its retention may delete`;
+}
+
+/** The warning for a topic that gives up these configs of its own, which decide the records that it keeps. */
+export function inheritanceWarning(topic: string, names: readonly string[]): string | null {
+  if (!holdsOwnState(topic) || names.length === 0) return null;
+  return `it is internal, and holds ${CONTENTS.get(topic)}; ` +
+    `without its own ${names.join(" and ")}, a change of the brokers' defaults may delete them`;
 }
 
 /** Throws if `topic` holds the cluster's own state. `action` is what would destroy it, such as "delete". */
