@@ -4,7 +4,7 @@
  */
 
 import { COMPATIBILITY_LEVELS } from "../../config/table/schema_registry.ts";
-import { compareTexts } from "../../core/collections/lists.ts";
+import { addTo, compareTexts } from "../../core/collections/lists.ts";
 import type { Registration } from "../../registry/changes/register.ts";
 import type { RegistryConfig, SchemaReference, StoredSchema } from "../../registry/records.ts";
 import {
@@ -15,8 +15,9 @@ import {
   subjectText,
 } from "../../registry/subjects.ts";
 import { SCHEMA_TYPES, schemaTypeOfFile } from "../../schemas/schema.ts";
-import { integer, oneOf } from "../schema.ts";
+import { oneOf } from "../schema.ts";
 import type { Field } from "./field.ts";
+import { exportedReferences, hasRules, LATEST, readReference, type WantedReference } from "./references.ts";
 import { type NewVersion, type SchemaStore, trialRegistry } from "./schema_store.ts";
 import { fileText, type Sources } from "./secrets.ts";
 import { forEach, isPruned, type Section, type Target } from "./section.ts";
@@ -24,28 +25,20 @@ import { type Change } from "../change.ts";
 import { type Step, step } from "../plan.ts";
 import { mustBeWritable, WHOLE_REGISTRY as ALL } from "../schemas/change.ts";
 
-/** The version number with which a schema reference selects the latest version. */
-const LATEST = -1;
 const VERSION_KEYS = ["file", "schema", "type", "references"] as const;
 
 interface WantedSubject {
   readonly field: Field;
   readonly level: string | undefined;
-  readonly versions: readonly (NewVersion & { readonly field: Field })[];
+  readonly versions: readonly (Omit<NewVersion, "references"> & {
+    readonly field: Field;
+    readonly references: readonly WantedReference[];
+  })[];
 }
 
 function choiceOf<const T extends string>(field: Field | undefined, choices: readonly T[]): T | undefined {
   const text = field?.text().toUpperCase();
   return field?.parsed(() => oneOf(choices).read(text));
-}
-
-function readReference(field: Field): SchemaReference {
-  const { name, subject, version } = field.fields(["name", "subject", "version"]);
-  return {
-    name: (name ?? field.missing("name")).text(),
-    subject: (subject ?? field.missing("subject")).text(),
-    version: version?.read(integer({ minimum: 1 })) ?? LATEST,
-  };
 }
 
 function readVersion(
@@ -107,6 +100,9 @@ async function contentOf(store: SchemaStore, more: Iterable<string> = []) {
   return { versions, configs };
 }
 
+/** Gives a reference the version number that it has in a registry. */
+type Resolver = (store: SchemaStore) => Promise<SchemaReference>;
+
 /** Tries each schema change on a copy of the registry, and records a step for every change that has an effect. */
 class SchemaPlan {
   readonly steps: Step[] = [];
@@ -115,8 +111,8 @@ class SchemaPlan {
   /** For each subject, the versions from the cluster file that have not been tried on the registry copy yet. */
   readonly #waiting: ReadonlyMap<string, WantedSubject["versions"][number][]>;
   readonly #existing: ReadonlySet<string>;
-  /** The version number that the last schema of each subject in the file has in the registry. */
-  readonly #lastInFile = new Map<string, number>();
+  /** For each subject, the version numbers that its entries in the file have in the registry copy. */
+  readonly #numbers = new Map<string, number[]>();
 
   constructor(
     store: SchemaStore,
@@ -142,13 +138,18 @@ class SchemaPlan {
   /**
    * Registers the versions of a subject in order. If a version references other schemas, those are registered first.
    */
-  async register(subject: string, upTo = LATEST): Promise<void> {
+  async register(subject: string, upTo?: WantedReference): Promise<void> {
     const { state, store } = this.#trial;
     const waiting = this.#waiting.get(subject) ?? [];
-    while (waiting.length > 0 && (upTo === LATEST || state.version(subject, upTo) === undefined)) {
-      const { field, ...version } = waiting.shift()!;
-      for (const one of version.references) {
-        await this.register(subjectSeenFrom(contextOf(subject), one.subject), one.version);
+    const isReached = ({ entry, version }: WantedReference) =>
+      entry === undefined
+        ? version !== LATEST && state.version(subject, version) !== undefined
+        : entry <= (this.#numbers.get(subject)?.length ?? 0);
+    while (waiting.length > 0 && !(upTo && isReached(upTo))) {
+      const { field, references, ...schema } = waiting.shift()!;
+      const resolvers: Resolver[] = [];
+      for (const one of references) {
+        resolvers.push(await this.#resolverOf(subjectSeenFrom(contextOf(subject), one.subject), one, field));
       }
       const count = state.versions(subject).length;
       const level = state.config(subject)?.compatibilityLevel ?? null;
@@ -156,13 +157,17 @@ class SchemaPlan {
       // because they may have been created under another compatibility level.
       const isHistory = count > 0 && !this.#existing.has(subject);
       const run = async (store: SchemaStore) => {
+        const version = {
+          ...schema,
+          references: await Promise.all(resolvers.map((resolve) => resolve(store))),
+        };
         if (!isHistory) return await store.register(version);
         await store.setLevel(subject, "NONE");
         return await store.register(version).finally(() => store.setLevel(subject, level));
       };
-      this.#lastInFile.set(subject, (await field.requested(run(store)) as Registration).version.version);
+      addTo(this.#numbers, subject, (await field.requested(run(store)) as Registration).version.version);
       if (state.versions(subject).length === count) continue;
-      const details = [`new ${version.schemaType} version`];
+      const details = [`new ${schema.schemaType} version`];
       await field.requested(
         this.#add({ action: count === 0 ? "create" : "change", name: subject, details }, run, {
           registers: true,
@@ -171,10 +176,30 @@ class SchemaPlan {
     }
   }
 
+  /** Registers what a reference to `subject` needs. `field` is the referring version. */
+  async #resolverOf(subject: string, wanted: WantedReference, field: Field): Promise<Resolver> {
+    await this.register(subject, wanted);
+    const { entry, ...reference } = wanted;
+    if (entry === undefined) return () => Promise.resolve(reference);
+    const number = this.#numbers.get(subject)?.[entry - 1];
+    const position = this.#trial.state.versions(subject).findIndex(({ version }) => version === number);
+    const missing = () => field.invalid(`subject "${subject}" has no entry ${entry} in this file`);
+    if (position < 0) throw missing();
+    // The registry skips the numbers of deleted versions, which its copy does not know. The order is the same.
+    return async (store) => {
+      const numbers = (await store.versions()).filter((one) => one.subject === subject).map((one) =>
+        one.version
+      );
+      const version = numbers.sort((a, b) => a - b)[position];
+      if (version === undefined) throw missing();
+      return { ...reference, version };
+    };
+  }
+
   /** Returns the latest version of a registered subject if the file ends with an earlier one; otherwise null. */
   newerVersion(subject: string): number | null {
     const latest = this.#trial.state.version(subject, "latest")?.version ?? 0;
-    return latest > (this.#lastInFile.get(subject) ?? Infinity) ? latest : null;
+    return latest > (this.#numbers.get(subject)?.at(-1) ?? Infinity) ? latest : null;
   }
 
   /** Deletes the subjects. A subject that references another one is deleted first. */
@@ -206,22 +231,25 @@ class SchemaPlan {
   }
 }
 
-function exportedVersions(versions: readonly StoredSchema[], { note }: Target): unknown[] {
-  const { subject } = versions[0]!;
+function exportedVersions(
+  subject: string,
+  subjects: ReadonlyMap<string, readonly StoredSchema[]>,
+  { note }: Target,
+): unknown[] {
+  const versions = subjects.get(subject)!;
   if (versions.at(-1)!.version !== versions.length) {
     note(`subject "${subject}" has deleted versions; in a new registry its versions get other numbers`);
   }
-  if (versions.some(({ metadata, ruleSet }) => metadata !== null || ruleSet !== null)) {
+  if (versions.some(hasRules)) {
     note(
       `the metadata and rules of subject "${subject}" are not exported; use "sluice schema export" to ` +
         "export them",
     );
   }
-  return versions.map(({ schemaType, schema, references }) => ({
-    type: schemaType,
-    schema,
-    ...references.length > 0 &&
-      { references: references.map(({ name, subject, version }) => ({ name, subject, version })) },
+  return versions.map((one) => ({
+    type: one.schemaType,
+    schema: one.schema,
+    ...one.references.length > 0 && { references: exportedReferences(one, subjects) },
   }));
 }
 
@@ -268,8 +296,12 @@ export const schemasSection: Section = {
     const exported = new Map<string, unknown>();
     const levelOf = (subject: string | null) => configs.get(subject)?.compatibilityLevel;
     if (levelOf(null) !== "BACKWARD") exported.set(ALL, { compatibility: levelOf(null) });
-    for (const [subject, all] of Map.groupBy(versions, (one) => one.subject)) {
-      exported.set(subject, { compatibility: levelOf(subject), versions: exportedVersions(all, target) });
+    const subjects = Map.groupBy(versions, (one) => one.subject);
+    for (const subject of subjects.keys()) {
+      exported.set(subject, {
+        compatibility: levelOf(subject),
+        versions: exportedVersions(subject, subjects, target),
+      });
     }
     return exported;
   },
