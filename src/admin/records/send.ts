@@ -55,6 +55,8 @@ export async function sendAtomically(
   },
 ): Promise<SendResult[]> {
   for (const { topic } of records) mustBeSendable(topic);
+  // The cached metadata may lack partitions that were added.
+  await cluster.refresh([...new Set(records.map(({ topic }) => topic))]);
   const transaction = await Transaction.begin(cluster, {
     transactionalId,
     timeoutMs: TRANSACTION_TIMEOUT_MS,

@@ -58,13 +58,13 @@ const MAX_LANES_OF_TOPIC = 2;
 
 /** A producer, and the number of HTTP requests that are using it. */
 interface Lane {
-  producer: Producer | null;
+  open: { readonly producer: Producer; readonly cluster: Cluster } | null;
   /** The topic that this producer is currently used for. It is set when a request starts to use an idle producer. */
   topic: string;
   requests: number;
 }
 
-const newLane = (): Lane => ({ producer: null, topic: "", requests: 0 });
+const newLane = (): Lane => ({ open: null, topic: "", requests: 0 });
 
 export class Producers {
   readonly #open: () => Cluster;
@@ -85,12 +85,12 @@ export class Producers {
   /** Closes the producers. Waits briefly for pending records, and then aborts the rest. */
   async close(timers: Timers): Promise<void> {
     const producers = [...this.#byAcks.values()].flatMap(({ plain, lanes }) => [plain, ...lanes])
-      .flatMap(({ producer }) => producer ?? []);
+      .flatMap(({ open }) => open?.producer ?? []);
     await within(timers, CLOSE_MS, Promise.all(producers.map((one) => one.close())));
     for (const producer of producers) producer.abort();
   }
 
-  /** Calls `send` with the producer for the records of one request. */
+  /** Calls `send` with the producer for the records of one request. Looks for new partitions if a record names one. */
   async use<T>(
     { topic, acks }: ProduceTarget,
     records: readonly ProducerRecord[],
@@ -100,22 +100,28 @@ export class Producers {
     const lane = records.some(namesSchema) ? laneFor(topic, lanes) : plain;
     if (lane.requests++ === 0) lane.topic = topic;
     try {
-      return await send(this.#producerOf(lane, acks));
+      const { producer, cluster } = this.#producerOf(lane, acks);
+      const count = cluster.known(topic)?.partitions.length ?? Infinity;
+      if (records.some(({ partition = -1 }) => partition >= count)) await cluster.refresh([topic]);
+      producer.useNewPartitions(topic);
+      return await send(producer);
     } finally {
       lane.requests--;
     }
   }
 
-  #producerOf(lane: Lane, acks: AcksName): Producer {
-    const { producer } = lane;
-    if (producer !== null && (producer.topicCount <= MAX_TOPICS || producer.bufferedBytes > 0)) {
-      return producer;
+  #producerOf(lane: Lane, acks: AcksName): NonNullable<Lane["open"]> {
+    const { open } = lane;
+    if (open !== null && (open.producer.topicCount <= MAX_TOPICS || open.producer.bufferedBytes > 0)) {
+      return open;
     }
-    return lane.producer = new Producer(this.#open(), {
+    const cluster = this.#open();
+    const producer = new Producer(cluster, {
       ...options,
       acks: acksOf[acks],
       createsTopics: this.#createsTopics,
     });
+    return lane.open = { producer, cluster };
   }
 }
 
