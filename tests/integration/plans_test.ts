@@ -356,10 +356,45 @@ Deno.test("a copy keeps the digits that a JSON library has rounded, also when an
     const response = await node.rest.request("GET", `/topics/${topic}/records?format=json`);
     const [record] = JSON.parse(await response.text()).records;
     const records = [record, { ...record, [field]: { ...record[field], note: "b" } }];
-    await node.rest.done("POST", `/topics/${topic}/produce`, { records });
+    const sent = await node.rest.done("POST", `/topics/${topic}/produce`, { records });
+    for (const { warning } of sent.records) {
+      assert.match(warning, /keeps the stored number 1712238412889623553 in place of 1712238412889623600/);
+    }
     const { stdout } = await done(`consume ${topic} --exit`);
     assert.deepEqual(stdout.trimEnd().split("\n"), [value, value, value.replace('"a"', '"b"')]);
   }
+});
+
+Deno.test("an exact copy is stored with its numbers as they are written", async () => {
+  const edits = [["1798445024164000001", "1798445024164000000"], ["1.0", "1"], ["-0.0", "0.0"]];
+  for (const [index, [before, after]] of edits.entries()) {
+    const produce = (text: string) => node.rest.ask("POST", `/topics/exact-${index}/produce`, { text });
+    await produce(`{"value":[${before}],"valueSchema":{"type":"JSON","schema":"{}"}}`);
+    const [{ valueBase64, valueSchema: { id } }] =
+      (await node.rest.done("GET", `/topics/exact-${index}/records?format=base64&keyAs=hex`)).records;
+    await produce(
+      `{"valueBase64":"${valueBase64}","decodedValue":[${after}],"valueSchema":{"id":${id},"exact":true}}`,
+    );
+    assert.equal((await done(`consume exact-${index} --exit`)).stdout, `[${before}]\n[${after}]\n`);
+  }
+});
+
+Deno.test("REST stores a record in a partition that was just added", async () => {
+  await node.rest.done("POST", "/topics/grown", { partitions: 1 });
+  await node.rest.done("POST", "/topics/grown/produce", { value: "a" });
+  const commit = (partition: number) =>
+    node.rest.done("POST", "/transactions", { topics: { grown: [{ value: "t", partition }] } });
+  await commit(0);
+  await done("topic alter grown -p 2");
+  assert.equal(
+    (await node.rest.done("POST", "/topics/grown/produce", { value: "b", partition: 1 })).offset,
+    0,
+  );
+  await commit(1);
+  const beyond = await node.rest.ask("POST", "/topics/grown/produce", {
+    text: '{"value":"c","partition":2}',
+  });
+  assert.equal(beyond.status, 404);
 });
 
 Deno.test("a group loses its offsets of one topic, and shows its lag as a time", async () => {

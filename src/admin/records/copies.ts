@@ -9,7 +9,7 @@ import type { FencedSchema } from "../../registry/fence/fenced_schema.ts";
 import { checkWriter, type Unwritten, type Writer } from "../../registry/fence/record_encoder.ts";
 import { type ItemTask, type Outcome, outcomesOf } from "../../registry/fence/record_jobs.ts";
 import { MAX_JSON_BYTES, SchemaError } from "../../schemas/schema.ts";
-import { isSameJson, unrounded } from "./same_json.ts";
+import { isSameJson, keptNumber, unrounded } from "./same_json.ts";
 
 /** The stored form of a key or value. */
 export interface Original {
@@ -24,12 +24,14 @@ export interface Original {
 export interface Copy extends Unwritten {
   /** Null for a new key or value. */
   readonly original: Original | null;
+  /** Whether no JSON library has changed the JSON, so that every difference from the original is an edit. */
+  readonly isExact?: boolean | undefined;
 }
 
 export interface Comparison extends Unwritten {
   /** Whether the JSON, the schema and the message type are those of the original, so that its bytes can be stored. */
   isUnchanged: boolean;
-  /** How the encoded JSON differs from the original, apart from the edit. Each text continues "the value". */
+  /** How the stored copy differs from what its sender may expect. Each text continues "the value". */
   readonly warnings: string[];
 }
 
@@ -46,9 +48,15 @@ export async function compareCopies<Part extends Copy>(
   await eachOriginal(known, { kind: "decode", maxJsonBytes: MAX_JSON_BYTES }, party, (copy, { bytes }) => {
     if (bytes === null) return;
     const stored = decodeUtf8(bytes, 0, bytes.length);
-    copy.isUnchanged = copy.original!.hasSameSchema && isSameJson(stored, copy.json);
-    copy.json = printExact(unrounded(parseDigits(stored), parseDigits(copy.json)));
+    const { json: sent, isExact } = copy;
+    const original = parseDigits(stored);
+    copy.isUnchanged = copy.original!.hasSameSchema &&
+      (isExact ? printExact(original) === sent : isSameJson(stored, sent));
     decoded.push(copy);
+    if (isExact) return;
+    copy.json = printExact(unrounded(original, parseDigits(sent)));
+    const kept = keptNumber(copy.isUnchanged ? stored : copy.json, sent);
+    if (kept !== null) copy.warnings.push(`${kept}; to change it, send the JSON without the original bytes`);
   });
   await keepMessages(all, new Set(decoded), party);
   const changed = decoded.filter(({ isUnchanged }) => !isUnchanged);

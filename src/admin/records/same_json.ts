@@ -26,8 +26,29 @@ export function isPlainReading(decoded: unknown, bytes: Uint8Array | null): bool
   const sent = printExact(decoded);
   return PLAIN_TYPES.some((type) => {
     const { json } = readPlain(type, bytes);
-    return json !== null && isSameJson(decodeUtf8(json, 0, json.length), sent);
+    const read = json && decodeUtf8(json, 0, json.length);
+    return read !== null && isSameJson(read, sent) && keptNumber(read, sent) === null;
   });
+}
+
+/**
+ * Names the first number that `stored` has in other digits than `sent`, which has the same structure; null if there is
+ * none. The text continues "the value".
+ */
+export function keptNumber(stored: string, sent: string): string | null {
+  if (stored === sent) return null;
+  const [kept, given] = [numbersIn(stored), numbersIn(sent)];
+  const at = given.findIndex((text, index) => text !== kept[index]);
+  return at < 0
+    ? null
+    : `keeps the stored number ${kept[at]} in place of ${given[at]}, which counts as rounded`;
+}
+
+/** Like {@link keptNumber}, for the result of {@link unlessEdited}. */
+export function keptInText(text: unknown, value: unknown): string | null {
+  const stored = unlessEdited(text, value);
+  if (stored === value) return null;
+  return keptNumber(stored === text ? text as string : printExact(stored), printExact(value));
 }
 
 /** Returns `sent` with each number as `original` has it at the same place, if the two differ only by rounding. */

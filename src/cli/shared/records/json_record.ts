@@ -1,6 +1,6 @@
 /** Records as JSON objects, in the form that `sluice consume --format json` prints. */
 
-import { isPlainReading, unlessEdited } from "../../../admin/records/same_json.ts";
+import { isPlainReading, keptInText, unlessEdited } from "../../../admin/records/same_json.ts";
 import type { ProducerRecord } from "../../../client/producer/options.ts";
 import { fromBase64 } from "../../../core/bytes/base64.ts";
 import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
@@ -143,6 +143,12 @@ function reportUnused(
     return;
   }
   if (hasBoth) onUnused(part, `"${base64}" was stored instead`);
+  else if (keptInText(fields[`${part}Text`], fields[part]) !== null) {
+    onUnused(
+      part,
+      `its numbers that count as rounded have the digits of "${part}Text"; remove that to change them`,
+    );
+  }
   if (fields[decoded] !== undefined && !isPlainReading(fields[decoded], bytes)) {
     onUnused(decoded, `an edit of it is stored only with ${flag}`);
   }

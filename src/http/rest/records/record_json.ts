@@ -5,7 +5,7 @@ import type { ProducerRecord } from "../../../client/producer/options.ts";
 import type { FetchedRecord } from "../../../client/consumer/fetched.ts";
 import { TRANSACTION_STATES } from "../../../admin/records/fetch_with_states.ts";
 import { recordFields } from "../../../admin/records/record_fields.ts";
-import { isPlainReading, unlessEdited } from "../../../admin/records/same_json.ts";
+import { isPlainReading, keptInText, unlessEdited } from "../../../admin/records/same_json.ts";
 import type { Long } from "../../../core/bytes/long.ts";
 import { SCHEMA_TYPES } from "../../../schemas/schema.ts";
 import { partitionIndex, timestamp } from "../../../admin/fields.ts";
@@ -120,6 +120,8 @@ export function recordOf(given: ReadyRecord, nowMs: number): SentRecord {
     warnings.push(`the original is ${transaction}, but readers of committed records see this copy`);
   }
   for (const [part, field] of [["key", "decodedKey"], ["value", "decodedValue"]] as const) {
+    const kept = keptInText(given[`${part}Text`], given[part]);
+    if (kept !== null) warnings.push(`the ${part} ${kept}; to change it, remove ${part}Text`);
     const decoded = given[field];
     if (decoded === undefined || given[`${part}Schema`] || isPlainReading(decoded, record[part])) continue;
     warnings.push(`${field} is not used without ${part}Schema, so an edit of it is not stored`);

@@ -70,6 +70,10 @@ export const schemaChoice = named(
           "The message of a Protobuf schema. Default: that of a record that was read, or else the first.",
       }),
     ),
+    exact: optional(boolean({
+      description:
+        "Takes every number of a record that was read as it is written, also one that looks rounded.",
+    })),
     required: optional(
       boolean({
         description:
@@ -109,10 +113,11 @@ async function openWriter(records: readonly NewRecord[], to: Destination): Promi
     loop: to.rest.http,
     what: "reading records",
   });
-  const parts = (await compareCopies(copies, party)).filter(({ isUnchanged }) => !isUnchanged);
+  const compared = await compareCopies(copies, party);
+  const parts = compared.filter(({ isUnchanged }) => !isUnchanged);
   const warnings = new Map<NewRecord, string[]>();
   for (const { record, warning } of unusable) addTo(warnings, record, warning);
-  for (const one of parts) {
+  for (const one of compared) {
     for (const text of one.warnings) addTo(warnings, one.record, `the ${one.part} ${text}`);
   }
   const results = {
@@ -185,7 +190,7 @@ function* partsOf(records: readonly NewRecord[], to: Destination): Steps<Parts> 
         : null;
       const schema = own === null || own instanceof Problem ? null : own.schema;
       const original = named && { data: named.data, schema, hasSameSchema };
-      parts.copies.push({ record, part, writer, json: printExact(value), original });
+      parts.copies.push({ record, part, writer, json: printExact(value), original, isExact: choice.exact });
     }
     yield;
   }
