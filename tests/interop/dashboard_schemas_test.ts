@@ -85,3 +85,51 @@ Deno.test({
     assert.equal(records[0].value, `${refund}new`);
   },
 });
+
+Deno.test({
+  name: "an edit in the dashboard is stored as it is typed, in the type that the page reads",
+  ignore: browserPath === null,
+  async fn() {
+    await using node = await startRestNode();
+    const { rest } = node;
+    const text = '{"value":1798445024164000001,"valueSchema":{"schema":"\\"long\\""}}';
+    await rest.ask("POST", "/topics/avro/produce", { text });
+    await rest.done("POST", "/topics/plain/produce", { valueBase64: "AAAAAAAAAAc=" });
+
+    await using browser = await TestBrowser.open(browserPath!);
+    const edit = async (topic: string, query: string, [shown, typed]: readonly [string, string]) => {
+      const { page } = await browser.show();
+      await page.goto(`http://127.0.0.1:${node.node.httpAddress!.port}/#/topics/${topic}/records${query}`);
+      await page.locator("tr.record td.key").click();
+      await page.getByRole("button", { name: "Send again", exact: true }).click();
+      const dialog = page.getByRole("dialog");
+      const editor = dialog.getByRole("textbox", { name: "Value", exact: true });
+      assert.equal(await editor.inputValue(), shown);
+      await editor.fill(typed);
+      await dialog.getByRole("button", { name: "Send" }).click();
+      await dialog.getByText(`Sent to ${topic}.`).waitFor();
+      const response = await rest.request("GET", `/topics/${topic}/records${query}`);
+      assert.match(await response.text(), new RegExp(`"decodedValue":${typed}\\b`));
+    };
+    await edit("avro", "", ["1798445024164000001", "1798445024164000000"]);
+    await edit("plain", "?valueAs=long", ["7", "8"]);
+  },
+});
+
+Deno.test({
+  name: "the dashboard says when the topic that it follows has lost its position",
+  ignore: browserPath === null,
+  async fn() {
+    await using node = await startRestNode();
+    await node.rest.done("POST", "/topics/t/produce", { value: "a" });
+    await using browser = await TestBrowser.open(browserPath!);
+    const { page } = await browser.show();
+    const body = 'event: reset\ndata: {"partition":0,"from":1,"to":5}\n\n';
+    await page.route(
+      /\/topics\/t\/stream/,
+      (route) => route.fulfill({ contentType: "text/event-stream", body }),
+    );
+    await page.goto(`http://127.0.0.1:${node.node.httpAddress!.port}/#/topics/t/records?from=follow`);
+    await page.getByText(/Partition 0 no longer has offset 1.* continues at offset 5/).waitFor();
+  },
+});

@@ -5,7 +5,7 @@ import type { Isolation } from "../../../../client/offsets.ts";
 import { messageOf } from "../../../../core/errors.ts";
 import type { SearchResult } from "../../../rest/records/browse.ts";
 import { path, request } from "../api.ts";
-import { type StoredRecord, storedRecord } from "./stored_record.ts";
+import { recordAs, type StoredRecord } from "./stored_record.ts";
 import { followTopic } from "./tail.ts";
 import { addUnreadable, type UnreadableRecords } from "../../../../admin/records/unreadable.ts";
 
@@ -120,6 +120,8 @@ export class RecordSearch {
   readonly arrived = signal<number | null>(null);
   /** The records that the search or the stream could not test. */
   readonly unreadable = signal<UnreadableRecords | undefined>(undefined);
+  /** The latest jump of each followed partition, as a sentence. */
+  readonly resets = signal<ReadonlyMap<number, string>>(new Map());
   readonly isBusy = signal(false);
   readonly problem = signal<string | null>(null);
   readonly topic: string;
@@ -176,6 +178,7 @@ export class RecordSearch {
       this.firstDrawn.value = 0;
       this.progress.value = null;
       this.unreadable.value = undefined;
+      this.resets.value = new Map();
       this.arrived.value = isFollowing ? 0 : null;
     });
     this.#query = { ...terms, ...this.#range };
@@ -197,9 +200,10 @@ export class RecordSearch {
           this.progress.value = steps.progress;
           this.unreadable.value = steps.progress?.unreadable;
           if (records.length === 0) return;
-          this.found.value = [...this.found.value, ...records.map(storedRecord)].sort((a, b) =>
-            sign * byTime(a, b)
-          );
+          this.found.value = [...this.found.value, ...records.map((one) => recordAs(one, this.#query))].sort((
+            a,
+            b,
+          ) => sign * byTime(a, b));
         });
       }
     });
@@ -267,6 +271,7 @@ export class RecordSearch {
           terms,
           onRecords,
           onUnreadable,
+          onReset: (partition, text) => this.resets.value = new Map(this.resets.value).set(partition, text),
           onProblem: (reason) => reject(new Error(reason)),
         },
         stop,

@@ -148,6 +148,23 @@ function Pager({ search }: { search: RecordSearch }) {
   );
 }
 
+/** The most partitions that the note about resets names. */
+const MAX_RESETS = 3;
+
+function Resets({ texts }: { texts: readonly string[] }) {
+  if (texts.length === 0) return null;
+  const more = texts.length > MAX_RESETS
+    ? `The position was reset in ${plural(texts.length, "partition")}. `
+    : "";
+  return (
+    <Note tone="warn">
+      {`${more}${
+        texts.slice(0, MAX_RESETS).join(" ")
+      } Records may be missing here, or may be gone from the topic.`}
+    </Note>
+  );
+}
+
 export function Records({ topic }: { topic: TopicView }) {
   const search = useMemo(() => new RecordSearch(topic.name, route.peek().query), []);
   useEffect(() => {
@@ -164,6 +181,7 @@ export function Records({ topic }: { topic: TopicView }) {
       {search.problem.value !== null && <Note tone="bad">{search.problem.value}</Note>}
       {search.unreadable.value && <Note tone="warn">{unreadableText(search.unreadable.value)}</Note>}
       {progress?.hasMissed && <Note tone="warn">{MISSED}</Note>}
+      <Resets texts={[...search.resets.value.values()]} />
       {dialog.value === "export" && (
         <ExportDialog search={search} columns={columnsIn(columns.value)} onClose={close} />
       )}

@@ -4,6 +4,7 @@
 import { useSignal } from "@preact/signals";
 import type { OutputOf } from "../../../../admin/operation.ts";
 import type { listTopics } from "../../../../admin/topics/describe.ts";
+import { toBase64 } from "../../../../core/bytes/base64.ts";
 import { visible } from "../../../../core/text/visible.ts";
 import { path, request } from "../api.ts";
 import { Note } from "../parts/basics.tsx";
@@ -15,7 +16,10 @@ import { session } from "../state/live.ts";
 import { decodedOf, type Header, type StoredRecord } from "./stored_record.ts";
 import { topicShapes } from "../state/view.ts";
 import { withLineEnds } from "./line_ends.ts";
+import { type BinaryType, plainBytes } from "./plain_bytes.ts";
 import { type Failure } from "./bulk_send.ts";
+
+const UUID_TEXT_LENGTH = 36;
 
 /**
  * The form that chooses where copies of records of `source` go. A copy keeps its partition where the target has as many
@@ -80,15 +84,25 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
   return { topic: topic.value, address, fields, send, store };
 }
 
+/** The type that the page shows a key or value as; null if it shows the stored text or base64. */
+function binaryTypeOf(record: StoredRecord, part: "key" | "value"): BinaryType | null {
+  const type = record[`${part}As`];
+  if (type === undefined || type === "string" || record[`${part}Schema`]) return null;
+  if (decodedOf(record, part) === undefined && record[part] !== null) return null;
+  return type === "uuid" && record[part]?.length === UUID_TEXT_LENGTH ? null : type as BinaryType;
+}
+
 /**
- * Holds the editing state of a record's key or value. If the key or value has a schema, the user edits the decoded
- * JSON. Otherwise the user edits the stored text or base64.
+ * Holds the editing state of a record's key or value. The user edits what the page shows: the JSON of a schema, a plain
+ * type such as a long, or else the stored text or base64.
  */
 function usePart(record: StoredRecord, part: "key" | "value") {
   const schema = record[`${part}Schema`];
   const base64 = record[`${part}Base64`];
   const problem = record[`${part}Problem`];
-  const original = (schema && decodedOf(record, part)) ?? base64 ?? record[part] ?? "";
+  const type = binaryTypeOf(record, part);
+  const decoded = decodedOf(record, part);
+  const original = (schema ? decoded : type && decoded?.replaceAll('"', "")) ?? base64 ?? record[part] ?? "";
   const text = useSignal(original);
   const edited = withLineEnds(text.value, original);
   const isEdited = edited !== original;
@@ -99,9 +113,11 @@ function usePart(record: StoredRecord, part: "key" | "value") {
       ? `JSON, written with schema ${schema.id}${
         schema.message === undefined ? "" : ` as ${visible(schema.message)}`
       }`
-      : base64 === undefined
-      ? undefined
-      : "Base64",
+      : type !== null
+      ? `Written as ${type}`
+      : base64 !== undefined
+      ? "Base64"
+      : record[`${part}As`] && "Written as text",
     note: isEdited && schema && problem !== undefined && (
       <Note tone="warn">
         An edited {part} keeps only what this JSON shows. The original has a warning: {visible(problem)}
@@ -109,11 +125,12 @@ function usePart(record: StoredRecord, part: "key" | "value") {
     ),
     changes() {
       if (!isEdited) return {};
+      if (type !== null) return { [part]: undefined, [`${part}Base64`]: toBase64(plainBytes(type, edited)) };
       if (!schema) return { [base64 === undefined ? part : `${part}Base64`]: edited };
       // The original bytes stay in the request, so that the server can tell what the edit loses.
       return {
         [part === "key" ? "decodedKey" : "decodedValue"]: jsonOf(text.value),
-        [`${part}Schema`]: { id: schema.id, message: schema.message, required: true },
+        [`${part}Schema`]: { id: schema.id, message: schema.message, required: true, exact: true },
       };
     },
   };

@@ -19,6 +19,9 @@ export type StoredRecord = Omit<RecordJson, "key" | "value" | "headers" | "decod
   /** The decoded key and value, as JSON text. */
   readonly decodedKey?: string;
   readonly decodedValue?: string;
+  /** The plain types that the search has read the key and value as. */
+  readonly keyAs?: string | undefined;
+  readonly valueAs?: string | undefined;
 };
 
 export function storedRecord({ timestamp, decodedKey, decodedValue, ...fields }: RecordJson): StoredRecord {
@@ -28,6 +31,14 @@ export function storedRecord({ timestamp, decodedKey, decodedValue, ...fields }:
     ...(decodedKey === undefined ? {} : { decodedKey: printExact(decodedKey) }),
     ...(decodedValue === undefined ? {} : { decodedValue: printExact(decodedValue) }),
   };
+}
+
+/** A record that was found with these query parameters. */
+export function recordAs(
+  json: RecordJson,
+  { keyAs, valueAs }: Readonly<Record<string, string>>,
+): StoredRecord {
+  return { ...storedRecord(json), keyAs, valueAs };
 }
 
 /** The decoded key or value; undefined without a schema or type. */

@@ -2,9 +2,10 @@
 
 import { parseExact } from "../../../../core/text/exact_json.ts";
 import type { RecordJson } from "../../../rest/records/record_json.ts";
+import type { Reset } from "../../../rest/records/stream_position.ts";
 import { here, path } from "../api.ts";
 import { ownStreams } from "../state/tabs.ts";
-import { type StoredRecord, storedRecord } from "./stored_record.ts";
+import { recordAs, type StoredRecord } from "./stored_record.ts";
 import { type UnreadableRecords } from "../../../../admin/records/unreadable.ts";
 
 /** The maximum number of newest records kept while following a topic. */
@@ -21,13 +22,15 @@ export interface TailOptions {
   readonly terms: Readonly<Record<string, string>>;
   onRecords(newest: readonly StoredRecord[], count: number): void;
   onUnreadable(records: UnreadableRecords): void;
+  /** Called with a sentence for the user when a partition continues at another offset. */
+  onReset(partition: number, text: string): void;
   /** Called with the reason when the stream ends unexpectedly. */
   onProblem(reason: string): void;
 }
 
 /** Follows the topic until `stop` aborts. */
 export function followTopic(
-  { topic, terms, onRecords, onUnreadable, onProblem }: TailOptions,
+  { topic, terms, onRecords, onUnreadable, onReset, onProblem }: TailOptions,
   stop: AbortSignal,
 ): void {
   const source = new EventSource(here(`${path("topics", topic)}/stream?${new URLSearchParams(terms)}`));
@@ -47,7 +50,7 @@ export function followTopic(
   });
   source.addEventListener("record", (event) => {
     count++;
-    newest.unshift(storedRecord(parseExact((event as MessageEvent<string>).data) as RecordJson));
+    newest.unshift(recordAs(parseExact((event as MessageEvent<string>).data) as RecordJson, terms));
     if (newest.length > MAX_KEPT) newest.pop();
     timer ??= setTimeout(() => {
       timer = undefined;
@@ -58,6 +61,11 @@ export function followTopic(
     "unreadable",
     (event) => onUnreadable(JSON.parse((event as MessageEvent<string>).data)),
   );
+  source.addEventListener("reset", (event) => {
+    const { partition, from, to, isNewTopic } = JSON.parse((event as MessageEvent<string>).data) as Reset;
+    const what = isNewTopic ? "belongs to a new topic of this name" : `no longer has offset ${from}`;
+    onReset(partition, `Partition ${partition} ${what}, and continues at offset ${to}.`);
+  });
   source.addEventListener("problem", (event) => {
     close();
     onProblem((JSON.parse((event as MessageEvent<string>).data) as { detail: string }).detail);
