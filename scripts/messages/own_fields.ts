@@ -109,6 +109,8 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
     'missingTo: int64("12+", { default: -1, tag: OWN_TAGS + 2 }),',
     "/** For a repair fetch: compaction may have removed tombstones and transaction markers below this offset. */",
     'deletionsEnd: int64("12+", { tag: OWN_TAGS + 4 }),',
+    "/** For a repair fetch: an operator has accepted the loss of the record at the fetch offset. */",
+    'isLossAccepted: bool("12+", { default: false, tag: OWN_TAGS + 5 }),',
     "/** For a repair fetch: the leader epochs in the responding replica's log. */",
     'epochs: array("12+", {',
     '  epoch: int32("12+"),',

@@ -515,6 +515,7 @@ export class PartitionLog {
   takePlaceOf(log: PartitionLog): void {
     this.config = log.config;
     for (const range of log.integrity.within({ from: 0, to: Infinity }, "lost", "accepted")) {
+      this.integrity.remove(range, "lost");
       this.integrity.add(range);
     }
     this.#state.deletionsEnd = Math.min(Math.max(this.deletionsEnd, log.deletionsEnd), this.logEndOffset);

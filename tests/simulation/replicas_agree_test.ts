@@ -422,25 +422,70 @@ Deno.test("records that a leader gets back are committed only when its new follo
   await staged.reach(() => leader.highWatermark === 7);
 });
 
-Deno.test("a lost segment that is put back on one replica reaches the other", async () => {
-  const staged = await twoReplicas();
-  await fill(staged, 30);
+/** Both replicas have lost their second segment. `putBack` restores it on broker 2. */
+async function withLostSegment(configs?: Record<string, string>) {
+  const staged = await twoReplicas(configs);
+  await writeKeys(staged);
+  if (configs === COMPACTED) await compactAll(staged);
   await staged.stop(2, 1);
   const { name, content } = segmentFiles(logOf(staged.backUp(2)))[1]!;
-  const put = (id: number, file: typeof content | null) => {
-    place(logOf(staged.node(id).machine.medium.root), name, file);
-    staged.node(id).machine.wasDamaged = true;
-  };
-  for (const id of [1, 2]) put(id, null);
+  for (const id of [1, 2]) removeSegment(staged, id, 1);
   await staged.start();
   await staged.preferLeaders();
-  assert((await staged.read("t")).size < 30);
+  const keys = async () => tableOf(await staged.read("t")).filter((row) => row.startsWith("k")).length;
+  const losses = (id: number) => reportedMissing(staged.replica(id, "t")!).length;
+  assert(await keys() < KEYS.length);
+  if (configs === COMPACTED) await compactAll(staged);
+  async function putBack(): Promise<void> {
+    await staged.stop(2);
+    place(logOf(staged.node(2).machine.medium.root), name, content);
+    await staged.start();
+    await staged.reach(() => losses(1) + losses(2) === 0);
+    await staged.preferLeaders();
+    assert.equal(await keys(), KEYS.length);
+  }
+  async function renewFirst(): Promise<void> {
+    await staged.stop(1);
+    staged.node(1).wipe();
+    await staged.start();
+    await staged.preferLeaders();
+  }
+  return { staged, losses, putBack, renewFirst };
+}
+
+for (const configs of [SMALL_SEGMENTS, COMPACTED]) {
+  const kind = configs === COMPACTED ? "compacted" : "plain";
+  Deno.test(`a lost segment of a ${kind} log that is put back on one replica reaches the other`, async () => {
+    await (await withLostSegment(configs)).putBack();
+  });
+}
+
+Deno.test("a replica that copies a log with a loss reports it, and gets the segment that is put back", async () => {
+  const { losses, putBack, renewFirst } = await withLostSegment();
+  await renewFirst();
+  assert.equal(losses(1), 1);
+  await putBack();
+});
+
+Deno.test("a replica that copies a log learns that its loss was accepted", async () => {
+  const { staged, losses, renewFirst } = await withLostSegment();
+  staged.replica(2, "t")!.log.integrity.acceptLoss();
+  await renewFirst();
+  await staged.reach(() => losses(1) === 0);
+});
+
+Deno.test("after an unclean election, a compacted replica has the values that its lost records had replaced", async () => {
+  const staged = await twoReplicas({ ...COMPACTED, "unclean.leader.election.enable": "true" });
+  await staged.write("t", [{ key: "k", value: "v" }]);
+  await fill(staged, 1);
   await staged.stop(2);
-  put(2, content);
+  await staged.write("t", [{ key: "k", value: "later" }]);
+  await compactAll(staged);
+  await staged.stop(1);
+  await staged.start(2);
+  await fill(staged, 1);
   await staged.start();
-  await staged.reach(() => [1, 2].every((id) => reportedMissing(staged.replica(id, "t")!).length === 0));
-  await staged.preferLeaders();
-  assert.equal((await staged.read("t")).size, 30);
+  await assertTable(staged, ["k"]);
 });
 
 for (const isEmptied of [false, true]) {

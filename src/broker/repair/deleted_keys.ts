@@ -7,13 +7,14 @@
 
 import { NO_NODE, type NodeId } from "../../core/ids.ts";
 import type { OffsetRange } from "../../log/damage/integrity.ts";
+import { isPlaceholder } from "../../log/damage/placeholder.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { batches } from "../../records/batch.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { OtherReplicas, ReplicaAnswer } from "./other_replicas.ts";
 import { REPAIR_BYTES } from "./repair_reads.ts";
 
-/** Whether a replica can read all of its log; "silent" if it does not respond. */
+/** Whether a replica can read all that this one may have; "silent" if it does not respond. */
 type Soundness = "whole" | "damaged" | "silent";
 
 /** Whether a copy of `range` from the replica `source` may bring deleted keys back. */
@@ -58,7 +59,25 @@ async function soundnessOf(
     const answer = await others.ask(partition, id, { offset, maxBytes: REPAIR_BYTES });
     if (answer === null) return "silent";
     if (answer.batches.length === 0) return "damaged";
-    for (const { nextOffset } of batches(answer.batches)) offset = nextOffset;
+    for (const batch of batches(answer.batches)) {
+      offset = batch.nextOffset;
+      if (isPlaceholder(batch) && mayHave(log, { from: batch.baseOffset, to: offset })) return "damaged";
+    }
   }
   return "whole";
+}
+
+/** Whether a log may have records that another has lost, for example in a segment that an operator has put back. */
+function mayHave({ integrity }: PartitionLog, range: OffsetRange): boolean {
+  return !integrity.hasGivenUp(range) || integrity.within(range, "suspect", "shortened").length > 0;
+}
+
+/**
+ * Whether a truncation at `offset` removes records that compaction may have kept in place of earlier ones. The leader
+ * still has these earlier ones, so the whole log must be copied again.
+ */
+export function cutsCompacted(log: PartitionLog, offset: number): boolean {
+  const compactedTo = Math.max(log.firstDirtyOffset, log.deletionsEnd);
+  return log.mayLackDeletions && compactedTo > log.logStartOffset &&
+    offset < Math.max(compactedTo, log.highWatermark);
 }

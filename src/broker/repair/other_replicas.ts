@@ -45,6 +45,8 @@ export interface ReplicaAnswer extends History {
   readonly missingTo: number;
   /** See {@link PartitionLog.deletionsEnd}; 0 by default. */
   readonly deletionsEnd?: number;
+  /** Whether an operator has accepted the loss of the requested offset; false by default. */
+  readonly isLossAccepted?: boolean;
   /** Whole batches with valid checksums. */
   readonly batches: Uint8Array;
 }
@@ -114,6 +116,7 @@ export class OtherReplicas {
           highWatermark,
           missingTo: response.missingTo,
           deletionsEnd: response.deletionsEnd,
+          isLossAccepted: response.isLossAccepted,
         },
         // Kafka and older Sluice releases report neither the log end offset nor the epochs. The high watermark and an
         // empty list are used instead.

@@ -68,6 +68,7 @@ export async function answerRepair(
         ? log.integrity.unreadableFrom(fetchOffset)?.from ?? logEndOffset
         : -1),
     deletionsEnd: log.mayLackDeletions ? log.deletionsEnd : 0,
+    isLossAccepted: log.integrity.within({ from: fetchOffset, to: fetchOffset + 1 }, "accepted").length > 0,
     epochs: epochs.entries.slice(),
   };
 }

@@ -1,9 +1,9 @@
 /**
  * Looks for records that were declared lost, and that an operator has since put back on another replica. Such records
- * count as missing again, so that the usual repair copies them.
+ * count as missing again, so that the usual repair copies them. Also learns of a loss that was accepted there.
  */
 
-import { rangeText } from "../../log/damage/integrity.ts";
+import { type OffsetRange, rangeText } from "../../log/damage/integrity.ts";
 import type { Timer, Timers } from "../../platform/platform.ts";
 import type { Partition } from "../replica/partition.ts";
 import { findRestored } from "./copy_source.ts";
@@ -48,10 +48,28 @@ export class RestoredRecords {
     const { log, log: { integrity } } = partition;
     for (const lost of integrity.within({ from: log.logStartOffset, to: Infinity }, "lost", "accepted")) {
       const restored = await findRestored(this.#parts.others, partition, lost);
-      if (restored === null || log.isBusy || partition.closed || !integrity.ranges.includes(lost)) continue;
-      integrity.remove(restored, lost.kind);
-      integrity.add({ ...restored, kind: "missing" });
-      log.reportDamage(`another replica has the lost ${rangeText(restored)} again`);
+      const isAccepted = restored === null && lost.kind === "lost" && await this.#isAccepted(partition, lost);
+      if (log.isBusy || partition.closed || !integrity.ranges.includes(lost)) continue;
+      if (restored !== null) {
+        integrity.remove(restored, lost.kind);
+        integrity.add({ ...restored, kind: "missing" });
+        log.reportDamage(`another replica has the lost ${rangeText(restored)} again`);
+      } else if (isAccepted) {
+        integrity.remove(lost, "lost");
+        integrity.add({ ...lost, kind: "accepted" });
+      }
     }
+  }
+
+  /** Whether another replica knows that both ends of the range are accepted. */
+  async #isAccepted(partition: Partition, { from, to }: OffsetRange): Promise<boolean> {
+    const { others } = this.#parts;
+    for (const id of others.of(partition)) {
+      const answers = await Promise.all(
+        [from, to - 1].map((offset) => others.ask(partition, id, { offset, maxBytes: 0 })),
+      );
+      if (answers.every((answer) => answer?.isLossAccepted)) return true;
+    }
+    return false;
   }
 }

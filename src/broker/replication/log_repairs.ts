@@ -15,6 +15,7 @@ import { cutOffset } from "../../log/divergence.ts";
 import { keepCommitted } from "../../log/recovery/cut_records.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { BatchView } from "../../records/batch.ts";
+import { cutsCompacted } from "../repair/deleted_keys.ts";
 import type { FetchedData, FollowedPartition } from "./followed_partition.ts";
 import { leaderOffsets } from "./leader_offsets.ts";
 import { leaderProducers } from "./leader_producers.ts";
@@ -219,6 +220,8 @@ export class LogRepairs {
    * `offset` are not kept, for two reasons:
    * - The leader has deleted them, so they cannot be compared with the leader's log.
    * - A crash could make them visible again, because the log start offset is saved with a delay.
+   *
+   * A compacted log that loses committed records is emptied too.
    */
   async #cutAt(
     followed: FollowedPartition,
@@ -242,7 +245,8 @@ export class LogRepairs {
         }
         if (!log.closed) await truncate();
       });
-    if (offset > leaderLogStartOffset) {
+    const isInSync = partition.state.isr.includes(this.#parts.localId);
+    if (offset > leaderLogStartOffset && (isInSync || !cutsCompacted(log, offset))) {
       await cut(() => log.truncateTo(offset));
       return true;
     }

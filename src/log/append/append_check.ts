@@ -6,6 +6,7 @@
 import type { Long } from "../../core/bytes/long.ts";
 import { BatchCursor, type BatchFault, type BatchView, verifyBatch } from "../../records/batch.ts";
 import type { AppendError, AppendOptions, AppendRefused } from "./append_result.ts";
+import type { OffsetRange } from "../damage/integrity.ts";
 import { isPlaceholder } from "../damage/placeholder.ts";
 import type { LogConfig } from "../log_config.ts";
 import type { ProducerEntry, WrittenBatch } from "../producers/producer_entry.ts";
@@ -162,6 +163,8 @@ export interface FollowerBatches {
    * placeholder of lost records does not count.
    */
   readonly sparseTo: number;
+  /** The offsets of the placeholders of lost records; null if there are none. */
+  readonly lost: readonly OffsetRange[] | null;
   readonly baseOffset: number;
   readonly lastOffset: number;
   readonly maxTimestamp: Long;
@@ -180,6 +183,7 @@ export function checkFollowerBatches(
   let baseOffset = -1;
   let maxTimestamp: Long = -1;
   let sparseTo = 0;
+  let lost: OffsetRange[] | null = null;
   while (cursor.next()) {
     const fault = verifyBatch(records, cursor.at);
     if (fault !== null) return refused("corrupt-message", `append as follower: ${fault} at ${cursor.at}`);
@@ -190,8 +194,9 @@ export function checkFollowerBatches(
       );
     }
     if (baseOffset < 0) baseOffset = cursor.baseOffset;
-    if (cursor.recordsCount < cursor.nextOffset - nextOffset && !isPlaceholder(cursor)) {
-      sparseTo = cursor.nextOffset;
+    if (cursor.recordsCount < cursor.nextOffset - nextOffset) {
+      if (isPlaceholder(cursor)) (lost ??= []).push({ from: cursor.baseOffset, to: cursor.nextOffset });
+      else sparseTo = cursor.nextOffset;
     }
     nextOffset = cursor.nextOffset;
     if (cursor.maxTimestamp > maxTimestamp) maxTimestamp = cursor.maxTimestamp;
@@ -199,7 +204,7 @@ export function checkFollowerBatches(
   if (cursor.fault !== null) {
     return refused("corrupt-message", `append as follower: ${cursor.fault} at ${cursor.nextAt}`);
   }
-  return { baseOffset, lastOffset: nextOffset - 1, maxTimestamp, sparseTo };
+  return { baseOffset, lastOffset: nextOffset - 1, maxTimestamp, sparseTo, lost };
 }
 
 function refuseProducer(fault: ProducerFault, batch: BatchView): AppendRefused {

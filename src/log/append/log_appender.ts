@@ -115,6 +115,12 @@ export class LogAppender {
     // The leader's compaction has removed some of these records, and they may have been tombstones or markers. The
     // topic may have another cleanup policy by now.
     if (checked.sparseTo > 0) state.deletionsEnd = checked.sparseTo;
+    // This replica must know of the loss too: to report it, to look for a copy, and to keep retention from the offsets.
+    if (checked.lost !== null && this.#log.isRepairable) {
+      for (const { from, to } of checked.lost) {
+        this.#log.integrity.add({ kind: "lost", from: Math.max(from, state.logStartOffset), to });
+      }
+    }
     return this.#appended({ baseOffset, lastOffset, appendedAtMs: nowMs, duplicate: false });
   }
 
