@@ -137,7 +137,7 @@ test("a redrive sends two jobs that had the same offset and content in two topic
   assert.equal((await readAll(wire, { topic })).length, 3);
 });
 
-test("a redrive warns of a compacted topic, and of a start behind all letters", async (wire) => {
+test("warnings name a redrive into a compacted topic, and letters that would be left behind", async (wire) => {
   const topic = freshTopic("replacing");
   const group = `${topic}-workers`;
   await createTopic(wire, topic, { configs: { "cleanup.policy": "compact" } });
@@ -150,6 +150,19 @@ test("a redrive warns of a compacted topic, and of a start behind all letters", 
     (await runCommand(["group", "redrive", group, ...words, "-b", bootstrapOf(shared.address)])).stderr;
   assert.match(await redrive("--from", "latest"), /earlier ones stay for the next redrive/);
   assert.match(await redrive("--dry-run"), /1 letter for the compacted topic .* replaces a newer job/);
+  const change = [
+    "config",
+    "set",
+    "--group",
+    group,
+    "errors.deadletterqueue.topic.name=dlq.other",
+    "--dry-run",
+  ];
+  const warningOfChange = async () =>
+    (await runCommand([...change, "-b", bootstrapOf(shared.address)])).stderr;
+  assert.match(await warningOfChange(), /no longer listed or sent back/);
+  await redrive();
+  assert.equal(await warningOfChange(), "");
 });
 
 test("a handler that chooses its retry and then throws keeps the error as its reason", async (wire) => {

@@ -9,10 +9,12 @@ import {
   ResourceType,
 } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { mustSucceed } from "../../client/errors.ts";
+import { BrokerError, mustSucceed } from "../../client/errors.ts";
 import { baseName } from "../../config/listeners/listener_prefix.ts";
 import { brokerTable, definitionIn, type Table, topicTable } from "../../config/table.ts";
+import { DeadLetterConfig } from "../../core/dead_letters.ts";
 import type { Change } from "../change.ts";
+import { letterRanges } from "../groups/letters.ts";
 import { type Step, step } from "../plan.ts";
 import { guardOwnState, inheritanceWarning } from "../topics/own_state.ts";
 import { type KnownConfigs, knownConfigs } from "./known_configs.ts";
@@ -71,7 +73,10 @@ export async function configStep(
   const ofOwnState = resource.type === ResourceType.BROKER && losses.length > 0
     ? await guardInheritors(cluster, { resource, edit: { ...edit, changes: acting } }, options)
     : [inheritanceWarning(resource.name, givenUp(acting, known))];
-  const warnings = [...losses, ...ofOwnState, ...futile].filter((text) => text !== null);
+  const stranded = source === "group"
+    ? await strandedLetters(cluster, resource.name, { ...known, acting })
+    : [];
+  const warnings = [...stranded, ...losses, ...ofOwnState, ...futile].filter((text) => text !== null);
   const change: Change = {
     action: "change",
     ...source === "cluster" ? { kind: "config", name: "all brokers" } : { kind: source, name: resource.name },
@@ -95,6 +100,29 @@ function givenUp(changes: readonly ConfigChange[], { now }: KnownConfigs): strin
     value === null && decidesLoss(name) && !delaysCompaction(name) &&
     now?.some((one) => one.name === name && one.source === "topic")
   ).map(({ name }) => name);
+}
+
+/** Warns of a change of a group's dead-letter topic, because lists and redrives read only the present one. */
+async function strandedLetters(
+  cluster: Cluster,
+  group: string,
+  { now, acting }: KnownConfigs & { readonly acting: readonly ConfigChange[] },
+): Promise<string[]> {
+  const [before, after] = [now ?? [], acting].map((all) =>
+    all.find(({ name }) => name === DeadLetterConfig.topic)
+  );
+  const topic = before?.value;
+  if (!topic || after === undefined || after.value === topic) return [];
+  const mayHaveLetters = await letterRanges(cluster, { group, topic }).then(
+    (ranges) => ranges.some(({ begin, end }) => begin < end),
+    (error) =>
+      error instanceof BrokerError
+        ? error.code !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+        : Promise.reject(error),
+  );
+  return mayHaveLetters
+    ? [`the group's letters in topic "${topic}" are no longer listed or sent back; redrive them first`]
+    : [];
 }
 
 function asSent<T extends ConfigChange>(table: Table, configs: readonly T[]): T[] {
