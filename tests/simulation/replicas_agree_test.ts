@@ -118,6 +118,31 @@ Deno.test("a replica that copies a formerly compacted log knows that tombstones 
   assert.deepEqual(tableOf(await staged.read("t")), ["fill=x"]);
 });
 
+Deno.test("a deleted key stays deleted although the replica that copied the log has lost its inventory", async () => {
+  const staged = new StagedCluster([["broker"], ["broker"], ["broker"], ["controller"]]);
+  await staged.start();
+  await staged.createTopic("t", [1, 2, 3], COMPACTED);
+  await staged.stop(3);
+  await staged.write("t", [{ key: "gone", value: "secret" }]);
+  await staged.stop(1);
+  await compactAway(staged, await staged.write("t", [{ key: "gone", value: null }]));
+  const configs = [["segment.index.bytes", "100000"], ["min.compaction.lag.ms", "1000000"]]
+    .map(([name, value]) => ({ name: name!, configOperation: 0, value: value! }));
+  await staged.send(2, incrementalAlterConfigs, {
+    resources: [{ resourceType: 2, resourceName: "t", configs }],
+    validateOnly: false,
+  });
+  await staged.start(3);
+  await staged.reach(() => staged.replica(2, "t")!.state.isr.length === 2);
+  await staged.stop(2, 3);
+  place(logOf(staged.node(3).machine.medium.root), ".sluice_inventory", null);
+  await staged.start(3);
+  await staged.start(1);
+  await staged.reach(() => staged.replica(3, "t")!.state.isr.length === 2);
+  await staged.start();
+  await assertTable(staged, []);
+});
+
 Deno.test("a deleted key stays deleted although the leader has lost the checkpoint of its compaction", async () => {
   const staged = await twoReplicas(COMPACTED);
   await staged.write("t", [{ key: "gone", value: "secret" }]);

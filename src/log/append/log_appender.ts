@@ -121,6 +121,8 @@ export class LogAppender {
         this.#log.integrity.add({ kind: "lost", from: Math.max(from, state.logStartOffset), to });
       }
     }
+    // Only the inventory keeps `deletionsEnd`, and only a log with two segments notices the loss of that file.
+    if (checked.sparseTo > 0 && this.#log.isRepairable) this.#rollIf(() => this.#parts.segments.count === 1);
     return this.#appended({ baseOffset, lastOffset, appendedAtMs: nowMs, duplicate: false });
   }
 
@@ -170,9 +172,12 @@ export class LogAppender {
 
   /** See {@link PartitionLog.rollIfOld}. */
   rollIfOld(): void {
-    if (this.#log.isBusy) return;
+    if (!this.#log.isBusy) this.#rollIf(() => this.#rollClock.isOld(this.#parts.segments.active));
+  }
+
+  #rollIf(isDue: () => boolean): void {
     try {
-      if (this.#rollClock.isOld(this.#parts.segments.active)) this.roll();
+      if (isDue()) this.roll();
     } catch (error) {
       refuseFailure(this.#log, error);
     }

@@ -36,6 +36,7 @@ import {
   snapshotsIn,
 } from "./producer_replay.ts";
 import { recoverSegments, type SuspectSegment } from "./recovery.ts";
+import { sparseEndOf } from "./segment_gaps.ts";
 import { rebuildIndexes, resumeSegment } from "./segment_rebuild.ts";
 
 export interface OpenLogOptions {
@@ -120,10 +121,12 @@ function* openFound(context: LogContext, found: FoundSegments, saved: OpenLogOpt
   const findings = yield* found.compare(holdings, { ...options, epochs: savedEpochs, isAllWritten });
   if (holdings !== null) found.compareAborted(holdings, options);
   if (saved.isAdopted === true) yield* found.dropUnlistedAborted(findings, holdings);
+  const hasLostInventory = saved.isAdopted === true && holdings === null && found.list.length > 1;
+  const sparseTo = hasLostInventory ? yield* sparseEndOf(found.list) : 0;
   const { log, opened } = yield* assemble(context, found, {
     ...{ ...options, epochs, holdings, topicId },
     recoveryPoint: Math.max(recoveryPoint, findings.settledOffset),
-    ...compactionOffsets(saved, holdings),
+    ...compactionOffsets(saved, holdings, sparseTo),
   });
   if (isRepairable) markDamage(log, { opened, findings }, { ...options, isAllWritten });
   else if (opened.suspects.length > 0) {
@@ -146,12 +149,13 @@ function* openFound(context: LogContext, found: FoundSegments, saved: OpenLogOpt
 function compactionOffsets(
   { firstDirtyOffset = 0, isCompactionOwn = false }: OpenLogOptions,
   holdings: Holdings | null,
+  sparseTo: number,
 ): Pick<LoadedLog, "firstDirtyOffset" | "deletionsEnd"> {
   const listed = isCompactionOwn ? holdings === null ? 0 : holdings.cleanedTo : null;
   return {
     firstDirtyOffset: Math.min(firstDirtyOffset, listed ?? Infinity),
     // The cleaner's checkpoint may be lost, and omits a log whose topic has stopped compacting.
-    deletionsEnd: Math.max(firstDirtyOffset, holdings?.deletionsEnd ?? 0, holdings?.cleanedTo ?? 0),
+    deletionsEnd: Math.max(firstDirtyOffset, holdings?.deletionsEnd ?? sparseTo, holdings?.cleanedTo ?? 0),
   };
 }
 

@@ -1,8 +1,9 @@
-/** Finds the offsets that are missing between the segments that no inventory lists. */
+/** Finds the offsets that are missing between and inside the segments that no inventory lists. */
 
 import type { Steps } from "../../core/work/steps.ts";
 import type { Disk } from "../../platform/disk.ts";
 import type { OffsetRange } from "../damage/integrity.ts";
+import { isPlaceholder } from "../damage/placeholder.ts";
 import { readIfPresent } from "../files/checkpoint_file.ts";
 import { OFFSET_INDEX_SUFFIX } from "../files/file_names.ts";
 import { OffsetIndex } from "../segments/offset_index.ts";
@@ -38,6 +39,24 @@ export function* gapsBetween(
     if (from !== null && from < to) gaps.push({ from, to });
   }
   return gaps;
+}
+
+/** Returns the end of the last batch that shows compaction, or 0. Reads all batch headers. Throws DiskError. */
+export function* sparseEndOf(segments: readonly Segment[]): Steps<number> {
+  for (const segment of segments.toReversed()) {
+    let [endOffset, sparseTo] = [segment.baseOffset, 0];
+    const { fault } = yield* scanBatches(segment, {
+      headersOnly: true,
+      onBatch(batch) {
+        if (batch.recordsCount < batch.nextOffset - endOffset && !isPlaceholder(batch)) {
+          sparseTo = batch.nextOffset;
+        }
+        endOffset = batch.nextOffset;
+      },
+    });
+    if (fault === null && sparseTo > 0) return sparseTo;
+  }
+  return 0;
 }
 
 /**
