@@ -453,7 +453,7 @@ async function withLostSegment(configs?: Record<string, string>) {
   await writeKeys(staged);
   if (configs === COMPACTED) await compactAll(staged);
   await staged.stop(2, 1);
-  const { name, content } = segmentFiles(logOf(staged.backUp(2)))[1]!;
+  const { name, content, batches } = segmentFiles(logOf(staged.backUp(2)))[1]!;
   for (const id of [1, 2]) removeSegment(staged, id, 1);
   await staged.start();
   await staged.preferLeaders();
@@ -461,10 +461,13 @@ async function withLostSegment(configs?: Record<string, string>) {
   const losses = (id: number) => reportedMissing(staged.replica(id, "t")!).length;
   assert(await keys() < KEYS.length);
   if (configs === COMPACTED) await compactAll(staged);
-  async function putBack(): Promise<void> {
+  async function put(): Promise<void> {
     await staged.stop(2);
     place(logOf(staged.node(2).machine.medium.root), name, content);
     await staged.start();
+  }
+  async function putBack(): Promise<void> {
+    await put();
     await staged.reach(() => losses(1) + losses(2) === 0);
     await staged.preferLeaders();
     assert.equal(await keys(), KEYS.length);
@@ -475,7 +478,7 @@ async function withLostSegment(configs?: Record<string, string>) {
     await staged.start();
     await staged.preferLeaders();
   }
-  return { staged, losses, putBack, renewFirst };
+  return { staged, content, batches, keys, losses, put, putBack, renewFirst };
 }
 
 for (const configs of [SMALL_SEGMENTS, COMPACTED]) {
@@ -490,6 +493,54 @@ Deno.test("a replica that copies a log with a loss reports it, and gets the segm
   await renewFirst();
   assert.equal(losses(1), 1);
   await putBack();
+});
+
+Deno.test("an early copy of a lost segment leaves the loss of its last records reported", async () => {
+  const { staged, content, batches, put } = await withLostSegment();
+  content.truncate(batches[2]!.endPosition);
+  await put();
+  const lost = JSON.stringify([{
+    from: batches[2]!.nextOffset,
+    to: batches.at(-1)!.nextOffset,
+    isLost: true,
+  }]);
+  await staged.reach(() =>
+    [1, 2].every((id) => JSON.stringify(reportedMissing(staged.replica(id, "t")!)) === lost)
+  );
+});
+
+/** Lets compaction merge the small segments of the running replicas. */
+async function mergeSegments(staged: StagedCluster): Promise<void> {
+  await fill(staged, 18);
+  for (const id of [1, 2]) {
+    const { log } = staged.replica(id, "t")!;
+    log.config = { ...log.config, segmentIndexBytes: 100_000, segmentMs: 500 };
+  }
+  await compactAll(staged);
+  await compactAll(staged);
+}
+
+Deno.test("compaction keeps the place of a lost segment, for its return and for a new replica", async () => {
+  const { staged, losses, putBack, renewFirst } = await withLostSegment(COMPACTED);
+  await mergeSegments(staged);
+  await renewFirst();
+  assert.equal(losses(1), 1);
+  await putBack();
+});
+
+Deno.test("a segment that is put back after compaction has merged it hides no records", async () => {
+  const staged = await twoReplicas(COMPACTED);
+  await writeKeys(staged);
+  const { name, content } = segmentFiles(logOf(staged.backUp(1)))[1]!;
+  await mergeSegments(staged);
+  await staged.stop(2, 1);
+  const log = logOf(staged.node(1).machine.medium.root);
+  assert.equal(log.get(name), undefined);
+  place(log, name, content);
+  staged.node(1).machine.wasDamaged = true;
+  await staged.start(1, 3);
+  assert.deepEqual(tableOf(await staged.read("t")).length, KEYS.length + 1);
+  assert(log.entries().some(([one]) => one.startsWith(name) && one.endsWith(".cut")));
 });
 
 Deno.test("a replica that copies a log learns that its loss was accepted", async () => {

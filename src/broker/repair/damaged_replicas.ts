@@ -196,7 +196,7 @@ export class DamagedReplicas {
       });
     }
     this.#cares.delete(partition);
-    partition.log.integrity.isLossAccepted = false;
+    partition.log.integrity.isLossAccepted = partition.log.integrity.isRestoring = false;
     if (!partition.closed) onChanged(partition);
   }
 
@@ -261,12 +261,15 @@ export class DamagedReplicas {
   /** Decides about a repair that may bring deleted keys back, and warns if it cannot be avoided. */
   async #wayAround(partition: Partition, care: Care, offset: number): Promise<Way> {
     if (care.mayRevive) return "repair";
-    const soundness = await soundnessInSync(this.#parts.others, partition);
+    // Another replica may not have the records yet that were put back.
+    const { isRestoring } = partition.log.integrity;
+    const soundness = isRestoring ? "damaged" : await soundnessInSync(this.#parts.others, partition);
     if (soundness !== "damaged") return soundness === "whole" ? "copy again" : "wait";
     care.mayRevive = true;
+    const reason = isRestoring ? "a lost segment was put back" : "no replica in sync is whole";
     this.#parts.logger.warn(
-      "no replica in sync is whole, so the repair of a compacted log may bring back deleted keys and aborted records",
-      { partition: partition.log.name, offset },
+      "the repair of a compacted log may bring back deleted keys and aborted records",
+      { partition: partition.log.name, offset, reason },
     );
     return "repair";
   }

@@ -61,15 +61,12 @@ async function soundnessOf(
     if (answer.batches.length === 0) return "damaged";
     for (const batch of batches(answer.batches)) {
       offset = batch.nextOffset;
-      if (isPlaceholder(batch) && mayHave(log, { from: batch.baseOffset, to: offset })) return "damaged";
+      if (isPlaceholder(batch) && !log.integrity.hasGivenUp({ from: batch.baseOffset, to: offset })) {
+        return "damaged";
+      }
     }
   }
   return "whole";
-}
-
-/** Whether a log may have records that another has lost, for example in a segment that an operator has put back. */
-function mayHave({ integrity }: PartitionLog, range: OffsetRange): boolean {
-  return !integrity.hasGivenUp(range) || integrity.within(range, "suspect", "shortened").length > 0;
 }
 
 /**

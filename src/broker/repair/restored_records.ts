@@ -51,6 +51,7 @@ export class RestoredRecords {
       const isAccepted = restored === null && lost.kind === "lost" && await this.#isAccepted(partition, lost);
       if (log.isBusy || partition.closed || !integrity.ranges.includes(lost)) continue;
       if (restored !== null) {
+        integrity.isRestoring = true;
         integrity.remove(restored, lost.kind);
         integrity.add({ ...restored, kind: "missing" });
         log.reportDamage(`another replica has the lost ${rangeText(restored)} again`);

@@ -23,6 +23,7 @@ import { shrinkGradually } from "../retention/gradual_removal.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { Segment } from "../segments/segment.ts";
 import { OrderedBatches } from "./ordered_batches.ts";
+import { isPlaceholder } from "../damage/placeholder.ts";
 import { type CompactionPlan, groupSegments } from "./compaction_plan.ts";
 import { KeyHash } from "./key_hash.ts";
 import { OffsetMap } from "./offset_map.ts";
@@ -332,6 +333,13 @@ class Compaction {
         let kept = yield* outcomeOf(filter.finish());
         yield;
         if (this.#beginsEpoch(batch)) kept ??= BatchFilter.placeOf(batch);
+        // A replica that copies this log learns of the loss from its placeholder.
+        if (
+          isPlaceholder(batch) &&
+          this.#log.integrity.hasGivenUp({ from: batch.baseOffset, to: batch.nextOffset })
+        ) {
+          kept ??= batch;
+        }
         if (isLast && reader.isLast) kept ??= BatchFilter.placeOf(batch);
         if (batch.isControl && kept !== null && kept.recordsCount > 0) keepAbortedTxn(segment, writer, batch);
         if (kept !== batch && writer.isUnchanged) yield* writer.begin(segment);

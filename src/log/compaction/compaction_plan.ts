@@ -94,7 +94,10 @@ export function groupSegments(log: PartitionLog, endOffset: number): Segment[][]
     if (segment.baseOffset >= endOffset || segment === log.active) break;
     const lastOffset = log.endOf(segment) - 1;
     const group = groups.at(-1);
-    const fits = group !== undefined && bytes + segment.sizeBytes <= maxBytes &&
+    // A segment with a reported loss keeps its name and its range, so that an operator can put it back.
+    const fits = group !== undefined &&
+      log.integrity.within({ from: group[0]!.baseOffset, to: lastOffset + 1 }, "lost").length === 0 &&
+      bytes + segment.sizeBytes <= maxBytes &&
       lastOffset - group[0]!.baseOffset <= MAX_RELATIVE_OFFSET;
     if (fits) group.push(segment);
     else groups.push([segment]);

@@ -23,6 +23,7 @@ import { recompressBatch } from "../../records/rewrite_batch.ts";
 import type { KnownProducers } from "../producers/producer_state.ts";
 import type { OffsetMap } from "./offset_map.ts";
 import type { TxnOutcomes } from "./txn_outcomes.ts";
+import { unlikePlaceholder } from "../damage/placeholder.ts";
 
 export interface RetentionRules {
   readonly loop: Loop;
@@ -248,7 +249,7 @@ export class BatchFilter {
   static placeOf(batch: BatchView): BatchView {
     if (batch.recordsCount === 0 && batch.producerId < 0) return batch;
     const { baseOffset, partitionLeaderEpoch } = batch;
-    return new BatchView(emptyBatchOf(batch, { baseOffset, partitionLeaderEpoch }));
+    return unlikePlaceholder(new BatchView(emptyBatchOf(batch, { baseOffset, partitionLeaderEpoch })));
   }
 
   /**
@@ -385,7 +386,7 @@ function unreadable(error: unknown, batch: BatchView): BatchView {
 }
 
 function withoutRecords(batch: BatchView): BatchView {
-  return batch.recordsCount === 0 ? batch : new BatchView(emptyBatchOf(batch));
+  return batch.recordsCount === 0 ? batch : unlikePlaceholder(new BatchView(emptyBatchOf(batch)));
 }
 
 /**

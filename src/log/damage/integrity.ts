@@ -72,6 +72,8 @@ export class LogIntegrity implements SavedDamage {
   formerEpochs: readonly EpochEntry[] = [];
   /** True if an operator has accepted that the currently missing records may be lost permanently. */
   isLossAccepted = false;
+  /** True while a repair takes in lost records that an operator has put back, here or on another replica. Not saved. */
+  isRestoring = false;
   /** The offset at which this replica began to lead from an older copy of the log; -1 if it did not. Not saved. */
   restoredAt = -1;
   /** Counts the repairs that have changed a segment or the end of the log. */

@@ -132,7 +132,14 @@ export function checkInventory(holdings: Holdings, found: FoundFiles): Inventory
   const unlisted = bases.find((base) =>
     base > (closed[0] ?? open).baseOffset && base < open.baseOffset && !listed.has(base)
   );
-  if (unlisted !== undefined) return { ...NO_FINDINGS, outdated: `it lacks the segment ${unlisted}` };
+  if (unlisted !== undefined) {
+    const span = { from: unlisted, to: bases.find((base) => base > unlisted) ?? open.baseOffset };
+    const reason = `${offsetName(unlisted)}${LOG_SUFFIX} is new, and may hold lost records`;
+    const damage = holdings.ranges.some((range) => range.kind === "lost" && overlaps(range, span))
+      ? [{ kind: "suspect", ...span, reason } as const]
+      : [];
+    return { ...NO_FINDINGS, damage, outdated: `it lacks the segment ${unlisted}` };
+  }
   const compactedTo = compactedSince(holdings, found, segments);
   const absent: number[] = [];
   const damage: InventoryFindings["damage"][number][] = [];

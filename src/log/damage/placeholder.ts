@@ -3,7 +3,7 @@
  * resembles the empty batches that compaction leaves. Consumers and followers skip it.
  */
 
-import { type BatchView, NO_PRODUCER_ID, setMaxTimestamp } from "../../records/batch.ts";
+import { BatchView, NO_PRODUCER_ID, setMaxTimestamp } from "../../records/batch.ts";
 import { BatchBuilder } from "../../records/batch_builder.ts";
 import type { OffsetRange } from "./integrity.ts";
 
@@ -21,6 +21,14 @@ export function placeholderFor({ from, to }: OffsetRange, partitionLeaderEpoch: 
   const bytes = builder.build();
   setMaxTimestamp(bytes, 0, { type: "CreateTime", maxTimestampMs: TIMESTAMP_MS });
   return bytes;
+}
+
+/** Changes the timestamp of an empty batch that compaction has built, if it would pass for a placeholder. */
+export function unlikePlaceholder(batch: BatchView): BatchView {
+  if (!isPlaceholder(batch)) return batch;
+  const bytes = batch.bytes.slice();
+  setMaxTimestamp(bytes, 0, { type: batch.timestampType, maxTimestampMs: TIMESTAMP_MS + 1 });
+  return new BatchView(bytes);
 }
 
 export function isPlaceholder(batch: BatchView): boolean {

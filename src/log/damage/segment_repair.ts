@@ -77,10 +77,14 @@ export async function repairSegments(
   }
 }
 
+function clipped({ from, to }: OffsetRange, span: OffsetRange): OffsetRange {
+  return { from: Math.max(from, span.from), to: Math.min(to, span.to) };
+}
+
 /** Returns the missing offset ranges within `span`, without the offsets below the log start offset. */
 function missingIn({ integrity, logStartOffset }: PartitionLog, span: OffsetRange): OffsetRange[] {
   return integrity.within(span, "missing")
-    .map(({ from, to }) => ({ from: Math.max(from, span.from, logStartOffset), to: Math.min(to, span.to) }))
+    .map((range) => clipped(range, { ...span, from: Math.max(span.from, logStartOffset) }))
     .filter(({ from, to }) => from < to);
 }
 
@@ -182,7 +186,8 @@ class SegmentRepair {
     const log = this.#log;
     const { integrity } = log;
     const span = this.#span;
-    const isShortened = integrity.within(span, "shortened").length > 0;
+    // A file that was put back in place of lost records may be an early copy, without the last of them.
+    const isShortened = integrity.within(span, "shortened", "lost").length > 0;
     // Decides whether an offset gap means that records are missing. Gaps are normal in a compacted log, except at the
     // end of a segment, because compaction always keeps a segment's last batch.
     const isWanted = (gap: OffsetRange) =>
@@ -200,9 +205,10 @@ class SegmentRepair {
     const lost = integrity.within(span, "lost");
     integrity.remove(span, "suspect", "shortened", "missing");
     integrity.add({ ...span, kind: "repaired" });
-    // A repair puts empty placeholder batches in place of lost records. If records are marked as lost but the segment
-    // has no placeholders, an operator must have restored the original file. So the mark is removed.
-    if (lost.length > 0 && placeholders.length === 0) integrity.remove(span, "lost");
+    // Lost records without a placeholder were put back by an operator, or are among the gaps.
+    for (const range of lost) {
+      if (!placeholders.some((one) => overlaps(one, range))) integrity.remove(clipped(range, span), "lost");
+    }
     for (const { from, to } of gaps) {
       integrity.add({ kind: "missing", from, to });
       if (from === to || to <= log.logStartOffset || known.some((one) => overlaps(one, { from, to }))) {

@@ -35,6 +35,8 @@ import { UNREAD } from "../append/roll_policy.ts";
 import { Segment } from "../segments/segment.ts";
 import type { OpenLogOptions } from "./log_loader.ts";
 import { gapsBetween } from "./segment_gaps.ts";
+import { isPlaceholder } from "../damage/placeholder.ts";
+import { CutRecords } from "./cut_records.ts";
 import { scanBatches } from "./segment_scan.ts";
 
 /** What the checkpoint files say about the start offset of a log. */
@@ -132,12 +134,16 @@ export class FoundSegments {
    * of each missing segment. Throws DiskError.
    */
   *compare(holdings: Holdings | null, facts: Facts): Steps<InventoryFindings> {
+    const aside = holdings !== null && facts.isAdopted === true
+      ? yield* this.#setAsideOverlapping(holdings)
+      : [];
+    const names = this.names.filter((name) => !aside.includes(name));
     const sizes = new Map(
       this.list.map(({ baseOffset, sizeBytes }) => [offsetName(baseOffset) + LOG_SUFFIX, sizeBytes]),
     );
     const sizeOf = (name: string) =>
       sizes.get(name) ?? this.#context.disk.fileSize(join(this.#directory, name));
-    const files = { ...facts, names: this.names, sizeOf };
+    const files = { ...facts, names, sizeOf };
     let findings = holdings === null ? NO_FINDINGS : checkInventory(holdings, files);
     const mergedTo = holdings === null ? 0 : yield* this.#mergedTo(findings);
     if (mergedTo > 0) findings = checkInventory(holdings!, { ...files, mergedTo });
@@ -162,6 +168,41 @@ export class FoundSegments {
     }
     this.list.sort((a, b) => a.baseOffset - b.baseOffset);
     return findings;
+  }
+
+  /**
+   * Renames each unlisted segment that begins among the records of a listed one, and returns their former names. Such a
+   * file was put back after compaction had merged it, and would hide the rest of the listed segment. Throws DiskError.
+   */
+  *#setAsideOverlapping({ closed, open }: Holdings): Steps<string[]> {
+    const names: string[] = [];
+    for (const [index, { baseOffset, sizeBytes }] of closed.entries()) {
+      const to = (closed[index + 1] ?? open!).baseOffset;
+      const at = this.list.findIndex((one) => one.baseOffset === baseOffset && one.sizeBytes === sizeBytes);
+      if (at < 0 || (this.list[at + 1]?.baseOffset ?? to) >= to) continue;
+      let endOffset = baseOffset;
+      const { fault } = yield* scanBatches(this.list[at]!, {
+        checkCrc: true,
+        onBatch: (batch) => void (endOffset = isPlaceholder(batch) ? endOffset : batch.nextOffset),
+      });
+      while (fault === null && (this.list[at + 1]?.baseOffset ?? to) < Math.min(endOffset, to)) {
+        const [segment] = this.list.splice(at + 1, 1) as [Segment];
+        const cut = new CutRecords(this.#context, this.#directory);
+        cut.keepWhole(segment);
+        segment.removeFiles();
+        names.push(offsetName(segment.baseOffset) + LOG_SUFFIX);
+        this.#context.report({
+          kind: "damaged",
+          log: baseName(this.#directory),
+          message:
+            `${names.at(-1)} in ${this.#directory} is not used, because ${
+              offsetName(baseOffset)
+            }${LOG_SUFFIX} ` +
+            `has later records${cut.place}`,
+        });
+      }
+    }
+    return names;
   }
 
   /** Returns the gaps between the segments after `listedTo`. Throws DiskError. */

@@ -167,6 +167,7 @@ function markDamage(
   const { integrity, logStartOffset, logEndOffset } = log;
   if (integrity.needsRepair) log.reportDamage("its repair is not finished");
   for (const { reason, ...range } of findings.damage) {
+    integrity.isRestoring ||= integrity.hasGivenUp(range);
     integrity.add(range);
     log.reportDamage(reason);
   }
