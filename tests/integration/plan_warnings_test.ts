@@ -5,6 +5,7 @@ import { connect } from "../../src/package/client/client.ts";
 import { bootstrapOf, sharedBroker } from "../harness/broker.ts";
 import { startCluster } from "../harness/cluster.ts";
 import { runCommand } from "../harness/command.ts";
+import { until } from "../harness/eventually.ts";
 
 const shared = sharedBroker({ configs: { "offsets.topic.num.partitions": 1 } });
 
@@ -239,5 +240,25 @@ Deno.test({
     const moves = [{ topic: "heir", partition: 0, to: [2] }];
     const { warnings } = await kafka.admin.rebalance({ moves, dryRun: true });
     assert.match(warnings!.join(), /^partition heir-0: on broker 2/);
+  },
+});
+
+Deno.test({
+  name: "a change that may delete records on a broker that is down says that it was not checked",
+  sanitizeOps: false,
+  sanitizeResources: false,
+  async fn() {
+    await using nodes = await startCluster();
+    const warningOf = async (line: string) =>
+      (await runCommand([...line.split(" "), "-b", bootstrapOf(nodes.node(1).address)])).stderr;
+    await warningOf("topic create own -r 3 -c retention.ms=5d");
+    await nodes.stop(3);
+    const unchecked = /not checked: whether this deletes data on broker 3, which is down/;
+    const reset = "topic alter own -d retention.ms";
+    await until(async () => unchecked.test(await warningOf(`${reset} --dry-run`)), "broker 3 to be fenced");
+    assert.equal(await warningOf("topic alter own -c retention.ms=6d --dry-run"), "");
+    assert.equal(await warningOf("config set log.retention.ms=-1 --all-brokers --dry-run"), "");
+    assert.match(await warningOf("config set log.retention.ms=30d --all-brokers --dry-run"), unchecked);
+    assert.match(await warningOf(reset), unchecked);
   },
 });

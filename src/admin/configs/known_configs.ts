@@ -9,6 +9,7 @@ import {
 } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError, isConnectionError } from "../../client/errors.ts";
+import { otherBrokers } from "../cluster/brokers.ts";
 import { decidesLoss } from "./losses.ts";
 
 export interface KnownConfigs {
@@ -16,6 +17,8 @@ export interface KnownConfigs {
   readonly now: readonly ConfigEntry[] | null;
   /** The configs in effect, once for each broker whose answer matters, and at least once. Empty if it tells none. */
   readonly effective: readonly (readonly ConfigEntry[])[];
+  /** The brokers whose answer matters, but that are down. */
+  readonly downIds: readonly number[];
 }
 
 const broker = (id: number): ConfigResource => ({ type: ResourceType.BROKER, name: String(id) });
@@ -28,12 +31,12 @@ export async function knownConfigs(
 ): Promise<KnownConfigs> {
   if (cluster.brokers.size === 0) await cluster.refresh([]);
   const now = await readableConfigs(cluster, resource);
+  const brokerIds = await brokersToAsk(cluster, resource, { now, changes });
+  const downIds = brokerIds.filter((id) => !cluster.brokers.has(id));
   const views = await Promise.all(
-    brokersToAsk(cluster, resource, { now, changes }).map((brokerId) =>
-      configsOn(cluster, resource, brokerId)
-    ),
+    brokerIds.filter((id) => !downIds.includes(id)).map((id) => configsOn(cluster, resource, id)),
   );
-  return { now, effective: views.length > 0 ? views : [withCoarseRetention(now ?? [], now ?? [])] };
+  return { now, downIds, effective: views.length > 0 ? views : [withCoarseRetention(now ?? [], now ?? [])] };
 }
 
 /** The configs in effect on one broker: those of a topic, or else its own. Empty if it tells none. */
@@ -52,19 +55,23 @@ export async function configsOn(
  * The resource "all brokers" shows only what is set for all, so each broker is asked. The replicas of a topic are asked
  * if it inherits, before or after the change, a value that decides which records it keeps.
  */
-function brokersToAsk(
+async function brokersToAsk(
   cluster: Cluster,
   { type, name }: ConfigResource,
   { now, changes }: Pick<KnownConfigs, "now"> & { readonly changes: readonly ConfigChange[] },
-): number[] {
-  const brokerIds = [...cluster.brokers.keys()];
-  if (type === ResourceType.BROKER && name === "") return brokerIds;
+): Promise<number[]> {
+  if (type === ResourceType.BROKER && name === "") {
+    const running = [...cluster.brokers.keys()];
+    const mayLose = changes.some(({ name }) => decidesLoss(name));
+    return [...running, ...mayLose ? await otherBrokers(cluster, running) : []];
+  }
   if (type !== ResourceType.TOPIC || now === null) return [];
   const inherits = ({ name, value }: ConfigChange) =>
     decidesLoss(name) && (value === null || now.find((one) => one.name === name)?.source !== "topic");
   if (!changes.some(inherits)) return [];
-  const replicas = new Set(cluster.known(name)?.partitions.flatMap(({ replicas }) => replicas));
-  return brokerIds.filter((id) => replicas.has(id));
+  return [...new Set(cluster.known(name)?.partitions.flatMap(({ replicas }) => replicas))].sort((a, b) =>
+    a - b
+  );
 }
 
 /** Adds a broker's retention in minutes and hours to the synonyms of the retention, which Kafka lists without them. */

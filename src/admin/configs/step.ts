@@ -76,7 +76,15 @@ export async function configStep(
   const stranded = source === "group"
     ? await strandedLetters(cluster, resource.name, { ...known, acting })
     : [];
-  const warnings = [...stranded, ...losses, ...ofOwnState, ...futile].filter((text) => text !== null);
+  // A warning and not a caveat, because a run must show it too.
+  const unchecked = known.downIds.length > 0 && lossesOf({ ...edit, changes: acting }, []).length > 0
+    ? `not checked: whether this deletes data on broker ${
+      known.downIds.join(", ")
+    }, which is down and may have other defaults`
+    : null;
+  const warnings = [...stranded, ...losses, unchecked, ...ofOwnState, ...futile].filter((text) =>
+    text !== null
+  );
   const change: Change = {
     action: "change",
     ...source === "cluster" ? { kind: "config", name: "all brokers" } : { kind: source, name: resource.name },
