@@ -9,17 +9,8 @@ import regex from "@jsep-plugin/regex";
 import jsep from "jsep";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import type { ReadableRecord } from "../../registry/reading/readable_records.ts";
-import {
-  hasElement,
-  numberOf,
-  numeric,
-  operators,
-  parseTime,
-  plain,
-  primitive,
-  Scope,
-  textMethods,
-} from "./filter_values.ts";
+import { isLong, multiply, numberOf, numeric } from "./filter_numbers.ts";
+import { hasElement, operators, parseTime, plain, primitive, Scope, textMethods } from "./filter_values.ts";
 
 jsep.plugins.register(arrow, regex);
 
@@ -38,6 +29,8 @@ const PATTERN_COST = 4;
  * filter's cost limit for each record.
  */
 const ELEMENT_COST = 2;
+/** The cost of an operator on a number that JavaScript would round. */
+const LONG_NUMBER_COST = 100;
 
 export interface Filter {
   /**
@@ -205,7 +198,7 @@ class Compiler {
     return lookUp<Evaluate>(
       {
         "!": (scope) => !operand(scope),
-        "-": (scope) => -numeric(primitive(operand(scope))),
+        "-": (scope) => multiply(primitive(operand(scope)), -1),
         "+": (scope) => numeric(primitive(operand(scope))),
       },
       operator,
@@ -236,6 +229,7 @@ class Compiler {
       const [a, b] = [left(scope), right(scope)];
       if (typeof a === "string") scope.spend(a.length);
       if (typeof b === "string") scope.spend(b.length);
+      if (isLong(a) || isLong(b)) scope.spend(LONG_NUMBER_COST);
       return operate(primitive(a), primitive(b));
     };
   }

@@ -5,6 +5,16 @@ import { UsageError } from "../../core/errors.ts";
 import { parseExact, printExact, WrittenNumber } from "../../core/text/exact_json.ts";
 import { parseMoment } from "../../core/text/moment.ts";
 import type { Decoded, ReadableRecord } from "../../registry/reading/readable_records.ts";
+import {
+  add,
+  comparison,
+  divide,
+  isNumeric,
+  multiply,
+  numberOf,
+  remainder,
+  subtract,
+} from "./filter_numbers.ts";
 
 /**
  * The maximum work of a filter for one record, measured in characters read. One million characters take a few
@@ -95,7 +105,7 @@ export class Scope {
     if (!decoded?.json && !/^\s*[[{]/.test(text)) return text;
     try {
       // The exact parser is slower, and only a number with 16 digits needs it.
-      return plain(/\d{16}/.test(text) ? parseExact(text) : JSON.parse(text));
+      return plain(/\d[\d.]{15}/.test(text) ? parseExact(text) : JSON.parse(text));
     } catch (error) {
       if (error instanceof SyntaxError) return text;
       throw error;
@@ -104,8 +114,8 @@ export class Scope {
 }
 
 /**
- * Converts a parsed JSON number to a `number`, or to a `bigint` if a `number` would lose digits. Other values are
- * returned unchanged.
+ * Converts a parsed JSON number to a number of a filter, which keeps its digits. Other values are returned
+ * unchanged.
  */
 export function plain(value: unknown): unknown {
   if (value instanceof WrittenNumber) return numberOf(value.text);
@@ -114,16 +124,13 @@ export function plain(value: unknown): unknown {
     : value;
 }
 
-export function numberOf(text: string): number | bigint {
-  return /^-?\d{16,400}$/.test(text) && !Number.isSafeInteger(Number(text)) ? BigInt(text) : Number(text);
-}
-
 /**
  * Returns the field `name` of `owner`, ignoring inherited properties. Returns undefined if `owner` is null or
  * undefined.
  */
 function fieldOf(owner: unknown, name: unknown): unknown {
   if (owner === null || owner === undefined || typeof name === "object") return undefined;
+  if (owner instanceof WrittenNumber) return undefined;
   const key = String(name);
   return Object.hasOwn(owner, key) ? plain((owner as Record<string, unknown>)[key]) : undefined;
 }
@@ -132,57 +139,31 @@ function fieldOf(owner: unknown, name: unknown): unknown {
  * Replaces an object with NaN before an operator uses it. Otherwise JavaScript's type conversion could call a field
  * such as `toString`.
  */
-export const primitive = (value: unknown) =>
-  (typeof value === "object" && value !== null ? NaN : value) as number;
+export const primitive = (value: unknown): unknown =>
+  typeof value === "object" && value !== null && !isNumeric(value) ? NaN : value;
 
-const isNumeric = (value: unknown) => typeof value === "number" || typeof value === "bigint";
 // deno-lint-ignore eqeqeq -- the operator of the filter language
-const looselyEqual = (a: unknown, b: unknown) => a == b;
+const looselyEqual = comparison((a, b) => a == b);
 const strictlyEqual = (a: unknown, b: unknown) => isNumeric(a) && isNumeric(b) ? looselyEqual(a, b) : a === b;
-
-/** Converts an operand of arithmetic to a number, or to a bigint if a number would lose digits. */
-export function numeric(value: unknown): number | bigint {
-  return typeof value === "bigint" ? value : typeof value === "string" ? numberOf(value) : Number(value);
-}
-
-/** Arithmetic with larger integers is rounded, so that its time stays bounded. */
-const MAX_EXACT = 10n ** 400n;
-
-/** Makes an arithmetic operator keep all digits where both operands are integers, and `isWhole` allows them. */
-function exact(operate: (a: number, b: number) => number, isWhole = (_a: bigint, _b: bigint) => true) {
-  const isInteger = (value: number | bigint) =>
-    typeof value === "bigint" ? value < MAX_EXACT && value > -MAX_EXACT : Number.isSafeInteger(value);
-  return (left: unknown, right: unknown): number | bigint => {
-    const [a, b] = [numeric(left), numeric(right)];
-    const rounded = operate(Number(a), Number(b));
-    const isSmall = typeof a === "number" && typeof b === "number" &&
-      !(Math.abs(rounded) > Number.MAX_SAFE_INTEGER);
-    if (isSmall || !isInteger(a) || !isInteger(b) || !isWhole(BigInt(a), BigInt(b))) return rounded;
-    // JavaScript's operators take two bigints as they take two numbers.
-    const result = operate(BigInt(a) as never, BigInt(b) as never);
-    return Number.isSafeInteger(Number(result)) ? Number(result) : result;
-  };
-}
-
-const add = exact((a, b) => a + b);
+const written = (value: unknown) => value instanceof WrittenNumber ? value.text : String(value);
 
 /**
  * The implementations of the filter's binary operators, such as `<` and `+`. Both operands must be primitive values.
  */
-export const operators: Readonly<Record<string, (a: number, b: number) => unknown>> = {
+export const operators: Readonly<Record<string, (a: unknown, b: unknown) => unknown>> = {
   "==": looselyEqual,
   "!=": (a, b) => !looselyEqual(a, b),
   "===": strictlyEqual,
   "!==": (a, b) => !strictlyEqual(a, b),
-  "<": (a, b) => a < b,
-  "<=": (a, b) => a <= b,
-  ">": (a, b) => a > b,
-  ">=": (a, b) => a >= b,
-  "+": (a, b) => typeof a === "string" || typeof b === "string" ? `${a}${b}` : add(a, b),
-  "-": exact((a, b) => a - b),
-  "*": exact((a, b) => a * b),
-  "/": exact((a, b) => a / b, (a, b) => b !== 0n && a % b === 0n),
-  "%": exact((a, b) => a % b, (_, b) => b !== 0n),
+  "<": comparison((a, b) => a < b),
+  "<=": comparison((a, b) => a <= b),
+  ">": comparison((a, b) => a > b),
+  ">=": comparison((a, b) => a >= b),
+  "+": (a, b) => typeof a === "string" || typeof b === "string" ? written(a) + written(b) : add(a, b),
+  "-": subtract,
+  "*": multiply,
+  "/": divide,
+  "%": remainder,
 };
 
 /** Returns whether `list` contains `wanted`. A number and a bigint of the same value count as equal. */

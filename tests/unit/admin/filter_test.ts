@@ -137,3 +137,22 @@ Deno.test("large integers keep their digits, also when the filter has no long nu
   ];
   for (const filter of filters) assert.equal(await matches(filter, record), true, filter);
 });
+
+Deno.test("decimals keep their digits", async () => {
+  const record = recordOf(
+    "1234567890123456789.10",
+    '{"w":1234567890123456789.10,"whole":1234567890123456800.00,"list":[123456789012.123456789]}',
+  );
+  const filters = [
+    "value.w > 1234567890123456789 && value.w < 1234567890123456789.11 && value.w != 1234567890123456789.11",
+    "value.w === 1234567890123456789.1 && value.w >= 1234567890123456789.100 && value.w <= value.w",
+    "key == value.w && key !== value.w && key > 1234567890123456789 && value.whole === 1234567890123456800",
+    "value.w - 1234567890123456789 == 0.1 && 1234567890123456789 + 0.1 == value.w && -value.w < -1234567890123456789",
+    "value.w * 100 == 123456789012345678910 && value.w / 10 == 123456789012345678.91 && value.w % 1 == 0.1",
+    "value.list.includes(123456789012.123456789) && !value.list.includes(123456789012.123456788)",
+    'value.w.text === undefined && value.w.endsWith(".10") && value.w + "" == key',
+    'value.w != null && value.w != "x" && !(value.w < value.none) && value.w < 1 / 0 && value.w / 0 == 1 / 0',
+  ];
+  for (const filter of filters) assert.equal(await matches(filter, record), true, filter);
+  assert.equal(await matches("value[0] > 12345678.12345678", recordOf("", "[12345678.123456780001]")), true);
+});
