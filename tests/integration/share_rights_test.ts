@@ -56,3 +56,20 @@ Deno.test("a worker that may not configure its group warns of jobs in new partit
   assert.equal(code, 0, stderr);
   assert.match(stderr, /a new partition's jobs are skipped until a worker has found the partition/);
 });
+
+Deno.test("a restricted user is told that the offsets and jobs of a group may be incomplete", async () => {
+  await sluice("produce seen", "job\n");
+  await sluice("work seen --exit -- /bin/true");
+  const lines = ["export seen-workers", "jobs seen-workers", "clone seen-workers --to copy"];
+  for (const line of lines) assert.doesNotMatch((await sluice(`group ${line}`)).stderr, /incomplete/);
+  await sluice("acl add alice describe topic:_schemas");
+  await eventually(async () => assert.match((await sluice(`group ${lines[0]}`)).stderr, /incomplete/));
+  for (const line of lines.with(2, "clone seen-workers --to partial")) {
+    const { code, stderr } = await sluice(`group ${line}`);
+    assert.equal(code, 0, stderr);
+    assert.match(
+      stderr,
+      /may be incomplete: it contains only the topics that this user is authorized to see/,
+    );
+  }
+});

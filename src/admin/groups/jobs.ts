@@ -27,7 +27,7 @@ import {
   struct,
   withDefault,
 } from "../schema.ts";
-import { partitionsOf } from "../topics/partitions.ts";
+import { mayMissTopics, partitionsOf } from "../topics/partitions.ts";
 import { letterRanges, letterTopicOf, readLetters, redriveGroupOf } from "./letters.ts";
 
 const STATES = [...JOB_STATES, "dead"] as const;
@@ -90,6 +90,11 @@ export const listJobs = operation({
     for (const { topic } of places) caller.demand(TopicRight.READ, topic);
     const jobs: Job[] = [];
     const warnings = await unseenPartitions(cluster, places);
+    if (places.length > 0 && await mayMissTopics(cluster)) {
+      warnings.push(
+        "the list may be incomplete: it contains only the topics that this user is authorized to see",
+      );
+    }
     for (
       const part of [["running", "retrying", "failed"], ["dead"], ["ready", "delayed", "blocked"]] as const
     ) {

@@ -8,10 +8,11 @@ import { keyOf } from "../../client/group/topic_partitions.ts";
 import { EARLIEST, LATEST, reachableOffsets } from "../../client/offsets.ts";
 import { GroupRight } from "../../security/acl/rights.ts";
 import { OperationError } from "../errors.ts";
-import { groupId, place } from "../fields.ts";
+import { groupId, place, warnings } from "../fields.ts";
 import { changeOperation, operation } from "../operation.ts";
 import { planOf, type Step } from "../plan.ts";
 import { list, long, oneOf, optional, string, struct } from "../schema.ts";
+import { mayMissTopics } from "../topics/partitions.ts";
 import { commitSteps } from "./change.ts";
 
 const offsets = list(struct({
@@ -28,7 +29,7 @@ export const exportOffsets = operation({
   summary: "Reads the committed offsets of a group, in the form that importOffsets takes",
   needs: [GroupRight.DESCRIBE],
   input: { group: groupId },
-  output: struct({ offsets }),
+  output: struct({ offsets, warnings }),
   async run(cluster, { group }) {
     const admin = new GroupAdmin(cluster, group);
     const { state, protocolType } = await admin.describe();
@@ -41,6 +42,11 @@ export const exportOffsets = operation({
       offsets: committed.map(({ topic, partition, offset, metadata }) => (
         { group, topic, partition, offset, metadata, ...type }
       )),
+      ...await mayMissTopics(cluster) && {
+        warnings: [
+          `the copy of group "${group}" may be incomplete: it contains only the topics that this user is authorized to see`,
+        ],
+      },
     };
   },
 });
@@ -100,9 +106,14 @@ export const cloneGroup = changeOperation({
   needs: [GroupRight.DESCRIBE],
   input: { group: groupId, to: groupId },
   async plan(cluster, { group, to }) {
-    const { offsets } = await exportOffsets.run(cluster, { group });
+    const { offsets, warnings = [] } = await exportOffsets.run(cluster, { group });
     if (offsets.length === 0) {
-      throw new OperationError("conflict", `group "${group}" has no committed offsets`);
+      throw new OperationError(
+        "conflict",
+        `group "${group}" has no committed offsets${
+          warnings.length > 0 ? " of topics that this user is authorized to see" : ""
+        }`,
+      );
     }
     const { type } = offsets[0]!;
     const target = new GroupAdmin(cluster, to);
@@ -110,7 +121,10 @@ export const cloneGroup = changeOperation({
     if ((await target.committed(protocolType || type)).length > 0) {
       throw new OperationError("conflict", `group "${to}" already has offsets; delete it first`);
     }
-    const warningOf = await rangeWarnings(cluster, offsets);
+    const ofRange = await rangeWarnings(cluster, offsets);
+    // The warnings about the whole copy are shown once, with its first offset.
+    const warningOf = (one: OffsetToCommit) =>
+      [...one === offsets[0] ? warnings : [], ofRange(one)].filter(Boolean).join("; ");
     return planOf(...commitSteps(cluster, { group: to, type, offsets, committed: [], warningOf }));
   },
 });

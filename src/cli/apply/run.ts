@@ -4,7 +4,7 @@ import { exportCluster, readClusterFile, SECTION_NAMES } from "../../admin/clust
 import type { Target } from "../../admin/cluster_file/section.ts";
 import { passwordCheckByLogin } from "../../admin/cluster_file/users.ts";
 import { httpStore } from "../../admin/schemas/http_store.ts";
-import { isHidden } from "../../admin/topics/partitions.ts";
+import { mayMissTopics } from "../../admin/topics/partitions.ts";
 import { UsageError } from "../../core/errors.ts";
 import { lazily } from "../../core/work/lazily.ts";
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
@@ -130,7 +130,7 @@ export async function runExport(options: ExportOptions, context: CliContext): Pr
   const text = await withTarget(options, context, async (target) => {
     const names = options.only.length > 0 ? options.only : SECTION_NAMES;
     const filtered = names.filter((name) => name === "topics" || name === "schemas");
-    if (filtered.length > 0 && await isHidden(target.cluster, "_schemas")) {
+    if (filtered.length > 0 && await mayMissTopics(target.cluster)) {
       target.note(
         `the export may be incomplete: it contains only the ${filtered.join(" and ")} that this user is ` +
           "authorized to see",

@@ -4,7 +4,7 @@ import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import { longOf, printExact } from "../../core/text/exact_json.ts";
 import { defineCommand } from "../command.ts";
 import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
-import { ExitCode, print, sayLine, tell } from "../context.ts";
+import { ExitCode, print, sayLine, tell, warn } from "../context.ts";
 import { fileFlag, readImport } from "../shared/terminal/input.ts";
 import { argument, message, option, string } from "../shared/values/options.ts";
 import { groupNames } from "../shared/group_names.ts";
@@ -28,7 +28,8 @@ export const exportCommand = defineCommand({
   async run(options, context) {
     await withCluster(options, context, async (cluster) => {
       for (const group of options.names) {
-        const { offsets } = await exportOffsets.run(cluster, { group });
+        const { offsets, warnings = [] } = await exportOffsets.run(cluster, { group });
+        await warn(context, warnings);
         await print(context, offsets.map((one) => `${printExact(one)}\n`).join(""));
       }
     });
