@@ -19,8 +19,10 @@ export async function bundleScript(entry: URL): Promise<string> {
     onLog(_, { code, message }) {
       if (code === "UNRESOLVED_IMPORT") throw new Error(message);
     },
+    // The package `diff` creates an object for each of its algorithms, which keeps the unused ones in the bundle.
+    treeshake: { moduleSideEffects: (id) => !/node_modules[\\/]diff[\\/]/.test(id) },
     write: false,
-    output: { format: "esm", codeSplitting: false, minify: true },
+    output: { format: "esm", codeSplitting: false, minify: true, comments: { annotation: false } },
   });
   return code;
 }
