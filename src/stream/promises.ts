@@ -6,7 +6,7 @@ import { UsageError } from "../core/errors.ts";
  * Whether `value` is a promise. Checks for a `then` method, so that it also detects promises from another JavaScript
  * realm, as in Jest.
  */
-function isPromise(value: unknown): value is PromiseLike<unknown> {
+export function isPromise(value: unknown): value is PromiseLike<unknown> {
   return typeof value === "object" &&
     typeof (value as Partial<PromiseLike<unknown>> | null)?.then === "function";
 }

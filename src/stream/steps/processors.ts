@@ -12,7 +12,8 @@ import type {
 import { msOf } from "../dsl/groups/windows.ts";
 import { UsageError } from "../../core/errors.ts";
 import type { MakeStep, Step } from "../graph/node.ts";
-import { refusePromise } from "../promises.ts";
+import { isPromise, refusePromise } from "../promises.ts";
+import { LATE_CALL } from "../task/record_problems.ts";
 import { TimeStore } from "../stores/time_store.ts";
 import { VersionedStore } from "../stores/versioned_store.ts";
 import type { TaskParts } from "../task/task_parts.ts";
@@ -67,6 +68,9 @@ class TaskContext {
   current: Omit<ProcessorRecord<unknown, unknown>, "value"> = { key: null, timestamp: 0, headers: [] };
   readonly #task: TaskParts;
   readonly #next: Step;
+  /** How many functions of the processor are running. */
+  #depth = 0;
+  #hasReturnedPromise = false;
 
   constructor(task: TaskParts, next: Step, stores: DeclaredStores) {
     this.#task = task;
@@ -77,12 +81,42 @@ class TaskContext {
         if (rows instanceof TimeStore) task.watchTime();
         const now = () => this.current.timestamp;
         const late = () => task.late(spec.name, task.streamTimeMs);
-        return [
-          name,
-          rows instanceof TimeStore ? windowStateStore(rows, { now, late }) : stateStore(rows, now),
-        ];
+        const store = rows instanceof TimeStore
+          ? windowStateStore(rows, { now, late })
+          : stateStore(rows, now);
+        const changes = {
+          put: this.#checked<never[]>(store.put),
+          delete: this.#checked<never[]>(store.delete),
+        };
+        return [name, { ...store, ...changes } as AnyStateStore];
       }),
     );
+  }
+
+  /** Runs a function of the processor, which may forward records and change stores until it returns. */
+  call<T>(act: () => T): T {
+    this.#depth++;
+    try {
+      const result = act();
+      if (isPromise(result)) this.#hasReturnedPromise = true;
+      return result;
+    } finally {
+      this.#depth--;
+    }
+  }
+
+  /**
+   * Wraps `effect` to warn of a call after the processor has returned. If the processor has returned a promise, the
+   * record has failed, and the call is dropped.
+   */
+  #checked<A extends unknown[]>(effect: (...args: A) => void): (...args: A) => void {
+    return (...args) => {
+      if (this.#depth === 0) {
+        this.#task.warn(LATE_CALL);
+        if (this.#hasReturnedPromise) return;
+      }
+      effect(...args);
+    };
   }
 
   get streamTimeMs(): number {
@@ -106,7 +140,7 @@ class TaskContext {
     return this.#task.source.offset;
   }
 
-  readonly forward: Context["forward"] = (record) => {
+  readonly forward: Context["forward"] = this.#checked((record) => {
     if (typeof record !== "object" || record === null || Array.isArray(record)) {
       throw new UsageError("forward: the argument is not a record; expected { key, value }");
     }
@@ -117,7 +151,7 @@ class TaskContext {
       timestamp ?? this.current.timestamp,
       headers ?? this.current.headers,
     );
-  };
+  });
 
   readonly schedule: Context["schedule"] = (every, clock, act) => {
     if (clock !== "stream" && clock !== "wall") {
@@ -125,7 +159,7 @@ class TaskContext {
     }
     return this.#task.schedule(msOf(every, "schedule", 1), clock, (nowMs) => {
       this.current = { key: null, timestamp: nowMs, headers: [] };
-      this.forwardYielded(act(nowMs), "a timer");
+      this.forwardYielded(this.call(() => act(nowMs)), "a timer");
     });
   };
 
@@ -137,7 +171,9 @@ class TaskContext {
       throw new UsageError(`${what} cannot be asynchronous; use mapAsync or mapValuesAsync`);
     }
     if (typeOf(result) !== "Generator") return;
-    for (const made of result as Iterable<Parameters<Context["forward"]>[0]>) this.forward(made);
+    this.call(() => {
+      for (const made of result as Iterable<Parameters<Context["forward"]>[0]>) this.forward(made);
+    });
   }
 }
 
@@ -150,7 +186,7 @@ export const stepOfProcessor = (
   const withKey: Step = (_, value, timestamp, headers) =>
     next(context.current.key, value, timestamp, headers);
   const context = new TaskContext(task, keepsKeys ? withKey : next, stores);
-  const process = processor(context as unknown as Context);
+  const process = context.call(() => processor(context as unknown as Context));
   if (typeof process !== "function") {
     throw new UsageError(
       "the function passed to process() did not return a function; it runs once per task and must " +
@@ -160,7 +196,7 @@ export const stepOfProcessor = (
   return (key, value, timestamp, headers) => {
     const record = { key, value, timestamp, headers: copyOfHeaders(headers) };
     context.current = record;
-    context.forwardYielded(process(record), "a processor");
+    context.forwardYielded(context.call(() => process(record)), "a processor");
   };
 };
 
@@ -179,11 +215,11 @@ export const transforming = (
     );
   };
   const context = new TaskContext(task, refuse, stores);
-  const transform = transformer(context as never);
+  const transform = context.call(() => transformer(context as never));
   return (value, key, timestamp, headers) => {
     const record = { key, value, timestamp, headers: copyOfHeaders(headers) };
     context.current = record;
-    const made = transform(record);
+    const made = context.call(() => transform(record));
     refusePromise(made, "the result of transformValues");
     return made;
   };

@@ -48,6 +48,9 @@ export const OLDER_ROW_KEPT =
 export const RELATED_TABLES =
   "both sides of a join come from the same table, so the operators after it may take back a result that " +
   'never existed; give the join the option "store"';
+export const LATE_CALL =
+  "a processor called forward, put or delete after its function had returned, so the effect may be lost; " +
+  "use mapAsync or mapValuesAsync for asynchronous code, and schedule for delays";
 
 const ROUNDED_JSON = 'a JSON integer beyond 2^53 is rounded; use the serde "json-bigint" to keep all digits';
 const ROUNDED_LONG = 'a long beyond 2^53 is rounded; use the serde "bytes" to keep the exact value';
