@@ -65,3 +65,20 @@ Deno.test("a sliding window whose aggregate becomes null is told", async () => {
 Deno.test("a decimal refuses a negative scale by name", () => {
   assert.throws(() => new Decimal("125").round(-1), /invalid scale -1/);
 });
+
+Deno.test("a range of dates has exactly the dates between its bounds", async () => {
+  const times = [-1e12, -5, 0, 9e11, 1e12 - 1, 1e12, 1.7e12, 1e13];
+  const app = await testStream(() =>
+    stream<number[]>("in").process(({ stores: { rows }, forward }) => ({ key, value }) => {
+      for (const one of times) rows.put(new Date(one), 1);
+      const found = rows.range(new Date(value[0]!), new Date(value[1]!));
+      forward({ key, value: Array.from(found, ([date]) => date.getTime()) });
+    }, { stores: { rows: store<number, Date>({ key: "json" }) } }).to("out")
+  );
+  const ranges = times.flatMap((from) => times.map((to) => [from, to] as const));
+  for (const value of ranges) await app.send("in", { key: "k", value });
+  assert.deepEqual(
+    app.read("out").map(({ value }) => (value as number[]).sort((one, other) => one - other)),
+    ranges.map(([from, to]) => times.filter((time) => from <= time && time <= to)),
+  );
+});

@@ -1,6 +1,7 @@
 /** Turns a range of keys into a range of ids. Ids sort like bytes, in which 10 comes before 9, and -1 may come last. */
 
 import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
+import { typeOf } from "../../../schemas/typed.ts";
 import { idOfBytes, type KeyCodec } from "./key_codec.ts";
 
 export interface KeyRange<K> {
@@ -15,6 +16,8 @@ export interface KeyRange<K> {
 const isNumber = (value: unknown): value is number | bigint =>
   typeof value === "number" || typeof value === "bigint";
 
+const isDate = (value: unknown): value is Date => typeOf(value) === "Date";
+
 /** The range from one key to another, both included. Null leaves that side open. */
 export function keyRange<K>(keys: KeyCodec<K>, from: K | null, to: K | null): KeyRange<K> {
   const first = from === null ? "" : keys.idOf(from);
@@ -22,6 +25,10 @@ export function keyRange<K>(keys: KeyCodec<K>, from: K | null, to: K | null): Ke
   const end = last === null ? null : `${last}\0`;
   if (keys.isJson && first !== last && [from ?? to, to ?? from].every((one) => typeof one === "string")) {
     return quotedRange(from as string | null, to as string | null);
+  }
+  if (keys.isJson && first !== last && [from ?? to, to ?? from].every(isDate)) {
+    const [since, until] = [Number(from ?? -Infinity), Number(to ?? Infinity)];
+    return { first: "", end: null, has: (key) => isDate(key) && since <= +key && +key <= until };
   }
   const [low, high] = [from ?? -Infinity, to ?? Infinity];
   const isByValue = (keys.isJson || keys.isBinaryNumber) && (from ?? to) !== null && first !== last;
