@@ -7,7 +7,7 @@ import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { isSameList } from "../../core/collections/lists.ts";
 import { reachable } from "../../core/collections/reachable.ts";
 import { murmur3 } from "../serdes/murmur3.ts";
-import { formatOf } from "../serdes/serde.ts";
+import { type AnySerde, formatOf, serdeNameOf } from "../serdes/serde.ts";
 import { changedStores } from "./flow.ts";
 import type { Node, TopicName } from "./node.ts";
 import type { StoreSpec } from "../stores/store.ts";
@@ -33,6 +33,10 @@ export interface KnownStore {
   readonly origin: string;
   /** The sorted names of the topics that feed the store. Absent if an earlier release of Sluice recorded the store. */
   readonly sources?: readonly string[];
+  /** The shapes in which the program reads those topics, as `{ "values of a": "json" }`. Absent from earlier releases. */
+  readonly shapes?: Readonly<Record<string, string | undefined>>;
+  /** The kinds of the operators that write it. Absent from earlier releases. */
+  readonly operators?: readonly string[];
   /** The repartition topics that its records pass, and how its keys are placed. Absent from earlier releases, too. */
   readonly repartitions?: readonly string[];
   readonly placements?: readonly Placement[];
@@ -47,6 +51,16 @@ export interface KnownStore {
 
 function hashOf(text: string): string {
   return Array.from(murmur3(encodeUtf8(text)).slice(0, 8), (one) => one.charCodeAt(0).toString(16)).join("");
+}
+
+/** Describes the shape in which a source's serde gives keys or values to the program; undefined for a user's serde. */
+function shapeOf(serde: AnySerde): string | undefined {
+  if (serde.reading === undefined) return serdeNameOf(serde);
+  const { typed, reader } = serde.reading;
+  const name = typed ? "typed schema" : "schema";
+  if (reader === undefined) return name;
+  const id = typeof reader === "number" ? reader : `#${hashOf(reader.schema.replace(/\s+/g, ""))}`;
+  return `${name} with reader ${id}`;
 }
 
 export function knownStores({ applicationId, subtopologies, families }: Topology): KnownStore[] {
@@ -77,6 +91,15 @@ export function knownStores({ applicationId, subtopologies, families }: Topology
     );
     return [...new Set(names)].sort();
   };
+  const shapesAbove = (users: readonly Node[]) =>
+    Object.fromEntries(
+      [...reachable(users, parentsOf)].flatMap(({ source, serdes }) =>
+        source === undefined || source.repartition !== undefined || serdes === undefined ? [] : [
+          [`keys of ${source.name}`, shapeOf(serdes.keySerde)],
+          [`values of ${source.name}`, shapeOf(serdes.valueSerde)],
+        ]
+      ),
+    );
   const ownerOf = (spec: StoreSpec) => nodes.find(({ stores }) => stores.includes(spec))!;
   const writersOf = (spec: StoreSpec) => nodes.filter((node) => changedStores(node).includes(spec));
   return subtopologies.flatMap(({ stores }) => stores).map(({ name, spec, changelog }) => ({
@@ -89,6 +112,8 @@ export function knownStores({ applicationId, subtopologies, families }: Topology
     keptMs: spec.historyMs ?? spec.retentionMs ?? undefined,
     origin: originOf(ownerOf(spec)),
     sources: topicsAbove([ownerOf(spec)], ({ repartition }) => repartition === undefined),
+    shapes: shapesAbove(writersOf(spec)),
+    operators: [...new Set(writersOf(spec).flatMap(({ kind }) => kind ?? []))],
     repartitions: topicsAbove(writersOf(spec), ({ repartition }) => repartition !== undefined),
     placements: placementsOf(applicationId, writersOf(spec), nodes),
     family: families.find(([prefix]) => name === prefix || name.startsWith(`${prefix}-`))?.[1] ?? null,
@@ -99,7 +124,7 @@ export function knownStores({ applicationId, subtopologies, families }: Topology
 export interface StoreChanges {
   /** Descriptions of the store changes that would lose state or misread it. */
   readonly conflicts: readonly string[];
-  /** Descriptions of the changes that need only a warning: added stores, removed stores, partly changed sources, and windows that close otherwise. */
+  /** Descriptions of the changes that need only a warning: added stores, removed stores, changed sources or operators, and windows that close otherwise. */
   readonly notes: readonly string[];
 }
 
@@ -111,12 +136,48 @@ function closingNote({ closing: former }: KnownStore, { name, layout, closing }:
       "be written again with only their new records, or never";
 }
 
-export function storeChanges(former: readonly KnownStore[], now: readonly KnownStore[]): StoreChanges {
+function shapeNotes({ shapes: former = {} }: KnownStore, { name, shapes = {} }: KnownStore): string[] {
+  return Object.entries(shapes).flatMap(([part, shape]) =>
+    shape === undefined || (former[part] ?? shape) === shape
+      ? []
+      : `store "${name}" was built from the ${part} read as ${
+        former[part]
+      }, but the program now reads them as ` +
+        `${shape}; its rows keep the old shape, so results may be wrong unless you run "sluice stream reset"`
+  );
+}
+
+/** Gives one name to the operators that keep the same kind of state, and can take over from each other. */
+const stateOf = (operator: string) =>
+  operator.replace("reduce", "aggregate").replace("processValues", "process").replace(/.*join.*/i, "join");
+
+function operatorNotes(
+  { operators: had = [] }: KnownStore,
+  { name, operators: has = [] }: KnownStore,
+): string[] {
+  if (had.length === 0 || has.length === 0) return [];
+  return had.some((one) => has.map(stateOf).includes(stateOf(one))) ? [] : [
+    `store "${name}" has the state of ${had.join(", ")}, but the program now gives it to ${
+      has.join(", ")
+    }; ` +
+    'if that state does not fit, run "sluice stream reset"',
+  ];
+}
+
+/** `kept` lists the changelogs that still exist from any earlier version of the program. */
+export function storeChanges(
+  former: readonly KnownStore[],
+  now: readonly KnownStore[],
+  kept: readonly string[] = [],
+): StoreChanges {
   const named = (stores: readonly KnownStore[], name: string) => stores.find((one) => one.name === name);
   const added = now.filter(({ name, isFilled }) => !isFilled && named(former, name) === undefined);
   const removed = former.filter(({ name }) => named(now, name) === undefined);
-  const begin = added.map(({ name }) =>
-    `store "${name}" is new and begins empty, without the records read so far`
+  const begin = added.map(({ name, topic }) =>
+    kept.includes(topic)
+      ? `store "${name}" is used again and continues with its old state in ${topic}, without the records ` +
+        'read while it was unused; "sluice stream reset" processes all input again'
+      : `store "${name}" is new and begins empty, without the records read so far`
   );
   const end = removed.map(({ name, topic }) =>
     `store "${name}" is no longer used, and its state stays in ${topic}`
@@ -132,15 +193,16 @@ export function storeChanges(former: readonly KnownStore[], now: readonly KnownS
     const differs = (part: "keys" | "values" | "closing") =>
       before[part] !== undefined && store[part] !== undefined && before[part] !== store[part];
     // The rows of a table that is filled from its topic are the bytes of that topic.
-    const misread = (["keys", "values"] as const).find((part) =>
-      differs(part) && !(before.isFilled && store.isFilled)
-    );
+    const hasTopicBytes = before.isFilled && store.isFilled;
+    const misread = (["keys", "values"] as const).find((part) => differs(part) && !hasTopicBytes);
     if (misread !== undefined) {
       return `store "${store.name}" has its ${misread} as ${
         before[misread]
       }, but the program would now read them as ` +
         `${store[misread]}`;
     }
+    if (!hasTopicBytes) mixed.push(...shapeNotes(before, store));
+    mixed.push(...operatorNotes(before, store));
     if (differs("closing")) {
       mixed.push(closingNote(before, store));
     } else if (store.layout !== JOINED_RECORDS && (store.keptMs ?? 0) > (before.keptMs ?? Infinity)) {

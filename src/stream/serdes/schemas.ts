@@ -90,7 +90,8 @@ function valueEncoderOf(
       : ofJson(jsonOf(value), onRounding);
 }
 
-const TYPED_HINT = "choose { typed: true } to get exact values with the names and types of the schema";
+const TYPED_HINT = "choose { typed: true } to get exact values with the names and types of the schema, " +
+  'and run "sluice stream reset" if stores have rows of this topic';
 
 interface Writer {
   readonly ofValue: (value: unknown) => Uint8Array;
@@ -114,6 +115,7 @@ class SchemaSerde {
     const { schemas, part, topic } = this.#place;
     return {
       inner: jsonSerde,
+      reading: this.#choice,
       writerId: async () => topic === null ? undefined : (await this.#newest(this.#subjectFor(topic)))?.id,
       beforeReading: (bytes, from, headers) => {
         const name = schemaDataOf(part, bytes, headers)?.schema;

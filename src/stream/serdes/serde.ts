@@ -33,6 +33,8 @@ export interface Serde<T> {
   readonly inner?: Serde<T>;
   /** Set if the serde uses a schema from the registry. It selects the schema for writing. */
   readonly schema?: SchemaChoice;
+  /** Set if the serde is bound to a registry. It has the choices that determine what the program reads. */
+  readonly reading?: Pick<SchemaChoice, "typed" | "reader">;
   /** Set if the serde is bound to a registry. Resolves with the id of the schema that it writes, if there is one. */
   readonly writerId?: (() => Promise<number | undefined>) | undefined;
   /** For tests: returns the function that encodes the JSON that `sluice produce` takes. Call `beforeWriting` first. */
@@ -282,6 +284,10 @@ export function formatOf(serde: AnySerde): string | undefined {
   if (isOfJson(serde)) return "json";
   return (["text", "int", "long", "double"] as const).find((name) => named[name] === serde);
 }
+
+/** The name of a built-in serde; undefined for any other. */
+export const serdeNameOf = (serde: AnySerde): string | undefined =>
+  Object.entries(named).find(([, one]) => one === serde)?.[0];
 
 /** Whether the serde of a store or an internal topic writes JSON. */
 export function isOfJson(serde: AnySerde): boolean {

@@ -129,7 +129,7 @@ export class Application {
         trimmed,
       };
       if (former !== null) {
-        this.#compare(former, stores);
+        this.#compare(former, stores, existing);
         await this.#compareRoutes(former, stores);
         const isNew = (topic: string) =>
           stores.some((one) => one.topic === topic) && !former.stores.some((one) => one.topic === topic);
@@ -282,9 +282,10 @@ export class Application {
       "are written again.";
   }
 
-  #compare(former: Remembered, stores: readonly KnownStore[]): void {
+  #compare(former: Remembered, stores: readonly KnownStore[], existing: readonly string[]): void {
     const { applicationId } = this.#topology;
-    const { conflicts, notes } = storeChanges(former.stores, stores);
+    const kept = existing.filter((topic) => former.topics.includes(topic));
+    const { conflicts, notes } = storeChanges(former.stores, stores, kept);
     if (conflicts.length > 0 && !this.#isAccepted) {
       throw new UsageError(
         `the stores of "${applicationId}" have changed: ${conflicts.join("; ")}. To keep the state of a ` +

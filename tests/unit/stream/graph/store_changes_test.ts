@@ -1,14 +1,14 @@
 /** A changed program never begins with an empty store, or with another operator's, without a word. */
 
 import assert from "node:assert/strict";
-import { stream, table, windowStore } from "../../../../src/stream/index.ts";
+import { schema, stream, table, windowStore } from "../../../../src/stream/index.ts";
 import { declared } from "../../../../src/stream/graph/program.ts";
 import { knownStores, storeChanges } from "../../../../src/stream/graph/store_changes.ts";
 import { topologyOf } from "../../../../src/stream/graph/subtopologies.ts";
 
-async function changesOf(former: () => unknown, now: () => unknown) {
+async function changesOf(former: () => unknown, now: () => unknown, kept: string[] = []) {
   const storesOf = async (declare: () => unknown) => knownStores(topologyOf(await declared(declare), "app"));
-  const { conflicts, notes } = storeChanges(await storesOf(former), await storesOf(now));
+  const { conflicts, notes } = storeChanges(await storesOf(former), await storesOf(now), kept);
   return { conflicts: conflicts.join("; "), notes: notes.join("; ") };
 }
 
@@ -103,4 +103,42 @@ Deno.test("a store that keeps its rows for longer is noted", async () => {
     assert.match((await changesOf(keeping(5), keeping(9))).notes, /for 5 ms, and now .* for 9 ms/);
     assert.deepEqual(await changesOf(keeping(9), keeping(5)), NONE);
   }
+});
+
+Deno.test("a source that is read in another shape is noted for the stores behind it", async () => {
+  const reader = (type: string) => schema({ reader: { type: "AVRO", schema: `"${type}"` } });
+  const serdes = [
+    "json",
+    "json-bigint",
+    "schema",
+    schema({ typed: true }),
+    reader("int"),
+    reader("long"),
+  ] as const;
+  const rows = (value: object | string) => () => table("a", { value: value as "json", store: "n" });
+  const counts = (key: object | string) => () =>
+    stream("a", { key: key as "json" }).groupBy((_, one) => one).count({ store: "n" });
+  for (const [program, part] of [[rows, "values"], [counts, "keys"]] as const) {
+    for (const former of serdes) {
+      for (const now of serdes) {
+        const { conflicts, notes } = await changesOf(program(former), program(now));
+        assert.equal(conflicts, "");
+        assert.match(notes, former === now ? /^$/ : new RegExp(`^store "n" .* ${part} of a read as .*reset`));
+      }
+    }
+  }
+  assert.deepEqual(await changesOf(rows("schema"), rows(schema({ typed: false }))), NONE);
+  assert.deepEqual(await changesOf(rows("json"), rows("text")), NONE);
+});
+
+Deno.test("a store that comes back to its changelog is not said to be empty", async () => {
+  const { notes } = await changesOf(() => stream("in").to("out"), large, ["app-in-count-changelog"]);
+  assert.match(notes, /^store "in-count" is used again and continues with its old state/);
+});
+
+Deno.test("a named store that goes to another kind of operator is noted", async () => {
+  const count = () => grouped().count({ store: "n" });
+  const sum = () => grouped().reduce((all, n) => all + n, 0, { store: "n" });
+  assert.match((await changesOf(count, sum)).notes, /^store "n" has the state of count, .* to reduce/);
+  assert.match((await changesOf(sum, count)).notes, /^store "n" has the state of reduce, .* to count/);
 });
