@@ -235,6 +235,19 @@ Deno.test("an inventory from before the last compaction hides no missing segment
   await assertTable(staged, KEYS);
 });
 
+Deno.test("the deleted version of a compacted segment does not excuse its loss after a clean stop", async () => {
+  const staged = await twoReplicas(COMPACTED);
+  await writeKeys(staged);
+  await compactAll(staged);
+  await staged.stop(1);
+  const log = logOf(staged.node(1).machine.medium.root);
+  const { name, content } = segmentFiles(logOf(staged.backUp(1)))[1]!;
+  place(log, `${name}.deleted`, content);
+  removeSegment(staged, 1, 1);
+  await staged.start();
+  await assertTable(staged, KEYS);
+});
+
 Deno.test("an older copy of a log's directory is compacted from its own start", async () => {
   const staged = await twoReplicas({
     ...COMPACTED,
