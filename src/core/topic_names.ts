@@ -22,7 +22,7 @@ export function isInternalTopic(name: string): boolean {
  * The maximum length of a topic name. A longer name, with its partition number and suffix, would not fit into a file
  * name.
  */
-const MAX_NAME_LENGTH = 249;
+export const MAX_NAME_LENGTH = 249;
 
 /** Validates a topic name. Returns the error message, or null if the name is valid. */
 export function topicNameProblem(name: string): string | null {

@@ -29,7 +29,12 @@ import { type Handler, handler, NO_RESPONSE, type RequestContext } from "../../s
 import type { BrokerContext } from "../context.ts";
 import { CurrentLeaders } from "../current_leaders.ts";
 import { LongBatches } from "../produce/long_batches.ts";
-import { appendBatch, type Attempt, type PartitionResult } from "../produce/produced_batches.ts";
+import {
+  appendBatch,
+  type Attempt,
+  type PartitionResult,
+  type ProducedTopic,
+} from "../produce/produced_batches.ts";
 import { RefusedBatches } from "../produce/refused_batches.ts";
 import { admitTransaction, topicNameIn } from "../transactions/produce_gate.ts";
 
@@ -74,7 +79,7 @@ function appendOnly(
 ): Answer | Promise<Answer> | Steps<Answer | Promise<Answer>> {
   const topic = attempt.request.topicData[0]!;
   const { name, topicId, partitionData: [data] } = topic;
-  const appended = appendBatch(broker, topicNameIn(topic, broker, attempt.context), data!, attempt);
+  const appended = appendBatch(broker, topicOf(broker, topic, attempt), data!, attempt);
   return andThen(appended, (result) => {
     return answerTo(broker, attempt, { responses: [{ name, topicId, partitionResponses: [result] }] });
   });
@@ -97,11 +102,19 @@ function* appendAll(broker: BrokerContext, unadmitted: Attempt): Steps<Answer | 
       isBegun = true;
       // Stops if the connection has closed, because closing releases the buffer that holds the request.
       if (context.connection.closed) return NO_RESPONSE;
-      const appended = appendBatch(broker, topicNameIn(topic, broker, context), data, attempt);
+      const appended = appendBatch(broker, topicOf(broker, topic, attempt), data, attempt);
       partitionResponses.push(isSteps(appended) ? yield* appended : appended);
     }
   }
   return answerTo(broker, attempt, { responses });
+}
+
+function topicOf(
+  broker: BrokerContext,
+  topic: ProduceRequest["topicData"][number],
+  { context }: Attempt,
+): ProducedTopic {
+  return { name: topicNameIn(topic, broker, context), asked: topic.name || topic.topicId };
 }
 
 /** Records of a transaction need a permission on the transactional id, in addition to the permissions on the topics. */

@@ -11,7 +11,7 @@ import type { RequestContext } from "../../server/handlers.ts";
 import { appendErrorCode } from "./append_errors.ts";
 import type { Platform } from "../../platform/platform.ts";
 import type { LongBatches } from "./long_batches.ts";
-import type { RefusedBatches } from "./refused_batches.ts";
+import { type RefusedBatches, type SentBatch, sentBatchOf } from "./refused_batches.ts";
 import type { Partition } from "../replica/partition.ts";
 import {
   ACKS_ALL,
@@ -51,48 +51,56 @@ export interface Attempt {
 
 const NO_RECORDS = new Uint8Array(0);
 
+/** A topic of a Produce request. */
+export interface ProducedTopic {
+  /** Undefined when the request has an unknown topic id. */
+  readonly name: string | undefined;
+  /** The name or the id, whichever the request has. */
+  readonly asked: string;
+}
+
+/** One partition's batch on its way to the log. */
+interface Append {
+  readonly name: string | undefined;
+  readonly data: PartitionData;
+  readonly attempt: Attempt;
+  /** Read at once, because the request's buffer is released before a wait for replicas ends. */
+  readonly sent: SentBatch | null;
+}
+
 /**
  * Appends a batch and returns the result. A batch that takes long to decompress is prepared first, in steps, while
- * other requests are served. `topic` is undefined when the request has an unknown topic id.
+ * other requests are served.
  */
 export function appendBatch(
   broker: AppendParts,
-  topic: string | undefined,
+  { name, asked }: ProducedTopic,
   data: PartitionData,
   attempt: Attempt,
 ): PartitionResult | Steps<PartitionResult> {
-  const answer = tryAppend(broker, topic, data, { attempt });
-  if (answer instanceof Promise) return appendPrepared(broker, topic, data, { attempt, preparing: answer });
-  return answer.errorCode === ErrorCode.NONE ? answer : onRefused(broker, topic, data, { attempt, answer });
+  const append = { name, data, attempt, sent: sentBatchOf(asked, data.index, data.records ?? NO_RECORDS) };
+  const answer = tryAppend(broker, append);
+  if (answer instanceof Promise) return appendPrepared(broker, append, answer);
+  if (answer.errorCode !== ErrorCode.NONE) onRefused(broker, append, answer);
+  return answer;
 }
 
 function* appendPrepared(
   broker: AppendParts,
-  topic: string | undefined,
-  data: PartitionData,
-  { attempt, preparing }: { readonly attempt: Attempt; readonly preparing: Promise<Prepared> },
+  append: Append,
+  preparing: Promise<Prepared>,
 ): Steps<PartitionResult> {
   let answer: PartitionResult | Promise<Prepared> = preparing;
-  while (answer instanceof Promise) {
-    answer = tryAppend(broker, topic, data, { attempt, prepared: yield* waitFor(answer) });
-  }
-  return answer.errorCode === ErrorCode.NONE ? answer : onRefused(broker, topic, data, { attempt, answer });
+  while (answer instanceof Promise) answer = tryAppend(broker, append, yield* waitFor(answer));
+  if (answer.errorCode !== ErrorCode.NONE) onRefused(broker, append, answer);
+  return answer;
 }
 
-/** Counts a refusal, and returns the result for the producer. */
-function onRefused(
-  { replicas }: AppendParts,
-  name: string | undefined,
-  { index, records }: PartitionData,
-  { attempt, answer }: { readonly attempt: Attempt; readonly answer: PartitionResult },
-): PartitionResult {
-  const partition = name === undefined ? undefined : replicas.find(name, index);
+function onRefused({ replicas }: AppendParts, append: Append, { errorCode }: PartitionResult): void {
+  const { name, data, attempt, sent } = append;
+  const partition = name === undefined ? undefined : replicas.find(name, data.index);
   replicas.counters.onRefusedAppend(partition?.traffic);
-  if (partition === undefined || records === null) return answer;
-  const refusal = { records, errorCode: answer.errorCode };
-  const errorCode = attempt.refusedBatches.onRefused(attempt.context, partition, refusal);
-  if (errorCode === answer.errorCode) return answer;
-  return refuse(index, errorCode, "an earlier batch of this producer was refused, and must be sent first");
+  attempt.refusedBatches.onRefused(attempt.context.connection, sent, errorCode);
 }
 
 /**
@@ -101,10 +109,10 @@ function onRefused(
  */
 function tryAppend(
   broker: AppendParts,
-  name: string | undefined,
-  data: PartitionData,
-  { attempt, prepared }: { readonly attempt: Attempt; readonly prepared?: Prepared },
+  append: Append,
+  prepared?: Prepared,
 ): PartitionResult | Promise<Prepared> {
+  const { name, data, attempt, sent } = append;
   if (name === undefined) return refuse(data.index, ErrorCode.UNKNOWN_TOPIC_ID);
   const { acks } = attempt.request;
   if (!broker.access.allows(attempt.context, TopicRight.WRITE, name)) {
@@ -113,6 +121,10 @@ function tryAppend(
   if (acks < -1 || acks > 1) return refuse(data.index, ErrorCode.INVALID_REQUIRED_ACKS);
   const partition = broker.replicas.leaderOf(name, data.index);
   if (typeof partition === "number") return refuse(data.index, partition);
+  const ahead = attempt.refusedBatches.errorAhead(attempt.context.connection, sent, partition);
+  if (ahead !== ErrorCode.NONE) {
+    return refuse(data.index, ahead, "an earlier batch of this producer was refused, and must be sent first");
+  }
   const records = data.records ?? NO_RECORDS;
   const offer: Offer = { broker, attempt, partition, data, records, checked: undefined, guard: null };
   const verdict = admit(offer, prepared);
@@ -126,7 +138,7 @@ function tryAppend(
   const count = result.duplicate ? 0 : result.lastOffset - result.baseOffset + 1;
   broker.replicas.counters.onAppend(partition.traffic, result.duplicate ? 0 : offer.records.length, count);
   const answer = accepted(data.index, result);
-  if (acks !== 0) awaitAcks(broker, partition, { answer, endOffset: result.lastOffset + 1 }, attempt);
+  if (acks !== 0) awaitAcks(broker, partition, { answer, endOffset: result.lastOffset + 1 }, append);
   return answer;
 }
 
@@ -167,7 +179,7 @@ function awaitAcks(
   broker: AppendParts,
   partition: Partition,
   { answer, endOffset }: { answer: PartitionResult; endOffset: number },
-  { request, waits }: Attempt,
+  { attempt: { request, context, waits, refusedBatches }, sent }: Append,
 ): void {
   if (request.acks === ACKS_ALL) {
     const replicated = partition.replicated(endOffset);
@@ -175,7 +187,10 @@ function awaitAcks(
     waits.push(
       within(broker.platform.timers, request.timeoutMs, replicated).then((outcome) => {
         const errorCode = errorOfWait(partition, outcome);
-        if (errorCode !== ErrorCode.NONE) Object.assign(answer, refuse(answer.index, errorCode));
+        if (errorCode === ErrorCode.NONE) return;
+        Object.assign(answer, refuse(answer.index, errorCode));
+        // Another leader may cut the batch from this log.
+        refusedBatches.onRefused(context.connection, sent, errorCode);
       }),
     );
   } else if (partition.acksNeedFlush) {

@@ -1,12 +1,18 @@
 /**
- * Gives the batches in flight behind a refused one the same retriable error, instead of OUT_OF_ORDER_SEQUENCE_NUMBER.
+ * Gives the batches in flight behind a refused one the same retriable error, so that none overtakes it.
  *
- * On that error an idempotent producer bumps its epoch. librdkafka then resends the unacknowledged batches of all its
- * partitions in the new epoch, and those that were already stored are stored twice
- * (https://github.com/confluentinc/librdkafka/issues/4953).
+ * Left to the log, such a batch does harm in one of two ways:
+ * - If the log does not know the producer yet, it accepts any sequence. librdkafka then reports the refused batch as
+ *   delivered too, and its records are lost (KAFKA-15591).
+ * - Otherwise the answer is OUT_OF_ORDER_SEQUENCE_NUMBER, and the producer bumps its epoch. librdkafka then resends the
+ *   unacknowledged batches of all its partitions in the new epoch, and those that were already stored are stored twice
+ *   (https://github.com/confluentinc/librdkafka/issues/4953).
+ *
+ * A batch is held back only once. If it comes again before the refused one, its producer has given that one up.
  */
 
 import type { Long } from "../../core/bytes/long.ts";
+import { MAX_NAME_LENGTH } from "../../core/topic_names.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { BatchCursor } from "../../records/batch.ts";
 import type { RequestContext } from "../../server/handlers.ts";
@@ -14,47 +20,76 @@ import type { Partition } from "../replica/partition.ts";
 
 /** The errors after which every producer sends its batch again. */
 const RETRIED: ReadonlySet<number> = new Set([
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.UNKNOWN_TOPIC_ID,
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.LEADER_NOT_AVAILABLE,
+  ErrorCode.REQUEST_TIMED_OUT,
   ErrorCode.NOT_ENOUGH_REPLICAS,
+  ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
   ErrorCode.KAFKA_STORAGE_ERROR,
+  ErrorCode.CONCURRENT_TRANSACTIONS,
 ]);
 
-/** A producer has five batches in flight. One that sends more has given up the refused batch, and must learn of the gap. */
-const MAX_FOLLOWING = 4;
+/** The refusals that are kept for one connection. A client can name any number of partitions that do not exist. */
+const MAX_REFUSALS = 4096;
 
-interface RefusedBatch {
+type Connection = RequestContext["connection"];
+
+/** Identifies a batch of an idempotent or transactional producer. */
+export interface SentBatch {
+  /** The topic's name or id, whichever the request has. The broker may not know it yet. */
+  readonly topic: string;
+  readonly index: number;
   readonly producerId: Long;
   readonly producerEpoch: number;
   readonly baseSequence: number;
-  readonly errorCode: number;
-  /** How many later batches got its error. */
-  following: number;
 }
 
-/** The last refused batch of each connection and partition. */
-export class RefusedBatches {
-  readonly #last = new WeakMap<RequestContext["connection"], WeakMap<Partition, RefusedBatch>>();
+interface Refusal {
+  readonly batch: SentBatch;
+  readonly errorCode: number;
+}
 
-  /** Notes a refusal, and returns the error code for the response. */
-  onRefused(
-    { connection }: RequestContext,
-    partition: Partition,
-    { records, errorCode }: { readonly records: Uint8Array; readonly errorCode: number },
-  ): number {
-    const batch = new BatchCursor(records);
-    if (!batch.next() || batch.producerId < 0 || batch.isTransactional) return errorCode;
-    const { producerId, producerEpoch, baseSequence } = batch;
-    if (RETRIED.has(errorCode)) {
-      const refused = { producerId, producerEpoch, baseSequence, errorCode, following: 0 };
-      this.#last.set(connection, (this.#last.get(connection) ?? new WeakMap()).set(partition, refused));
-    }
-    if (errorCode !== ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) return errorCode;
-    const refused = this.#last.get(connection)?.get(partition);
-    if (refused?.producerId !== producerId || refused.producerEpoch !== producerEpoch) return errorCode;
-    const known = partition.log.producers.find(producerId);
-    const lastSequence = known?.producerEpoch === producerEpoch ? known.lastSequence : -1;
-    const isInGap = lastSequence < refused.baseSequence && refused.baseSequence < baseSequence;
-    return isInGap && refused.following++ < MAX_FOLLOWING ? refused.errorCode : errorCode;
+/** Reads the identity of the batch in `records`; null if it has no producer id. */
+export function sentBatchOf(topic: string, index: number, records: Uint8Array): SentBatch | null {
+  const batch = new BatchCursor(records);
+  if (!batch.next() || batch.producerId < 0) return null;
+  const { producerId, producerEpoch, baseSequence } = batch;
+  return { topic, index, producerId, producerEpoch, baseSequence };
+}
+
+/** The last refused batch of each connection, producer and partition. */
+export class RefusedBatches {
+  readonly #last = new WeakMap<Connection, Map<string, Refusal>>();
+
+  onRefused(connection: Connection, batch: SentBatch | null, errorCode: number): void {
+    if (batch === null || !RETRIED.has(errorCode) || batch.topic.length > MAX_NAME_LENGTH) return;
+    const refusals = this.#last.get(connection) ?? new Map<string, Refusal>();
+    this.#last.set(connection, refusals);
+    const key = keyOf(batch);
+    refusals.delete(key);
+    refusals.set(key, { batch, errorCode });
+    if (refusals.size > MAX_REFUSALS) refusals.delete(refusals.keys().next().value!);
   }
+
+  /** Returns the error of the refused batch that `batch` would overtake, or NONE. */
+  errorAhead(connection: Connection, batch: SentBatch | null, partition: Partition): number {
+    const refusals = this.#last.get(connection);
+    if (batch === null || refusals === undefined || refusals.size === 0) return ErrorCode.NONE;
+    const key = keyOf(batch);
+    const refusal = refusals.get(key);
+    refusals.delete(key);
+    if (refusal?.batch.producerEpoch !== batch.producerEpoch) return ErrorCode.NONE;
+    const known = partition.log.producers.find(batch.producerId);
+    const lastSequence = known?.producerEpoch === batch.producerEpoch ? known.lastSequence : -1;
+    const { baseSequence } = refusal.batch;
+    return lastSequence < baseSequence && baseSequence < batch.baseSequence
+      ? refusal.errorCode
+      : ErrorCode.NONE;
+  }
+}
+
+function keyOf({ topic, index, producerId }: SentBatch): string {
+  return `${producerId} ${index} ${topic}`;
 }

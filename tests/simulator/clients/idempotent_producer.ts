@@ -168,17 +168,14 @@ export class IdempotentProducer extends SessionClient {
   /**
    * The broker has forgotten batches that it acknowledged. Only a power cut without a durability guarantee may cause
    * that, with these exceptions. If the broker knows later batches, compaction or retention may have removed the
-   * earlier ones, and a new replica has never seen them, as in Kafka. Or the first in-flight batch was rejected until
-   * there were enough replicas, and the following ones were accepted: an unknown producer may begin with any sequence
-   * (KIP-360). Also, a replica that was cut off while records arrived and expired remembers the state from before them,
-   * if its log ends where the other logs begin.
+   * earlier ones, and a new replica has never seen them, as in Kafka. Also, a replica that was cut off while records
+   * arrived and expired remembers the state from before them, if its log ends where the other logs begin.
    */
   #onLost(confirmed: Moment, isPassed: boolean): void {
     const { context } = this.options;
     const { isDurable, compacts, expires, replicationFactor } = this.#topic;
-    const isFirst = this.#pending[0]?.sequence === 0;
     const mayForget = (!isDurable && confirmed.powerCuts < context.now().powerCuts) ||
-      (replicationFactor > 1 && (expires || (isPassed && (compacts || isFirst))));
+      (replicationFactor > 1 && (expires || (isPassed && compacts)));
     context.world.findings.require(
       mayForget || this.#history.closed,
       "a producer that was acknowledged is known",

@@ -26,9 +26,10 @@ function connect(options: BrokerState) {
     traffic: new Traffic(),
     ...options.partition,
   };
+  const state: { notLed?: number } = {};
   const broker = {
     replicas: {
-      leaderOf: () => partition,
+      leaderOf: () => state.notLed ?? partition,
       find: () => partition,
       minInSyncReplicas: () => 1,
       directoryOf: () => "data",
@@ -53,7 +54,7 @@ function connect(options: BrokerState) {
     const response: ProduceResponse = await answerOf(handler, request, context);
     return response.responses[0]!.partitionResponses[0]!.errorCode;
   };
-  return { partition, send };
+  return { partition, state, send };
 }
 
 function codeOf(options: BrokerState): Promise<number> {
@@ -106,10 +107,51 @@ Deno.test("the batches in flight behind a refused one get its error, and a real 
   };
   await refuseAt(5);
   assert.equal(await sendAt(5), GAP, "the refused batch itself");
+  await refuseAt(5);
   assert.equal(await sendAt(6, 8), GAP, "another producer");
   for (const sequence of [6, 7, 8, 9]) assert.equal(await sendAt(sequence), REFUSED);
-  assert.equal(await sendAt(10), GAP, "more than can be in flight");
+  assert.equal(await sendAt(6), GAP, "sent again without the refused batch");
   await refuseAt(5);
   known.lastSequence = 5;
   assert.equal(await sendAt(7), GAP, "the refused batch has been stored since");
+});
+
+/** A leader whose log does not know the producer, and so takes any sequence. `stored` counts what it took. */
+function connectAsUnknown(replicated: () => true | Promise<boolean> = () => true) {
+  const log = { offline: null, stored: 0, producers: { find: () => undefined } };
+  const append = () => ({ error: null, baseOffset: log.stored, lastOffset: log.stored++, duplicate: false });
+  const { partition, state, send } = connect({ partition: { log, append, replicated } });
+  const sendAt = (baseSequence: number) =>
+    send(batch(["a"], { producerId: 7, producerEpoch: 0, baseSequence }));
+  return { log, partition, state, sendAt };
+}
+
+Deno.test("no batch overtakes a producer's refused first batch, which librdkafka would report as delivered", async () => {
+  for (const errorCode of [ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]) {
+    const { log, state, sendAt } = connectAsUnknown();
+    state.notLed = errorCode;
+    assert.equal(await sendAt(0), errorCode);
+    delete state.notLed;
+    for (const sequence of [1, 2, 3, 4]) assert.equal(await sendAt(sequence), errorCode);
+    assert.equal(log.stored, 0);
+    for (const sequence of [0, 1, 2, 3, 4, 5]) assert.equal(await sendAt(sequence), ErrorCode.NONE);
+  }
+});
+
+Deno.test("no batch overtakes a first batch that another leader has cut from the log", async () => {
+  const { log, sendAt } = connectAsUnknown(() => Promise.resolve(false));
+  assert.equal(await sendAt(0), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  assert.equal(await sendAt(1), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  assert.equal(log.stored, 1);
+});
+
+Deno.test("a producer that a log has forgotten goes on after an old refusal, and keeps its order", async () => {
+  const { log, partition, sendAt } = connectAsUnknown();
+  partition.hasEnoughInSync = false;
+  await sendAt(3);
+  partition.hasEnoughInSync = true;
+  const inFlight = [100, 101, 102, 103, 104];
+  for (const sequence of inFlight) assert.equal(await sendAt(sequence), ErrorCode.NOT_ENOUGH_REPLICAS);
+  for (const sequence of inFlight) assert.equal(await sendAt(sequence), ErrorCode.NONE);
+  assert.equal(log.stored, inFlight.length);
 });
