@@ -131,10 +131,22 @@ topics:
   assert.deepEqual(stdout.trimEnd().split("\n").map((line) => line.match(/[\w.]+(?=: )/g)!.join()), [
     "log.retention.bytes",
     "retention.ms",
-    // The steps of a topic share a line, the later one first.
-    "cleanup.policy,retention.bytes",
+    "retention.bytes",
     "log.retention.ms,log.cleanup.policy",
+    "cleanup.policy",
   ]);
+});
+
+Deno.test("the partitions and configs of a topic share a line of a plan, which keeps their risk", async () => {
+  await sluice("topic create growing -p 1");
+  const file = "topics: { growing: { partitions: 2, configs: { retention.ms: 1h } } }";
+  for (const flag of [" --plan", ""]) {
+    const [line, ...others] = JSON.parse((await sluice(`apply - -o json${flag}`, file)).stdout);
+    assert.deepEqual(others, []);
+    assert.match(line.details.join(), /^partitions: 1 -> 2,retention.ms: /);
+    assert.equal(line.risk, "data");
+    assert.match(line.warning, /lowered from 7d to 1h/);
+  }
 });
 
 Deno.test("produce warns of the fields that may be edits and are not stored", async () => {

@@ -74,7 +74,7 @@ async function planChange(wanted: WantedTopic, now: TopicMetadata, options: Plan
   if (count === undefined || count === now.partitions.length) return steps;
   const growth = await growStep(cluster, { topic: name, count, force });
   await mustBeAccepted(cluster, [growth]);
-  return [...steps, growth];
+  return [growth, ...steps];
 }
 
 /** Throws if two topic names differ only in `.` versus `_`, because the brokers reject such names. */

@@ -27,7 +27,8 @@ import {
   struct,
   withDefault,
 } from "../schema.ts";
-import { mayMissTopics, partitionsOf } from "../topics/partitions.ts";
+import { mayMissTopics } from "../access/hidden_topics.ts";
+import { partitionsOf } from "../topics/partitions.ts";
 import { letterRanges, letterTopicOf, readLetters, redriveGroupOf } from "./letters.ts";
 
 const STATES = [...JOB_STATES, "dead"] as const;

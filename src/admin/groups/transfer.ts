@@ -12,7 +12,7 @@ import { groupId, place, warnings } from "../fields.ts";
 import { changeOperation, operation } from "../operation.ts";
 import { planOf, type Step } from "../plan.ts";
 import { list, long, oneOf, optional, string, struct } from "../schema.ts";
-import { mayMissTopics } from "../topics/partitions.ts";
+import { mayMissTopics } from "../access/hidden_topics.ts";
 import { commitSteps } from "./change.ts";
 
 const offsets = list(struct({

@@ -138,11 +138,6 @@ export async function isHidden(cluster: Cluster, topic: string): Promise<boolean
   );
 }
 
-/** Whether brokers may leave topics out of their responses to this client. Few restricted users may see `_schemas`. */
-export function mayMissTopics(cluster: Cluster): Promise<boolean> {
-  return isHidden(cluster, "_schemas");
-}
-
 /**
  * Throws `BrokerError` if the client is not authorized to describe the topic. Used where a result that silently omits
  * the topic would be misleading.

@@ -4,7 +4,7 @@ import { exportCluster, readClusterFile, SECTION_NAMES } from "../../admin/clust
 import type { Target } from "../../admin/cluster_file/section.ts";
 import { passwordCheckByLogin } from "../../admin/cluster_file/users.ts";
 import { httpStore } from "../../admin/schemas/http_store.ts";
-import { mayMissTopics } from "../../admin/topics/partitions.ts";
+import { mayMissTopics } from "../../admin/access/hidden_topics.ts";
 import { UsageError } from "../../core/errors.ts";
 import { lazily } from "../../core/work/lazily.ts";
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
@@ -101,13 +101,26 @@ export async function runApply(options: ApplyOptions, context: CliContext): Prom
   });
 }
 
-/** Shows the new configs and the new partitions of a topic, which are two requests, on one line. */
+/** Shows consecutive changes of one topic, such as its new partitions and its new configs, on one line. */
 function joined(results: readonly Result[]): Result[] {
-  const lines = Map.groupBy(results, ({ change }, index) => change.kind === "topic" ? change.name : index);
-  return [...lines.values()].map((same) => ({
-    ...same[0]!,
-    change: { ...same[0]!.change, details: same.toReversed().flatMap(({ change }) => change.details) },
-  }));
+  const lines: Result[] = [];
+  const both = (one?: string, other?: string) => [...new Set([one || [], other || []].flat())].join("; ");
+  for (const next of results) {
+    const last = lines.at(-1);
+    const { kind, name, details } = next.change;
+    if (kind !== "topic" || last?.change.kind !== kind || last.change.name !== name) {
+      lines.push(next);
+      continue;
+    }
+    const warning = both(last.change.warning, next.change.warning);
+    const change = { ...last.change, ...next.change, details: [...last.change.details, ...details] };
+    lines[lines.length - 1] = {
+      ...last,
+      change: { ...change, ...warning && { warning } },
+      caveat: both(last.caveat, next.caveat) || undefined,
+    };
+  }
+  return lines;
 }
 
 /**
