@@ -117,6 +117,32 @@ Deno.test({
 });
 
 Deno.test({
+  name: "an edit of a key keeps the bytes of the value, whichever type the page reads it as",
+  ignore: browserPath === null,
+  async fn() {
+    await using node = await startRestNode();
+    const { rest } = node;
+    await using browser = await TestBrowser.open(browserPath!);
+    // A NaN with a payload, which is no UTF-8 and has the wrong length for an int.
+    const valueBase64 = "//gAAAAAAAc=";
+    for (const type of ["double", "long", "int", "hex", "string"]) {
+      await rest.done("POST", `/topics/${type}/produce`, { key: "old", valueBase64 });
+      const { page } = await browser.show();
+      const port = node.node.httpAddress!.port;
+      await page.goto(`http://127.0.0.1:${port}/#/topics/${type}/records?valueAs=${type}`);
+      await page.locator("tr.record td.key").click();
+      await page.getByRole("button", { name: "Send again", exact: true }).click();
+      const dialog = page.getByRole("dialog");
+      await dialog.getByRole("textbox", { name: "Key", exact: true }).fill("new");
+      await dialog.getByRole("button", { name: "Send" }).click();
+      await dialog.getByText(`Sent to ${type}.`).waitFor();
+      const { records } = await rest.done("GET", `/topics/${type}/partitions/0/consume?offset=1`);
+      assert.deepEqual([records[0].key, records[0].valueBase64], ["new", valueBase64], type);
+    }
+  },
+});
+
+Deno.test({
   name: "the dashboard says when the topic that it follows has lost its position",
   ignore: browserPath === null,
   async fn() {
