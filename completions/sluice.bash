@@ -268,8 +268,9 @@ __sluice_words() {
         --user) : ;;
         --password-file) : ;;
         --cert) : ;;
+        -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="-p --partitions -c --config -d --delete-config --dry-run --force --context -b --bootstrap --timeout --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="-p --partitions -c --config -d --delete-config --dry-run --force --context -b --bootstrap --timeout --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
@@ -284,8 +285,9 @@ __sluice_words() {
         --user) : ;;
         --password-file) : ;;
         --cert) : ;;
+        -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--if-exists -y --yes --dry-run --force --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--if-exists -y --yes --dry-run --force --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
@@ -480,8 +482,9 @@ __sluice_words() {
         --user) : ;;
         --password-file) : ;;
         --cert) : ;;
+        -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--if-exists --topic --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--if-exists --topic --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names group) ;;
         esac ;;
       esac ;;
@@ -537,8 +540,9 @@ __sluice_words() {
         --user) : ;;
         --password-file) : ;;
         --cert) : ;;
+        -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--topic --partition --offset --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--topic --partition --offset --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names group) ;;
         esac ;;
       esac ;;
@@ -556,8 +560,9 @@ __sluice_words() {
         --user) : ;;
         --password-file) : ;;
         --cert) : ;;
+        -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--topic --partition --offset --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--topic --partition --offset --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names group) ;;
         esac ;;
       esac ;;
@@ -573,8 +578,9 @@ __sluice_words() {
         --user) : ;;
         --password-file) : ;;
         --cert) : ;;
+        -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--to --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--to --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names group) ;;
         esac ;;
       esac ;;
@@ -606,8 +612,9 @@ __sluice_words() {
         --user) : ;;
         --password-file) : ;;
         --cert) : ;;
+        -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="-f --file --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="-f --file --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "schema list")
@@ -662,8 +669,9 @@ __sluice_words() {
         --user) : ;;
         --password-file) : ;;
         --cert) : ;;
+        -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--type --reference --normalize --dry-run --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--type --reference --normalize --dry-run --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -737,8 +745,9 @@ __sluice_words() {
         --user) : ;;
         --password-file) : ;;
         --cert) : ;;
+        -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--version --permanent --dry-run --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--version --permanent --dry-run --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names schema) ;;
         esac ;;
       esac ;;
@@ -772,8 +781,9 @@ __sluice_words() {
         --user) : ;;
         --password-file) : ;;
         --cert) : ;;
+        -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="-f --file --dry-run --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="-f --file --dry-run --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "config list")
@@ -828,8 +838,9 @@ __sluice_words() {
         --user) : ;;
         --password-file) : ;;
         --cert) : ;;
+        -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--topic --broker --all-brokers --group --dry-run --force --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--topic --broker --all-brokers --group --dry-run --force --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) words="cleanup.policy compression.gzip.level compression.lz4.level compression.type compression.zstd.level delete.retention.ms errors.deadletterqueue.group.enable file.delete.delay.ms flush.messages flush.ms follower.replication.throttled.replicas index.interval.bytes internal.segment.bytes leader.replication.throttled.replicas local.retention.bytes local.retention.ms max.compaction.lag.ms max.decompressed.message.bytes max.message.bytes message.timestamp.after.max.ms message.timestamp.before.max.ms message.timestamp.type min.cleanable.dirty.ratio min.compaction.lag.ms min.insync.replicas preallocate remote.copy.lag.bytes remote.copy.lag.ms remote.log.copy.disable remote.log.delete.on.disable remote.storage.enable retention.bytes max.decompressed.batch.bytes retention.disk.percent retention.ms segment.bytes segment.index.bytes segment.jitter.ms segment.ms unclean.leader.election.enable confluent.key.schema.validation confluent.key.subject.name.strategy confluent.value.schema.validation confluent.value.subject.name.strategy redpanda.key.schema.id.validation redpanda.key.subject.name.strategy redpanda.value.schema.id.validation redpanda.value.subject.name.strategy schema.data.validation" ;;
         esac ;;
       esac ;;
@@ -882,8 +893,9 @@ __sluice_words() {
         --user) : ;;
         --password-file) : ;;
         --cert) : ;;
+        -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--new-password-file --iterations --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--new-password-file --iterations --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -916,8 +928,9 @@ __sluice_words() {
         --user) : ;;
         --password-file) : ;;
         --cert) : ;;
+        -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--new-password-file --iterations --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--new-password-file --iterations --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names user) ;;
         esac ;;
       esac ;;
@@ -932,8 +945,9 @@ __sluice_words() {
         --user) : ;;
         --password-file) : ;;
         --cert) : ;;
+        -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names user) ;;
         esac ;;
       esac ;;
@@ -983,8 +997,9 @@ __sluice_words() {
         --user) : ;;
         --password-file) : ;;
         --cert) : ;;
+        -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--hanging --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--hanging --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names transaction) ;;
         esac ;;
       esac ;;
@@ -1018,8 +1033,9 @@ __sluice_words() {
         --user) : ;;
         --password-file) : ;;
         --cert) : ;;
+        -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--deny --host --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--deny --host --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -1092,8 +1108,9 @@ __sluice_words() {
         --user) : ;;
         --password-file) : ;;
         --cert) : ;;
+        -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--for --client-id --ip --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--for --client-id --ip --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -1111,8 +1128,9 @@ __sluice_words() {
         --user) : ;;
         --password-file) : ;;
         --cert) : ;;
+        -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--for --client-id --ip --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--for --client-id --ip --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;

@@ -1,5 +1,6 @@
 /** The environment of a command. It is injected, so that tests can run commands without starting a process. */
 
+import type { ChangeResult } from "../admin/change.ts";
 import { encodeUtf8 } from "../core/bytes/utf8.ts";
 import type { Platform } from "../platform/platform.ts";
 import type { OutputStream, Process } from "../platform/process.ts";
@@ -14,6 +15,18 @@ export interface CliContext {
   readonly hasHeads?: boolean;
   /** Whether results are printed as JSON. */
   readonly isJson?: boolean;
+  /** Set if results are printed as JSON. */
+  readonly report?: JsonReport;
+}
+
+/**
+ * Keeps the JSON of a command to one document. A command may run several plans, and may fail in any of them, so their
+ * results are printed when it ends, unless it has printed a document of its own.
+ */
+export interface JsonReport {
+  /** The results of each plan that has run. */
+  readonly plans: (readonly ChangeResult[])[];
+  isPrinted: boolean;
 }
 
 /** The exit codes of the process. */

@@ -7,7 +7,7 @@ import type { Platform } from "../platform/platform.ts";
 import type { Process } from "../platform/process.ts";
 import { catalog } from "./catalog.ts";
 import { type Group, type Leaf, type Route, route } from "./command_tree.ts";
-import { type CliContext, ExitCode, print, say } from "./context.ts";
+import { type CliContext, ExitCode, type JsonReport, print, say } from "./context.ts";
 import { exitCodeOf } from "./exit.ts";
 
 /** Runs the command and resolves with its exit code. Never rejects. */
@@ -35,8 +35,16 @@ async function runLeaf(leaf: Leaf, { rest }: Route, context: CliContext): Promis
     return ExitCode.DONE;
   }
   const options = parseOptions(command, rest) as { readonly heads?: boolean; readonly output?: string };
-  const printing = { hasHeads: options.heads === true, isJson: options.output === "json" };
-  return await command.run(options as never, { ...context, ...printing }) ?? ExitCode.DONE;
+  const isJson = options.output === "json";
+  const report: JsonReport = { plans: [], isPrinted: false };
+  const printing = { hasHeads: options.heads === true, isJson, ...isJson && { report } };
+  try {
+    return await command.run(options as never, { ...context, ...printing }) ?? ExitCode.DONE;
+  } finally {
+    if (report.plans.length > 0 && !report.isPrinted) {
+      await (await import("./shared/terminal/output.ts")).printJson(context, report.plans.flat());
+    }
+  }
 }
 
 async function runGroup(group: Group, { path, rest }: Route, context: CliContext): Promise<number> {

@@ -10,7 +10,7 @@ import { InvalidValue, isOptional, type Schema, type Shape } from "../admin/sche
 import { UsageError } from "../core/errors.ts";
 import { isFields, printExact } from "../core/text/exact_json.ts";
 import { type Command, defineCommand } from "./command.ts";
-import { connectionFlags, readCluster, resultFlags } from "./shared/connection/connect.ts";
+import { readCluster, resultFlags } from "./shared/connection/connect.ts";
 import { type CliContext, sayLine, warn } from "./context.ts";
 import { argument, message, multiple, option, optional, toggle, valueOf } from "./shared/values/options.ts";
 import { type Cell, printJson, printResult } from "./shared/terminal/output.ts";
@@ -35,7 +35,7 @@ export function commandOf(operation: AnyOperation, examples: Command["examples"]
   if ("plan" in operation && !("dryRun" in fields)) parsers.push(["dryRun", dryRunFlag]);
   return defineCommand({
     options: Object.fromEntries(parsers) as Record<never, Parser>,
-    sharedOptions: output === undefined ? connectionFlags : resultFlags,
+    sharedOptions: resultFlags,
     description: message`${text(`${summary}. ${description}`.replaceAll("`", "").trim())}`,
     examples,
     async run(options, context) {

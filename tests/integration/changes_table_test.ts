@@ -91,7 +91,7 @@ function commandsOf({ commands }: Group): string[] {
 
 const lineOf = ([command, words]: Row) => `${command} ${words}`.trimEnd();
 
-Deno.test("every command is in the table, and each that changes a cluster has --dry-run", async () => {
+Deno.test("every command is in the table, and each that changes a cluster has --dry-run and JSON", async () => {
   const changing = new Set([
     ...CHANGES.map(([command]) => command),
     ...Object.values(TESTED_ELSEWHERE).flat(),
@@ -101,7 +101,9 @@ Deno.test("every command is in the table, and each that changes a cluster has --
     [...changing].sort(),
   );
   for (const name of changing) {
-    assert.match((await runCommand([...name.split(" "), "--help"])).stdout, /--dry-run/, name);
+    const { stdout } = await runCommand([...name.split(" "), "--help"]);
+    assert.match(stdout, /--dry-run/, name);
+    if (!name.startsWith("stream ")) assert.match(stdout, /--output/, name);
   }
 });
 
@@ -121,6 +123,19 @@ Deno.test("every route that changes something is an operation with a plan, sends
     readers.filter((name) => !/^(list|describe|explain|export|check)|(Status|Plan|Logs)$/.test(name)),
     [],
   );
+});
+
+Deno.test("a change prints the outcome of each item as JSON, also when it fails half-way", async () => {
+  const outcomes = async (line: string) => {
+    const { code, stdout } = await sluice(`${line} -o json`);
+    return [code, ...JSON.parse(stdout).map(({ outcome }: { outcome: string }) => outcome)];
+  };
+  await done("topic create json -p 2");
+  assert.deepEqual(await outcomes("config set retention.ms=30d --topic json"), [0, "done"]);
+  assert.deepEqual(await outcomes("topic alter json -p 2 -c retention.ms=40d"), [1, "done", "refused"]);
+  assert.deepEqual(await outcomes("topic delete json missing --dry-run"), [1, "planned", "refused"]);
+  assert.deepEqual(await outcomes("topic delete json missing"), [1, "done", "refused"]);
+  assert.deepEqual(await outcomes("topic delete json --if-exists"), [0]);
 });
 
 Deno.test("a preview changes nothing, marks its risk, and knows the permissions of its user", async (t) => {
@@ -147,6 +162,8 @@ Deno.test("a preview changes nothing, marks its risk, and knows the permissions 
     for (const row of CHANGES) {
       const [, , risk, input] = row;
       const { stderr } = await done(`${lineOf(row)} --dry-run`, input);
+      const json = await done(`${lineOf(row)} --dry-run -o json`, input);
+      assert.equal(typeof JSON.parse(json.stdout), "object", lineOf(row));
       assert.doesNotMatch(stderr, /would be refused|not checked/, lineOf(row));
       if (risk !== undefined) {
         assert.match(stderr, risk === "data" ? /loses data/ : /may lock out/, lineOf(row));

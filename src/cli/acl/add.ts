@@ -2,7 +2,7 @@
 
 import { addAcls } from "../../admin/access/acls.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags } from "../shared/connection/connect.ts";
+import { resultFlags } from "../shared/connection/connect.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { hostOption, operationsArgument, resourceArguments, userArgument } from "./values.ts";
 import { dryRunFlag, runChange } from "../shared/change.ts";
@@ -16,7 +16,7 @@ export const addCommand = defineCommand({
     host: hostOption,
     dryRun: dryRunFlag,
   },
-  sharedOptions: connectionFlags,
+  sharedOptions: resultFlags,
   description:
     message`Grants a user permissions on topics, groups, transactions or the cluster. A name that ends in "*" is a prefix; write "\\*" for a literal star at the end.`,
   examples: [

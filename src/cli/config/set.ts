@@ -2,7 +2,7 @@
 
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags } from "../shared/connection/connect.ts";
+import { resultFlags } from "../shared/connection/connect.ts";
 import { configName, parseConfig } from "../shared/values/config_values.ts";
 import { message, someArguments, string } from "../shared/values/options.ts";
 import { chosenResource, resourceFlags } from "./resource.ts";
@@ -18,7 +18,7 @@ export const setCommand = defineCommand({
     dryRun: dryRunFlag,
     force: forceFlag,
   },
-  sharedOptions: connectionFlags,
+  sharedOptions: resultFlags,
   description:
     message`Sets configs without a restart. A name without a value resets that config to its default.`,
   examples: [

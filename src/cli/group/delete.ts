@@ -4,7 +4,7 @@ import { deleteGroup, deleteGroupOffsets } from "../../admin/groups/change.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { message, multiple, option, toggle } from "../shared/values/options.ts";
 import { chosenTopic, groupNames } from "../shared/group_names.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
@@ -19,7 +19,7 @@ export const deleteCommand = defineCommand({
     })),
     dryRun: dryRunFlag,
   },
-  sharedOptions: connectionFlags,
+  sharedOptions: resultFlags,
   description:
     message`Deletes groups with their committed offsets. Refuses groups that have members. This cannot be undone.`,
   examples: [

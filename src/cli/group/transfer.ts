@@ -3,7 +3,7 @@
 import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import { longOf, printExact } from "../../core/text/exact_json.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
+import { connectionFlags, resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { ExitCode, print, sayLine, tell, warn } from "../context.ts";
 import { fileFlag, readImport } from "../shared/terminal/input.ts";
 import { argument, message, option, string } from "../shared/values/options.ts";
@@ -41,7 +41,7 @@ export const importCommand = defineCommand({
     file: fileFlag,
     dryRun: dryRunFlag,
   },
-  sharedOptions: connectionFlags,
+  sharedOptions: resultFlags,
   description:
     message`Sets the committed offsets of groups from the output of export. The groups must have no members.`,
   examples: [["sluice group import < billing.jsonl", "Restore the saved offsets of a group"]],
@@ -71,7 +71,7 @@ export const cloneCommand = defineCommand({
     to: option("--to", string({ metavar: "NAME" }), { description: message`The name of the new group.` }),
     dryRun: dryRunFlag,
   },
-  sharedOptions: connectionFlags,
+  sharedOptions: resultFlags,
   description: message`Creates a group with the committed offsets of another.`,
   examples: [["sluice group clone billing --to billing-test", "A new group that continues where billing is"]],
   run: (options, context) =>

@@ -2,7 +2,7 @@
 
 import { parseLimit, setQuota } from "../../admin/access/quotas.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags } from "../shared/connection/connect.ts";
+import { resultFlags } from "../shared/connection/connect.ts";
 import { message, pair, someArguments } from "../shared/values/options.ts";
 import { entityFlags, neededEntity } from "./values.ts";
 import { dryRunFlag, runChange } from "../shared/change.ts";
@@ -13,7 +13,7 @@ export const addCommand = defineCommand({
     ...entityFlags,
     dryRun: dryRunFlag,
   },
-  sharedOptions: connectionFlags,
+  sharedOptions: resultFlags,
   description:
     message`Sets client quotas, which apply per broker: producer_byte_rate and consumer_byte_rate in bytes per second, request_percentage of one CPU, controller_mutation_rate in partitions per second, and connection_creation_rate per address. Replaces an existing quota.`,
   examples: [

@@ -2,14 +2,14 @@
 
 import { removeQuota } from "../../admin/access/quotas.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags } from "../shared/connection/connect.ts";
+import { resultFlags } from "../shared/connection/connect.ts";
 import { argument, message, multiple, string } from "../shared/values/options.ts";
 import { entityFlags, neededEntity } from "./values.ts";
 import { dryRunFlag, runChange } from "../shared/change.ts";
 
 export const removeCommand = defineCommand({
   options: { names: multiple(argument(string({ metavar: "QUOTA" }))), ...entityFlags, dryRun: dryRunFlag },
-  sharedOptions: connectionFlags,
+  sharedOptions: resultFlags,
   description:
     message`Removes the named quotas of a user, client id or address, or all of them if none is named.`,
   examples: [

@@ -7,6 +7,7 @@ import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
 import { subject, versionFlag } from "../shared/schemas/schemas.ts";
+import { outputFlags } from "../shared/terminal/output.ts";
 
 export const deleteCommand = defineCommand({
   options: {
@@ -18,7 +19,7 @@ export const deleteCommand = defineCommand({
     ),
     dryRun: dryRunFlag,
   },
-  sharedOptions: registryFlags,
+  sharedOptions: { ...registryFlags, ...outputFlags },
   description:
     message`Deletes a subject, or one version of it. Its schemas can still be found by their ids, so that old records stay readable, unless they are deleted permanently.`,
   examples: [

@@ -9,6 +9,7 @@ import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
 import { bodyOf, schemaFlags } from "../shared/schemas/schemas.ts";
+import { outputFlags, printJson } from "../shared/terminal/output.ts";
 
 export const registerCommand = defineCommand({
   options: {
@@ -19,7 +20,7 @@ export const registerCommand = defineCommand({
     ),
     dryRun: dryRunFlag,
   },
-  sharedOptions: registryFlags,
+  sharedOptions: { ...registryFlags, ...outputFlags },
   description:
     message`Registers a schema as the newest version of a subject, and prints its id. An already registered schema keeps its id. The file - is standard input.`,
   examples: [
@@ -32,7 +33,7 @@ export const registerCommand = defineCommand({
   async run(options, context) {
     const body = await bodyOf(options, context);
     const plan = await planRegistration(await openRegistry(options, context), { ...options, body });
-    const show = (id: number) => print(context, `${id}\n`);
+    const show = (id: number) => context.isJson ? printJson(context, { id }) : print(context, `${id}\n`);
     return await runPlan(plan, { cluster: null, context, dryRun: options.dryRun, show });
   },
 });

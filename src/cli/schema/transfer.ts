@@ -9,6 +9,7 @@ import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { fileFlag, readImport } from "../shared/terminal/input.ts";
 import { argument, message, optional, string } from "../shared/values/options.ts";
 import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
+import { outputFlags } from "../shared/terminal/output.ts";
 
 export const exportCommand = defineCommand({
   options: { prefix: optional(argument(string({ metavar: "PREFIX" }))) },
@@ -31,7 +32,7 @@ export const exportCommand = defineCommand({
 
 export const importCommand = defineCommand({
   options: { file: fileFlag, dryRun: dryRunFlag },
-  sharedOptions: registryFlags,
+  sharedOptions: { ...registryFlags, ...outputFlags },
   description:
     message`Registers schemas from the output of export, with the same subjects, versions and ids, so that existing records stay readable. Each subject must be empty or have the same schemas, and keeps its compatibility level. An empty registry also takes over the global level.`,
   examples: [["sluice schema import < schemas.jsonl", "Import the schemas in a file"]],

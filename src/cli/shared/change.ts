@@ -78,16 +78,19 @@ export async function runPlan<Output>(
 ): Promise<number> {
   await sayWarnings(changesIn(plan), context);
   const made = await carryOut(cluster, plan, { isPreview: dryRun });
-  if (hasStopped(made)) await failWith(made, context);
-  const results = dryRun ? await withCaveats(cluster, plan, made) : made;
+  const results = dryRun && !hasStopped(made) ? await withCaveats(cluster, plan, made) : made;
+  const unignored = results.filter(({ error }) =>
+    !(error && "code" in error && error.code === showing.ignoredCode)
+  );
+  context.report?.plans.push(unignored.map(shownResult));
+  if (hasStopped(results)) await failWith(results, context);
   await sayCaveats(results, context);
   const accepted = results.filter(({ error }) => error === null);
   if (showing.showsDryRun) await sayRisks(results, context);
-  if (dryRun && !showing.showsDryRun) await printChanges(accepted, context);
-  else await showing.show?.(await plan.output(results));
+  if (!dryRun || showing.showsDryRun) await showing.show?.(await plan.output(results));
+  else if (!context.isJson) await printChanges(accepted, context);
   if (!dryRun && showing.said) await tell(context, ...accepted.map(({ change }) => showing.said!(change)));
-  const errors = results.flatMap(({ error }) => error ?? [])
-    .filter((error) => !("code" in error) || error.code !== showing.ignoredCode);
+  const errors = unignored.flatMap(({ error }) => error ?? []);
   const messages = new Set(errors.map(({ message }) => message));
   if (showing.warnsOfRefusals) {
     await warn(context, messages);

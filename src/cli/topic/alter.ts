@@ -9,6 +9,7 @@ import { tell } from "../context.ts";
 import { argument, integer, message, multiple, option, optional, string } from "../shared/values/options.ts";
 import { configFlag, deletedConfig, splitConfigs } from "./config_flags.ts";
 import { dryRunFlag, forceFlag, runChange } from "../shared/change.ts";
+import { outputFlags } from "../shared/terminal/output.ts";
 
 export const alterCommand = defineCommand({
   options: {
@@ -24,7 +25,7 @@ export const alterCommand = defineCommand({
     dryRun: dryRunFlag,
     force: forceFlag,
   },
-  sharedOptions: connectionFlagsOfTopics,
+  sharedOptions: { ...connectionFlagsOfTopics, ...outputFlags },
   description: message`Changes the configs of a topic or adds partitions.`,
   examples: [
     ["sluice topic alter orders -c retention.ms=1h", "Keep records for an hour"],

@@ -4,7 +4,7 @@ import { deleteTopics } from "../../admin/topics/delete.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
 import { yesFlag } from "../confirm.ts";
-import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { sayLine } from "../context.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { isPattern, matchingTopics } from "../shared/values/partitions.ts";
@@ -21,7 +21,7 @@ export const deleteCommand = defineCommand({
     dryRun: dryRunFlag,
     force: forceFlag,
   },
-  sharedOptions: connectionFlags,
+  sharedOptions: resultFlags,
   description:
     message`Deletes topics with all their records. A pattern has * and ?, or is a regular expression that begins with ^; the command lists its topics and asks first. This cannot be undone.`,
   examples: [

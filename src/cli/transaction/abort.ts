@@ -6,7 +6,7 @@ import { BrokerError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { complain, tell, warn } from "../context.ts";
 import { argument, message, multiple, string, toggle } from "../shared/values/options.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
@@ -22,7 +22,7 @@ export const abortCommand = defineCommand({
     ),
     dryRun: dryRunFlag,
   },
-  sharedOptions: connectionFlags,
+  sharedOptions: resultFlags,
   description:
     message`Aborts the open transactions of transactional ids. Their producers are fenced and must start again.`,
   examples: [

@@ -2,12 +2,12 @@
 
 import { message } from "@optique/core/message";
 import { defineCommand } from "../command.ts";
-import { connectionFlags } from "../shared/connection/connect.ts";
+import { resultFlags } from "../shared/connection/connect.ts";
 import { givePassword, passwordFlags } from "./flags.ts";
 
 export const createCommand = defineCommand({
   options: passwordFlags,
-  sharedOptions: connectionFlags,
+  sharedOptions: resultFlags,
   description: message`Creates a user who can log in with a password, on every SASL listener and over HTTP.`,
   examples: [
     ["sluice user create alice", "Prompts for the password"],

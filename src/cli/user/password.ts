@@ -2,12 +2,12 @@
 
 import { message } from "@optique/core/message";
 import { defineCommand } from "../command.ts";
-import { connectionFlags } from "../shared/connection/connect.ts";
+import { resultFlags } from "../shared/connection/connect.ts";
 import { givePassword, passwordFlags } from "./flags.ts";
 
 export const passwordCommand = defineCommand({
   options: passwordFlags,
-  sharedOptions: connectionFlags,
+  sharedOptions: resultFlags,
   description:
     message`Changes the password of a user. Open connections stay open; new ones need the new password.`,
   examples: [["sluice user password alice", "Prompts for the new password"]],

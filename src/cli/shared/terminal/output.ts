@@ -56,6 +56,7 @@ export function printResult<T>(context: CliContext, found: readonly T[], columns
 
 /** Prints `value` as JSON. */
 export function printJson(context: CliContext, value: unknown): Promise<void> {
+  if (context.report) context.report.isPrinted = true;
   return print(context, printExact(value, 2) + "\n");
 }
 
