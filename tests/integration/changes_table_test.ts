@@ -133,9 +133,24 @@ Deno.test("a change prints the outcome of each item as JSON, also when it fails 
   await done("topic create json -p 2");
   assert.deepEqual(await outcomes("config set retention.ms=30d --topic json"), [0, "done"]);
   assert.deepEqual(await outcomes("topic alter json -p 2 -c retention.ms=40d"), [1, "done", "refused"]);
-  assert.deepEqual(await outcomes("topic delete json missing --dry-run"), [1, "planned", "refused"]);
   assert.deepEqual(await outcomes("topic delete json missing"), [1, "done", "refused"]);
   assert.deepEqual(await outcomes("topic delete json --if-exists"), [0]);
+});
+
+Deno.test("the JSON of a preview lists the same changes as its table", async () => {
+  await done("topic create exists");
+  await done("config set leader.replication.throttled.rate=5000000 --broker 1");
+  for (
+    const line of ["topic create exists absent", "topic delete exists absent", "cluster reassign --cancel"]
+  ) {
+    const [table, json] = [await sluice(`${line} --dry-run`), await sluice(`${line} --dry-run -o json`)];
+    assert.deepEqual(
+      [json.code, ...JSON.parse(json.stdout).map(({ name }: { name: string }) => name)],
+      [table.code, ...table.stdout.split("\n").filter(Boolean).map((row) => row.split("\t")[2])],
+      line,
+    );
+  }
+  await done("cluster reassign --cancel");
 });
 
 Deno.test("a preview changes nothing, marks its risk, and knows the permissions of its user", async (t) => {

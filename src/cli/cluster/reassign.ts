@@ -123,5 +123,7 @@ async function cancel(named: readonly TopicPartition[], moving: Moving): Promise
   if (moving.dryRun && plan.steps.length > 0) {
     await warn(moving.context, ["if no move is left then, all replication throttles are removed"]);
   }
-  return Math.max(code, await endAllThrottles(moving));
+  // A preview lists only the moves, and names the throttles in warnings.
+  const { report: _, ...unreported } = moving.context;
+  return Math.max(code, await endAllThrottles(moving.dryRun ? { ...moving, context: unreported } : moving));
 }

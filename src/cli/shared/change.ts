@@ -82,10 +82,11 @@ export async function runPlan<Output>(
   const unignored = results.filter(({ error }) =>
     !(error && "code" in error && error.code === showing.ignoredCode)
   );
-  context.report?.plans.push(unignored.map(shownResult));
+  const accepted = results.filter(({ error }) => error === null);
+  // Scripts take each item of a preview for a change that a run would make.
+  context.report?.plans.push((dryRun ? accepted : unignored).map(shownResult));
   if (hasStopped(results)) await failWith(results, context);
   await sayCaveats(results, context);
-  const accepted = results.filter(({ error }) => error === null);
   if (showing.showsDryRun) await sayRisks(results, context);
   if (!dryRun || showing.showsDryRun) await showing.show?.(await plan.output(results));
   else if (!context.isJson) await printChanges(accepted, context);
