@@ -208,6 +208,11 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
     'confirmsChanges: bool("0+", { tag: OWN_TAGS + 3 }),',
     "/** Controller terms saved for remote storage but missing from the metadata; null without remote storage. */",
     'storeTerms: arrayOf(string, "0+", { nullable: "0+", default: null, tag: OWN_TAGS + 7 }),',
+    "/** The broker's defaults of the topic configs that decide which records it keeps. */",
+    'topicDefaults: array("0+", {',
+    '  name: string("0+"),',
+    '  value: string("0+"),',
+    '}, { nullable: "0+", default: null, tag: OWN_TAGS + 8 }),',
   ],
   BrokerHeartbeatResponse: [
     "/** Sluice extension: asks the broker to send partition sizes and traffic (`loads`) in its next heartbeat. */",

@@ -4,6 +4,7 @@
  */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
+import { decidingConfigs } from "../config/changes/losses.ts";
 import type { Logger } from "../core/logger.ts";
 import { runSteps } from "../core/work/runner.ts";
 import type { NodeId, Uuid } from "../core/ids.ts";
@@ -508,6 +509,7 @@ export class Broker {
       logger,
       directories: () => this.#directories(),
       loads: () => this.#loads(),
+      topicDefaults: () => decidingConfigs(config.topic()),
       storeTerms: this.#options.storeTerms,
       onRegistered: () => {
         this.#options.logs.noteBrokerEpoch(this.epoch);

@@ -12,6 +12,7 @@ import type { MetadataRecordDraft } from "../metadata/record_codec.ts";
 import { within } from "../platform/time/within.ts";
 import type { Platform } from "../platform/platform.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
+import type { BrokerHeartbeatRequest } from "../protocol/messages/63_broker_heartbeat.ts";
 import type { Network } from "../platform/network/network.ts";
 import { Access } from "../server/access/access.ts";
 import { untilBrokersKnow } from "./brokers/broker_awareness.ts";
@@ -74,6 +75,8 @@ export class ControllerContext {
   readonly mutations: MutationQuota;
   readonly probes: BrokerProbes;
   readonly loads = new PartitionLoads();
+  /** The defaults in each broker's last heartbeat. The metadata lacks those from a broker's file. */
+  readonly topicDefaults = new Map<number, BrokerHeartbeatRequest["topicDefaults"]>();
 
   constructor(parts: ControllerParts) {
     this.platform = parts.platform;

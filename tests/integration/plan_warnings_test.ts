@@ -256,6 +256,48 @@ Deno.test({
 });
 
 Deno.test({
+  name: "a move names the loss if the file of a broker has its retention in hours or minutes",
+  sanitizeOps: false,
+  sanitizeResources: false,
+  async fn() {
+    const files = [{ "log.retention.hours": 720 }, {}, { "log.retention.minutes": 5 }];
+    await using nodes = await startCluster({
+      configs: { "rebalance.mode": "off" },
+      node: (id) => ({ configs: files[id - 1]! }),
+    });
+    const run = (line: string) => runCommand([...line.split(" "), "-b", nodes.bootstrap]);
+    await run("topic create heir -p 2 -r 1");
+    await run("cluster reassign -p heir:0=1 -p heir:1=1 --execute --wait");
+    assert.match((await run("cluster reassign -p heir:0=2")).stderr, /on broker 2, .* from 30d to 7d/);
+    assert.match((await run("cluster reassign -p heir:0=3")).stderr, /on broker 3, .* from 30d to 5m/);
+    for (const line of ["cluster balance --plan", "cluster drain 1 --plan", "cluster remove 1 --dry-run"]) {
+      assert.match((await run(line)).stderr, /retention.ms is lowered from 30d/, line);
+    }
+  },
+});
+
+Deno.test({
+  name: "a broker that joins with a shorter retention in hours gets only the topics with their own retention",
+  sanitizeOps: false,
+  sanitizeResources: false,
+  async fn() {
+    await using nodes = await startCluster({ nodes: 1, configs: { "rebalance.delay.ms": 500 } });
+    const run = (line: string) => runCommand([...line.split(" "), "-b", nodes.bootstrap]);
+    await run("topic create heir -p 4 -r 1");
+    await run("topic create own -p 4 -r 1 -c retention.ms=5d");
+    await nodes.add({ configs: { "log.retention.hours": 1 } });
+    await using kafka = await connect(nodes.bootstrap);
+    const isOnNew = async (topic: string) =>
+      (await kafka.admin.describeTopic({ topic })).partitions.some(({ replicas }) => replicas.includes(2));
+    await until(() => isOnNew("own"), "the moves to broker 2");
+    assert.equal(await isOnNew("heir"), false);
+    const loss = /on broker 2, retention.ms is lowered from 7d to 1h/;
+    await until(() => loss.test(nodes.node(1).stderr), "the warning of the controller");
+    assert.match((await run("cluster reassign -p heir:0=2")).stderr, loss);
+  },
+});
+
+Deno.test({
   name: "a change that may delete records on a broker that is down says that it was not checked",
   sanitizeOps: false,
   sanitizeResources: false,

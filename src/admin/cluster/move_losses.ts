@@ -3,7 +3,7 @@
 import { type ConfigEntry, ResourceType } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { readableConfigs } from "../configs/known_configs.ts";
-import { decidesLoss, lossesOf } from "../configs/losses.ts";
+import { decidesLoss, lossesOf } from "../../config/changes/losses.ts";
 import type { WantedMove } from "./moves.ts";
 
 export interface MoveLosses {

@@ -10,7 +10,7 @@ import {
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError, isConnectionError } from "../../client/errors.ts";
 import { otherBrokers } from "../cluster/brokers.ts";
-import { decidesLoss } from "./losses.ts";
+import { decidesLoss } from "../../config/changes/losses.ts";
 
 export interface KnownConfigs {
   /** The configs that the resource shows; null if it shows none. */

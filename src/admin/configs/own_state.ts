@@ -4,7 +4,7 @@ import { type ConfigResource, ResourceType } from "../../client/admin/configs.ts
 import type { Cluster } from "../../client/cluster.ts";
 import { guardOwnState, OWN_STATE_TOPICS } from "../topics/own_state.ts";
 import { configsOn } from "./known_configs.ts";
-import { type ConfigEdit, delaysCompaction, lossesOf } from "./losses.ts";
+import { type ConfigEdit, delaysCompaction, lossesOf } from "../../config/changes/losses.ts";
 
 /** Limits of size only get a warning: clusters often set them for all topics, and their own state rarely reaches them. */
 const SIZE_LIMIT = /\.(bytes|percent)$/;

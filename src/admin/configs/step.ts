@@ -18,7 +18,7 @@ import { letterRanges } from "../groups/letters.ts";
 import { type Step, step } from "../plan.ts";
 import { guardOwnState, inheritanceWarning } from "../topics/own_state.ts";
 import { type KnownConfigs, knownConfigs } from "./known_configs.ts";
-import { decidesLoss, delaysCompaction, lossesOf } from "./losses.ts";
+import { decidesLoss, delaysCompaction, lossesOf } from "../../config/changes/losses.ts";
 import { guardInheritors } from "./own_state.ts";
 import { sentValue, tableOf } from "./values.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";

@@ -53,6 +53,8 @@ export interface LifecycleOptions extends Registrant, Pick<Platform, "clock" | "
    * this data.
    */
   readonly loads?: () => NonNullable<BrokerHeartbeatRequest["loads"]>;
+  /** Returns the defaults that decide which records this broker keeps, for the controller's rebalancer. */
+  readonly topicDefaults?: () => BrokerHeartbeatRequest["topicDefaults"];
   /**
    * Returns the `storeTerms` field of a heartbeat. If this option is omitted, the field is null.
    *
@@ -325,6 +327,7 @@ export class BrokerLifecycle {
         fullLogDirs: full,
         slowLogDirs: slow,
         loads: this.#mustTellLoads ? this.#options.loads?.() ?? [] : null,
+        topicDefaults: this.#options.topicDefaults?.() ?? null,
         confirmsChanges: true,
         storeTerms: this.#options.storeTerms?.() ?? null,
       }, { timeoutMs: isFarewell ? FAREWELL_TIMEOUT_MS : Math.max(heartbeatIntervalMs * 2, 1_000) });

@@ -41,6 +41,7 @@ export function brokerHeartbeatHandler(controller: ControllerContext): Handler {
     if (controller.quorum.image.brokers.get(id)?.epoch === request.brokerEpoch) {
       controller.probes.onHeartbeat(id, connection);
       controller.loads.take(id, request.loads);
+      controller.topicDefaults.set(id, request.topicDefaults);
     }
     const tellLoads = controller.loads.isAsked(id);
     const isStoreChanged = changesStoreUse(controller, controller.quorum.image, request);

@@ -5,7 +5,8 @@
  * The task waits until the set of brokers is stable. It then makes one plan with `balanceSteps`, as `sluice cluster
  * balance --plan` does, and runs a limited number of moves at a time.
  *
- * Each move is an ordinary reassignment (KIP-455): ListPartitionReassignments shows it, and it can be cancelled.
+ * Each move is an ordinary reassignment (KIP-455): ListPartitionReassignments shows it, and it can be cancelled. A move
+ * to a broker whose defaults would delete records of the partition is left out, with a warning.
  */
 
 import { addedReplicas, balanceSteps, type PartitionMove } from "../../placement/balance_plan.ts";
@@ -17,6 +18,7 @@ import { ClusterView } from "../partitions/cluster_view.ts";
 import { type ControllerContext, NOTHING, type Plan, type PlanPoint } from "../context.ts";
 import { isReassigning } from "../partitions/reassignment.ts";
 import { balanceInput, mayReceive, moveRecord } from "./balance_view.ts";
+import { lossesOfMove } from "./move_loss.ts";
 import type { UpkeepTask } from "./task.ts";
 
 /** How often a new rebalance plan is computed if `rebalance.mode=always`, in milliseconds. */
@@ -39,6 +41,8 @@ export class Rebalancer implements UpkeepTask {
   #hasAsked = false;
   /** The remaining moves of the plan; null when there is no plan. */
   #plan: PartitionMove[] | null = null;
+  /** The warnings about the current plan, so that each is logged once and not for every partition. */
+  readonly #warned = new Set<string>();
 
   constructor(controller: ControllerContext) {
     this.#controller = controller;
@@ -76,6 +80,7 @@ export class Rebalancer implements UpkeepTask {
       return LOADS_TIMEOUT_MS;
     }
     if (this.#plan === null) {
+      if (!this.#hasHeardAll()) return LOADS_TIMEOUT_MS;
       await this.#controller.write((at) => this.#planSteps(at), { what: "rebalancer" });
     }
     const plan = this.#plan;
@@ -96,6 +101,7 @@ export class Rebalancer implements UpkeepTask {
     this.#hasAsked = false;
     this.#isWanted = false;
     this.#plan = [...plan];
+    this.#warned.clear();
     const copies = plan.flatMap(addedReplicas).length;
     if (plan.length > 0) {
       logger.info("moving partitions to balance the brokers", { partitions: plan.length, copies });
@@ -112,6 +118,12 @@ export class Rebalancer implements UpkeepTask {
     this.#controller.loads.ask([...brokers.values()].filter(({ fenced }) => !fenced).map(({ id }) => id));
   }
 
+  /** Whether all unfenced brokers have sent a heartbeat. Until then, a new controller cannot check a move for losses. */
+  #hasHeardAll(): boolean {
+    const { quorum, topicDefaults } = this.#controller;
+    return [...quorum.image.brokers.values()].every(({ id, fenced }) => fenced || topicDefaults.has(id));
+  }
+
   /** Takes the next moves from `plan` and returns their records, within `rebalance.max.concurrent.moves`. */
   #nextMoves({ view, image }: PlanPoint, plan: PartitionMove[]): MetadataRecordDraft[] {
     const running = partitionsOf(image).filter(isReassigning).length;
@@ -125,12 +137,34 @@ export class Rebalancer implements UpkeepTask {
         continue;
       }
       const record = moveRecord(view, move);
-      if (record === null) continue;
+      if (record === null || this.#losesRecords(move, image)) continue;
       records.push(record);
       if (copies) free--;
     }
     plan.push(...later);
     return records;
+  }
+
+  /** Whether a move would delete records. Warns if it would, or if that is unknown. */
+  #losesRecords(move: PartitionMove, image: MetadataImage): boolean {
+    const losses = lossesOfMove(move, image, this.#controller.topicDefaults);
+    if (losses === null) {
+      this.#warnOnce("not checked: whether moves delete records; a broker does not report its retention", {});
+      return false;
+    }
+    if (losses.length === 0) return false;
+    this.#warnOnce("partitions are not moved, because their new broker would delete records", {
+      topic: move.topic,
+      reason: losses.join("; "),
+      advice: 'set that config on the topic, and run "sluice cluster balance"',
+    });
+    return true;
+  }
+
+  #warnOnce(message: string, fields: Readonly<Record<string, string>>): void {
+    const key = JSON.stringify([message, fields]);
+    if (!this.#warned.has(key)) this.#controller.logger.warn(message, fields);
+    this.#warned.add(key);
   }
 
   /**

@@ -2,12 +2,13 @@
 
 import assert from "node:assert/strict";
 import { BrokerConfig } from "../../../src/config/broker_config.ts";
+import { decidingConfigs } from "../../../src/config/changes/losses.ts";
 import type { BrokerConfigName } from "../../../src/config/table.ts";
 import { Controller } from "../../../src/controller/controller.ts";
 import { openMetaProperties } from "../../../src/quorum/files/meta_properties.ts";
 import { ByteReader, ByteWriter } from "../../../src/core/bytes/bytes.ts";
 import type { NodeId, Uuid } from "../../../src/core/ids.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
+import { type LogFields, type Logger, silentLogger } from "../../../src/core/logger.ts";
 import { Prng } from "../../../src/core/prng.ts";
 import { uuidFromRandom } from "../../../src/core/bytes/uuid.ts";
 import type { Network } from "../../../src/platform/network/network.ts";
@@ -27,7 +28,7 @@ import { ManualTime } from "../../harness/log_world.ts";
 export const DIRECTORY = "/data";
 export const NODE = 1 as NodeId;
 
-type Settings = Partial<Record<BrokerConfigName, string | number | boolean>>;
+export type Settings = Partial<Record<BrokerConfigName, string | number | boolean>>;
 
 /** One start of the node; the disk and the time outlive it. */
 export class World {
@@ -38,6 +39,9 @@ export class World {
   readonly network: Network | undefined;
   /** The connections that requests come over, by name. */
   readonly #connections = new Map<string, TestConnection>();
+  /** The configs that a broker has in its file. A broker without an entry reports no defaults, like an older one. */
+  readonly brokerFiles = new Map<number, Settings>();
+  readonly warnings: (LogFields & { readonly message: string })[] = [];
   disk = new CrashDisk();
   controller!: Controller;
   failure: unknown = null;
@@ -64,9 +68,14 @@ export class World {
   async open(): Promise<void> {
     const { platform } = this;
     const meta = await openMetaProperties(platform, DIRECTORY, { nodeId: NODE, clusterId: undefined });
+    const logger: Logger = {
+      ...silentLogger,
+      warn: (message, fields) => void this.warnings.push({ ...fields, message }),
+      with: () => logger,
+    };
     this.controller = await Controller.open({
       platform,
-      logger: silentLogger,
+      logger,
       config: BrokerConfig.of(this.settings),
       meta,
       directory: DIRECTORY,
@@ -169,6 +178,7 @@ export class World {
   ) {
     const { wantFence = false, wantShutDown = false } = options;
     const currentMetadataOffset = options.offset ?? this.controller.image.offset;
+    const file = this.brokerFiles.get(id);
     return this.ask(
       brokerHeartbeat,
       {
@@ -179,6 +189,7 @@ export class World {
         wantShutDown,
         slowLogDirs: options.slowLogDirs ?? [],
         cordonedLogDirs: options.isCordoned === true ? [this.#directoryOf(id)] : [],
+        topicDefaults: file === undefined ? null : decidingConfigs(BrokerConfig.of(file).topic()),
       },
       brokerHeartbeat.request.versions.max,
       `broker ${id}`,

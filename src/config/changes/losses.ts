@@ -1,8 +1,8 @@
 /** Finds the config changes that make a cluster delete data which it keeps today. */
 
-import type { ConfigChange, ConfigEntry, ConfigSource } from "../../client/admin/configs.ts";
-import { unitOf } from "../../config/definition.ts";
-import { toMs } from "../../config/units.ts";
+import { unitOf } from "../definition.ts";
+import { type TopicConfig, type TopicConfigName, topicTable } from "../table.ts";
+import { toMs } from "../units.ts";
 import { humanBytes } from "../../core/text/amounts.ts";
 import { inWords } from "../../core/text/durations.ts";
 
@@ -24,13 +24,18 @@ const POLICY_LOSSES = {
 } as const;
 
 /** Where a config may be set; an earlier source hides the later ones. */
-const SOURCES: readonly ConfigSource[] = ["topic", "group", "broker", "cluster", "file", "default"];
+const SOURCES: readonly string[] = ["topic", "group", "broker", "cluster", "file", "default"];
 
-type Setting = Pick<ConfigEntry, "name" | "value" | "source">;
+interface ConfigChange {
+  readonly name: string;
+  readonly value: string | null;
+}
+type Setting = ConfigChange & { readonly source: string };
+type ConfigEntry = Setting & { readonly synonyms?: readonly Setting[] };
 
 /** The changes of one resource, whose own settings have this `source`. */
 export interface ConfigEdit {
-  readonly source: ConfigSource;
+  readonly source: string;
   readonly changes: readonly ConfigChange[];
   /** The changes of the defaults of all brokers that are made together with them. */
   readonly defaults: readonly ConfigChange[];
@@ -39,6 +44,13 @@ export interface ConfigEdit {
 /** Whether the value of a config decides which data a cluster keeps. */
 export function decidesLoss(name: string): boolean {
   return POLICY.test(name) || LIMITS.some(([names]) => names.test(name));
+}
+
+const DECIDING = (Object.keys(topicTable) as TopicConfigName[]).filter(decidesLoss);
+
+/** The configs of a topic that decide which records it keeps, as text. */
+export function decidingConfigs(config: TopicConfig): { name: string; value: string }[] {
+  return DECIDING.map((name) => ({ name, value: String(config[name]) }));
 }
 
 /** Whether a config says only when compaction deletes what it would delete in any case. */

@@ -1,0 +1,29 @@
+/** Finds out whether an automatic move deletes records, because its topic inherits other defaults on a new broker. */
+
+import { lossesOf } from "../../config/changes/losses.ts";
+import { type MetadataImage, topicConfigs } from "../../metadata/image.ts";
+import type { PartitionMove } from "../../placement/balance_plan.ts";
+import type { ControllerContext } from "../context.ts";
+
+/**
+ * Compares each new replica and a new preferred leader with the broker that serves the partition now. Returns a
+ * sentence for each loss, or null if there is none but a broker does not report its defaults, as with Apache Kafka.
+ */
+export function lossesOfMove(
+  { topic, index, from, to }: PartitionMove,
+  image: MetadataImage,
+  defaults: ControllerContext["topicDefaults"],
+): string[] | null {
+  const own = topicConfigs(image, topic);
+  const configsOn = (id: number) =>
+    defaults.get(id)?.map(({ name, value }) => ({ name, value: own.get(name) ?? value, source: "topic" }));
+  const leader = image.topics.byName.get(topic)?.partitions[index]?.leader ?? -1;
+  const now = [leader, ...from].map(configsOn).find(Boolean);
+  if (now === undefined) return null;
+  const targets = to.filter((id, at) => !from.includes(id) || (at === 0 && id !== from[0]));
+  const losses = targets.flatMap((id) =>
+    lossesOf({ source: "topic", changes: configsOn(id) ?? [], defaults: [] }, now)
+      .map((text) => `on broker ${id}, ${text}`)
+  );
+  return losses.length > 0 || targets.every((id) => defaults.get(id)) ? losses : null;
+}
