@@ -243,7 +243,7 @@ const replication: readonly Mutation[] = [
     seeds: 100,
     nodes: "5",
     in: "ReplicaManager.#moveAway",
-    find: "partition?.role.handedOver ?? null",
+    find: "partition.role.handedOver",
     replace: "null as Promise<void> | null",
   },
   {

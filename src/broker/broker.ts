@@ -47,6 +47,7 @@ import { type Part, Parts } from "./parts.ts";
 import { Peers } from "./peers.ts";
 import { ProducerIds } from "./producer_ids.ts";
 import { DamagedReplicas } from "./repair/damaged_replicas.ts";
+import { untilUnneeded } from "./repair/moved_away.ts";
 import { OtherReplicas } from "./repair/other_replicas.ts";
 import { RestoredRecords } from "./repair/restored_records.ts";
 import { ReplicaManager } from "./replica/replica_manager.ts";
@@ -166,6 +167,8 @@ export class Broker {
     const replicas = new ReplicaManager({
       ...{ nodeId: options.nodeId, config, logger, metadata, logs: options.logs, clock, timers },
       hasFailed: (directory) => this.#directories().offline.includes(directory),
+      untilUnneeded: (partition, isLeaving) =>
+        untilUnneeded({ others, metadata, timers, logger }, partition, isLeaving),
       events: this.#parts,
     });
     // WriteTxnMarkers requests wait for replication, so they use their own connections and do not block other requests.

@@ -32,7 +32,7 @@ import { DiskError } from "../platform/disk.ts";
 import type { AppendOptions, AppendResult } from "./append/append_result.ts";
 import { type LogIntegrity, type OffsetRange, rangeText } from "./damage/integrity.ts";
 import { Inventory } from "./damage/inventory.ts";
-import { LEADER_EPOCH_CHECKPOINT, LOG_SUFFIX, PARTITION_METADATA } from "./files/file_names.ts";
+import { LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA } from "./files/file_names.ts";
 import type { EpochEntry, KnownEpochs } from "./files/leader_epoch_cache.ts";
 import { LogAppender, refuseFailure } from "./append/log_appender.ts";
 import { closeCleanly } from "./log_close.ts";
@@ -315,22 +315,22 @@ export class PartitionLog {
   }
 
   /**
-   * Takes the log offline if another program has removed, replaced or cut the active segment's file. Writes to such a
-   * file succeed, but are gone after the next start.
+   * Takes the log offline if another program has removed, replaced or cut the file of one of these segments. An open file
+   * can still be written and read, but is gone after the next start. Opening the log again finds the damage.
    */
-  checkActiveFile(): void {
-    if (this.isBusy || this.active.sizeBytes === 0) return;
-    const { sizeBytes } = this.active;
-    const path = this.active.path(LOG_SUFFIX);
+  checkFiles(segments: readonly Segment[] = this.segments.list): void {
+    if (this.isBusy) return;
     try {
-      const found = this.context.disk.fileSize(path);
-      if (found < sizeBytes) {
-        throw new DiskError("not-found", path, `${path} has ${found} bytes, expected ${sizeBytes}`);
-      }
+      for (const segment of segments) if (!segment.deleted) segment.checkFile();
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       if (!error.isPassing) this.fail(error);
     }
+  }
+
+  /** Like {@link checkFiles}, for the file that is being written. */
+  checkActiveFile(): void {
+    this.checkFiles([this.active]);
   }
 
   /** Takes the log offline: everything is refused from now on. */

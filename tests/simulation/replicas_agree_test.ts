@@ -439,6 +439,87 @@ Deno.test("a leader that is moved away keeps its log until its successor has the
   assert.deepEqual(tableOf(await staged.read("moved")), ["last=v"]);
 });
 
+async function reassign(staged: StagedCluster, replicas: number[], through = replicas[0]!): Promise<void> {
+  const topics = [{ name: "t", partitions: [{ partitionIndex: 0, replicas }] }];
+  await staged.send(through, alterPartitionReassignments, { timeoutMs: 5000, topics });
+}
+
+/** Removes or halves a segment's file under a running broker. */
+function harmRunning(staged: StagedCluster, id: number, index: number, isCut = false): void {
+  const { machine } = staged.node(id);
+  const log = logOf(machine.medium.root);
+  const { name, content, batches } = segmentFiles(log).at(index)!;
+  machine.wasDamaged = true;
+  if (isCut) content.truncate(batches[2]!.endPosition);
+  else machine.medium.removeEntry(log, name);
+}
+
+function hasLog(staged: StagedCluster, id: number): boolean {
+  return staged.node(id).machine.medium.entryAt("/data/t-0") !== undefined;
+}
+
+async function assertAllOn(staged: StagedCluster, id: number): Promise<void> {
+  await staged.reach(() => !hasLog(staged, 3 - id));
+  await staged.stop(id);
+  await staged.start();
+  assert.equal((await staged.read("t")).size, 30);
+}
+
+for (const stays of [1, 2]) {
+  for (
+    const [what, index, isCut] of [["removed", 1, false], ["cut", 1, true], ["active", -1, false]] as const
+  ) {
+    Deno.test(`a move keeps the only copy of a segment (${what}) that broker ${stays} has just lost`, async () => {
+      const staged = await twoReplicas();
+      await fill(staged, 30);
+      await staged.wait(2000);
+      harmRunning(staged, stays, index, isCut);
+      await reassign(staged, [stays]);
+      await assertAllOn(staged, stays);
+    });
+  }
+}
+
+for (const movesBack of [false, true]) {
+  Deno.test(`a copy that was moved away waits for a replica that is down${movesBack ? ", and is moved back" : ""}`, async () => {
+    const staged = await twoReplicas();
+    await fill(staged, 30);
+    await staged.wait(2000);
+    const links = staged.world.fabric.linksBetween("10.0.0.1", "10.0.0.2");
+    for (const link of links) link.cut = true;
+    await reassign(staged, [1]);
+    await staged.stop(1);
+    removeSegment(staged, 1, 1);
+    for (const link of links) link.cut = false;
+    await staged.wait(10_000);
+    if (movesBack) await reassign(staged, [1, 2], 2);
+    await staged.start();
+    if (movesBack) {
+      await staged.preferLeaders();
+      await reassign(staged, [1]);
+    }
+    await assertAllOn(staged, 1);
+  });
+}
+
+Deno.test("a copy that was moved away goes when the loss that it shares is accepted", async () => {
+  const { staged } = await withLostSegment();
+  await reassign(staged, [1]);
+  await staged.wait(10_000);
+  assert(hasLog(staged, 2));
+  staged.replica(1, "t")!.log.integrity.acceptLoss();
+  await staged.reach(() => !hasLog(staged, 2));
+});
+
+Deno.test("a broker repairs a closed segment that was removed, although nobody reads it", async () => {
+  const staged = await twoReplicas();
+  await fill(staged, 30);
+  await staged.wait(2000);
+  harmRunning(staged, 2, 1);
+  await staged.wait(10_000);
+  assert.equal(segmentFiles(logOf(staged.backUp(2))).flatMap(({ batches }) => batches).length, 30);
+});
+
 Deno.test("records that a leader gets back are committed only when its new followers have them", async () => {
   const staged = new StagedCluster([["broker"], ["broker"], ["broker"], ["controller"]]);
   await staged.start();

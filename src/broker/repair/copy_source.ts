@@ -4,6 +4,7 @@
  * leader's decision.
  */
 
+import type { NodeId } from "../../core/ids.ts";
 import type { OffsetRange } from "../../log/damage/integrity.ts";
 import { isPlaceholder } from "../../log/damage/placeholder.ts";
 import type { Copy } from "../../log/damage/segment_repair.ts";
@@ -29,6 +30,11 @@ type Holding =
    */
   | { readonly kind: "nothing"; readonly to: number };
 
+/** The other replicas, and then those that were moved away and may still have their logs. */
+function holdersOf(others: Pick<OtherReplicas, "of">, partition: Partition): Set<NodeId> {
+  return new Set([...others.of(partition), ...partition.formerReplicas]);
+}
+
 /**
  * Searches the other replicas and remote storage for a copy of the first offsets of `range`. `source` is the response
  * of the replica that has the copy.
@@ -41,10 +47,11 @@ export async function findCopy(
   let { to } = range;
   let isEveryoneHeard = true;
   let ofLeader: { readonly kind: Holding["kind"]; readonly source: ReplicaAnswer } | undefined;
-  for (const id of others.of(partition)) {
+  for (const id of holdersOf(others, partition)) {
     const source = await others.ask(partition, id, { offset: range.from, maxBytes: REPAIR_BYTES });
     if (source === null) {
-      isEveryoneHeard = false;
+      // A former replica has usually deleted its log.
+      if (partition.state.replicas.includes(id)) isEveryoneHeard = false;
       continue;
     }
     const [held, origin] = [holdingOf(partition, source, range), `broker ${id}`];
@@ -74,7 +81,7 @@ export async function findRestored(
   partition: Partition,
   lost: OffsetRange,
 ): Promise<OffsetRange | null> {
-  for (const id of others.of(partition)) {
+  for (const id of holdersOf(others, partition)) {
     for (let from = Math.max(lost.from, partition.log.logStartOffset); from < lost.to;) {
       const answer = await others.ask(partition, id, { offset: from, maxBytes: 1 });
       if (answer === null) break;

@@ -113,8 +113,8 @@ export class DamagedReplicas {
    * A damaged follower outside the ISR must wait until the metadata marks the replica as lost. That mark keeps the
    * follower from catching up and joining the ISR with a damaged log.
    */
-  mayFollow({ log, state, localId, role }: Partition): boolean {
-    if (role.isPaused) return false;
+  mayFollow({ log, state, localId, role, isMovedAway }: Partition): boolean {
+    if (role.isPaused || isMovedAway) return false;
     return !log.integrity.needsRepair || state.isr.includes(localId) ||
       directoryOf(state, localId) === LOST_DIRECTORY;
   }
@@ -171,7 +171,7 @@ export class DamagedReplicas {
 
   #needsCare(partition: Partition): boolean {
     const { closed, log, role } = partition;
-    if (closed) return false;
+    if (closed || partition.isMovedAway) return false;
     // An offline log can be repaired only if it can be reopened. Other code reports a disk that has failed completely.
     if (log.offline !== null) return this.#parts.logs.mayReopen(log);
     return role.awaitsEndCheck || log.integrity.needsRepair || log.integrity.expectedEnd > 0 ||

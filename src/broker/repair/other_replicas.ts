@@ -4,7 +4,7 @@
  */
 
 import { messageOf } from "../../core/errors.ts";
-import type { NodeId } from "../../core/ids.ts";
+import { NO_NODE, type NodeId } from "../../core/ids.ts";
 import type { Logger } from "../../core/logger.ts";
 import type { EpochEntry } from "../../log/files/leader_epoch_cache.ts";
 import type { Timers } from "../../platform/platform.ts";
@@ -47,6 +47,8 @@ export interface ReplicaAnswer extends History {
   readonly deletionsEnd?: number;
   /** Whether an operator has accepted the loss of the requested offset; false by default. */
   readonly isLossAccepted?: boolean;
+  /** Whether the replica lacks records whose loss nobody has accepted; false by default. */
+  readonly lacksRecords?: boolean;
   /** Whole batches with valid checksums. */
   readonly batches: Uint8Array;
 }
@@ -98,6 +100,7 @@ export class OtherReplicas {
         replicaState: { replicaId: DEBUGGING_REPLICA_ID, replicaEpoch: -1 },
       },
       ...{ isRepair: true, maxWaitMs: 0, minBytes: 0 },
+      leavingId: partition.isMovedAway ? partition.localId : NO_NODE,
       topics: [{ topic: partition.topic, topicId: partition.topicId, partitions: [wanted] }],
     };
     try {
@@ -117,6 +120,7 @@ export class OtherReplicas {
           missingTo: response.missingTo,
           deletionsEnd: response.deletionsEnd,
           isLossAccepted: response.isLossAccepted,
+          lacksRecords: response.lacksRecords,
         },
         // Kafka and older Sluice releases report neither the log end offset nor the epochs. The high watermark and an
         // empty list are used instead.

@@ -3,9 +3,12 @@
  *
  * Both leaders and followers respond, with records up to their log end offset. The response includes their leader
  * epochs, so that the damaged replica can check that the two logs have not diverged. A new leader uses the same request to
- * copy the end of the log, and names its leader epoch in it.
+ * copy the end of the log, and names its leader epoch in it. A replica that was moved away uses it to learn whether it may
+ * delete its log.
  */
 
+import type { NodeId } from "../../core/ids.ts";
+import { isReported } from "../../log/damage/integrity.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { FetchRequest, FetchResponse } from "../../protocol/messages/01_fetch.ts";
 import { NO_RECORDS } from "../../log/read/log_read.ts";
@@ -43,6 +46,10 @@ export async function answerRepair(
   if (typeof partition === "number") return refuse(partition);
   partition.role.onSuccessorAsks(wanted.currentLeaderEpoch, fetchOffset);
   const { log } = partition;
+  if (request.leavingId >= 0) {
+    partition.formerReplicas.add(request.leavingId as NodeId);
+    log.checkFiles();
+  }
   const [missing] = log.integrity.within({ from: fetchOffset, to: fetchOffset + 1 }, "missing");
   const isThere = missing === undefined && fetchOffset >= log.logStartOffset &&
     fetchOffset < log.logEndOffset;
@@ -69,6 +76,7 @@ export async function answerRepair(
         : -1),
     deletionsEnd: log.mayLackDeletions ? log.deletionsEnd : 0,
     isLossAccepted: log.integrity.within({ from: fetchOffset, to: fetchOffset + 1 }, "accepted").length > 0,
+    lacksRecords: log.isShort || log.integrity.ranges.some(isReported),
     epochs: epochs.entries.slice(),
   };
 }

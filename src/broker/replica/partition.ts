@@ -42,6 +42,8 @@ export class Partition {
   /** The fetch requests that wait for this partition. */
   readonly fetches = new WaitingFetches();
   readonly role: RoleDriver;
+  /** The other brokers that a reassignment has removed. They keep their logs while a repair may need them. */
+  readonly formerReplicas = new Set<NodeId>();
   #settings: PartitionSettings;
   readonly #context: PartitionContext;
   readonly #waiters = new OffsetWaiters();
@@ -164,6 +166,11 @@ export class Partition {
     return !this.#hasBeenInSync && leader !== NO_NODE && !addingReplicas.includes(this.localId);
   }
 
+  /** Whether a reassignment has removed this replica. Its log then only serves the repairs of the others. */
+  get isMovedAway(): boolean {
+    return !this.#state.replicas.includes(this.localId);
+  }
+
   get closed(): boolean {
     return this.role.name === "closed";
   }
@@ -189,6 +196,9 @@ export class Partition {
     this.#state = state;
     const wasLeader = this.isLeader;
     const { localId, log } = this;
+    for (const id of before.replicas) {
+      if (id !== localId && !state.replicas.includes(id)) this.formerReplicas.add(id);
+    }
     // A leader has just added this replica to the ISR, which proves that the local log has every committed record.
     if (state.isr.length > 1 && state.isr.includes(localId) && !before.isr.includes(localId)) {
       log.integrity.isEndProven = true;

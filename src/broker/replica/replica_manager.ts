@@ -42,6 +42,8 @@ export interface ReplicaManagerParts extends Pick<Platform, "clock" | "timers"> 
   readonly logs: LogManager;
   /** Returns whether the disk that holds the given log directory has failed. */
   readonly hasFailed: (directory: Uuid) => boolean;
+  /** Resolves when the log of a replica that was moved away may be deleted, or when `isLeaving` returns false. */
+  readonly untilUnneeded: (partition: Partition, isLeaving: () => boolean) => Promise<void>;
   readonly events: ReplicaEvents;
 }
 
@@ -80,8 +82,8 @@ interface HostedTopic {
   readonly partitions: (Partition | undefined)[];
   /** The topic's partitions whose logs are not open, keyed by partition number. */
   readonly unopened: Map<number, Unopened>;
-  /** The partitions that have moved away while this broker led them. Their logs stay until the handover ends. */
-  readonly leaving: Map<number, Partition>;
+  /** The partitions that have moved away, as long as other replicas may need their logs. Each move has a new entry. */
+  readonly leaving: Map<number, { readonly partition: Partition }>;
 }
 
 /**
@@ -199,14 +201,15 @@ export class ReplicaManager {
     return this.#byId.get(topicId)?.partitions[index];
   }
 
-  /** Returns a partition that has moved away, as long as its new leader may still copy the last records. */
+  /** Returns a partition that has moved away, as long as other replicas may still copy from it. */
   findLeaving(topicId: Uuid, index: number): Partition | undefined {
-    return this.#byId.get(topicId)?.leaving.get(index);
+    return this.#byId.get(topicId)?.leaving.get(index)?.partition;
   }
 
   /** Resolves when no successor needs records of this broker any more. */
   async handedOver(): Promise<void> {
-    const leaving = [...this.#byId.values()].flatMap((topic) => [...topic.leaving.values()]);
+    const leaving = [...this.#byId.values()].flatMap((topic) => [...topic.leaving.values()])
+      .map(({ partition }) => partition);
     await Promise.all([...this.partitions(), ...leaving].flatMap(({ role }) => role.handedOver ?? []));
   }
 
@@ -310,7 +313,7 @@ export class ReplicaManager {
     this.#openAgain?.cancel();
     for (const partition of this.partitions()) partition.close();
     for (const { leaving } of this.#byId.values()) {
-      for (const partition of leaving.values()) partition.close();
+      for (const { partition } of leaving.values()) partition.close();
     }
   }
 
@@ -355,29 +358,50 @@ export class ReplicaManager {
       } else if (known !== undefined) {
         known.update(state);
         this.events.onRole(known);
-      } else {
-        this.#endLeaving(hosted, index);
+      } else if (!this.#moveBack(hosted, index, state)) {
         this.#open(hosted, index, state);
       }
     }
   }
 
-  /** Removes a replica that a reassignment has taken away. A leader keeps its log until it has handed over. */
+  /** Removes a replica that a reassignment has taken away. Its log stays until no other replica needs it. */
   #moveAway(hosted: HostedTopic, index: number, state: PartitionImage): void {
     const partition = hosted.partitions[index];
-    partition?.update(state);
-    const handedOver = partition?.role.handedOver ?? null;
-    if (partition === undefined || handedOver === null) return this.#dropPartition(hosted, index);
+    if (partition === undefined) {
+      const isAwaited = hosted.unopened.has(index) &&
+        this.logs.unchecked.has(partitionDirectoryName(hosted.name, index));
+      // A log that awaits its check leaves when it is open.
+      if (isAwaited) hosted.unopened.set(index, { state, isPassing: false });
+      else hosted.unopened.delete(index);
+      return;
+    }
+    partition.update(state);
+    const entry = { partition };
     hosted.partitions[index] = undefined;
-    hosted.leaving.set(index, partition);
+    hosted.leaving.set(index, entry);
+    this.logs.futures.forget(partition.log.name);
     this.events.onGone(partition);
-    void handedOver.then(() => {
-      if (!this.isClosed && hosted.leaving.get(index) === partition) this.#endLeaving(hosted, index);
-    });
+    const isLeaving = () => !this.isClosed && hosted.leaving.get(index) === entry;
+    void Promise.all([partition.role.handedOver, this.#parts.untilUnneeded(partition, isLeaving)]).then(
+      () => {
+        if (isLeaving()) this.#endLeaving(hosted, index);
+      },
+    );
+  }
+
+  /** Lets a replica that is still leaving go on with its log. Returns false if there is no such replica. */
+  #moveBack(hosted: HostedTopic, index: number, state: PartitionImage): boolean {
+    const partition = hosted.leaving.get(index)?.partition;
+    if (partition === undefined) return false;
+    hosted.leaving.delete(index);
+    hosted.partitions[index] = partition;
+    partition.update(state);
+    this.events.onRole(partition);
+    return true;
   }
 
   #endLeaving(hosted: HostedTopic, index: number): void {
-    const partition = hosted.leaving.get(index);
+    const partition = hosted.leaving.get(index)?.partition;
     if (partition === undefined) return;
     hosted.leaving.delete(index);
     partition.close();
@@ -431,9 +455,11 @@ export class ReplicaManager {
   }
 
   #openLate(hosted: HostedTopic, index: number): void {
-    this.#open(hosted, index, hosted.unopened.get(index)!.state);
+    const { state } = hosted.unopened.get(index)!;
+    this.#open(hosted, index, state);
     const partition = hosted.partitions[index];
-    if (partition !== undefined) this.events.onLate(partition);
+    if (!state.replicas.includes(this.#parts.nodeId)) this.#moveAway(hosted, index, state);
+    else if (partition !== undefined) this.events.onLate(partition);
   }
 
   /** Called when a log has been checked and opened, or when a log has been deleted and its name is free again. */
@@ -503,7 +529,12 @@ export class ReplicaManager {
     hosted.config = this.#parts.config.topic(topicConfigs(image, name));
     hosted.admission = admissionOf(name, hosted.config);
     const logConfig = logConfigOf(hosted.config);
-    for (const partition of hosted.partitions) {
+    for (
+      const partition of [
+        ...hosted.partitions,
+        ...[...hosted.leaving.values()].map((one) => one.partition),
+      ]
+    ) {
       if (partition === undefined) continue;
       partition.log.config = logConfig;
       partition.settings = this.#settingsOf(hosted, partition.index);

@@ -212,6 +212,16 @@ export class Segment implements Poolable {
     }
   }
 
+  /** Throws DiskError if another program has removed or cut the `.log` file. */
+  checkFile(): void {
+    if (this.sizeBytes === 0) return;
+    const path = this.path(LOG_SUFFIX);
+    const found = this.#disk.fileSize(path);
+    if (found < this.sizeBytes) {
+      throw new DiskError("not-found", path, `${path} has ${found} bytes, expected ${this.sizeBytes}`);
+    }
+  }
+
   /** The path of one of the segment's files. */
   path(fileSuffix: string): string {
     return offsetPath(this.#directory, this.baseOffset, fileSuffix) + this.#suffix;

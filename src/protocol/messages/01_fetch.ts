@@ -70,6 +70,8 @@ export const fetchRequest = message("FetchRequest", {
     isRepair: bool("12+", { default: false, tag: OWN_TAGS + 1 }),
     /** Sluice extension: an empty fetch that ends the wait of this session, whose follower has more to ask. */
     wakesSessionId: int32("12+", { default: 0, tag: OWN_TAGS + 2 }),
+    /** Sluice extension: the sender of a repair fetch, if it was moved away and wants to delete its log. */
+    leavingId: int32("12+", { default: -1, tag: OWN_TAGS + 3 }),
   },
 });
 
@@ -125,6 +127,8 @@ export const fetchResponse = message("FetchResponse", {
     deletionsEnd: int64("12+", { tag: OWN_TAGS + 4 }),
     /** For a repair fetch: an operator has accepted the loss of the record at the fetch offset. */
     isLossAccepted: bool("12+", { default: false, tag: OWN_TAGS + 5 }),
+    /** For a repair fetch: the responding replica lacks records, and nobody has accepted their loss. */
+    lacksRecords: bool("12+", { default: false, tag: OWN_TAGS + 6 }),
     /** For a repair fetch: the leader epochs in the responding replica's log. */
     epochs: array("12+", {
       epoch: int32("12+"),

@@ -77,6 +77,7 @@ async function topicToOpen(
     clock: time.clock,
     timers: time,
     hasFailed: () => false,
+    untilUnneeded: () => Promise.resolve(),
     events: { ...noEvents, ...events },
   });
   const made = { id, name: "t", before: null, after: topic, partitions: [0] };
@@ -149,6 +150,7 @@ async function uncheckedTopic() {
   left.pause = () => held.promise;
   const metadata = new MetadataCache("c", time);
   const late: string[] = [];
+  const unneeded = Promise.withResolvers<void>();
   const replicas = new ReplicaManager({
     nodeId: nodeId(1),
     config: BrokerConfig.of({}),
@@ -158,6 +160,7 @@ async function uncheckedTopic() {
     clock: time.clock,
     timers: time,
     hasFailed: () => false,
+    untilUnneeded: () => unneeded.promise,
     events: { ...noEvents, onLate: ({ topicId }) => late.push(topicId) },
   });
   /** Brings a topic into force in place of another one. */
@@ -180,7 +183,7 @@ async function uncheckedTopic() {
     held.resolve();
     await turns();
   };
-  return { replicas, logs, late, publish, checked, disk: left };
+  return { replicas, logs, late, publish, checked, unneeded, disk: left };
 }
 
 async function turns(): Promise<void> {
@@ -223,10 +226,13 @@ Deno.test("a log that is checked is kept as a stray when the metadata do not kno
   }
 });
 
-Deno.test("a replica that goes elsewhere before its log is checked is deleted", async () => {
-  const { publish, checked, logs, disk } = await uncheckedTopic();
+Deno.test("a replica that goes elsewhere before its log is checked is deleted once nobody needs it", async () => {
+  const { replicas, publish, checked, unneeded, logs, disk } = await uncheckedTopic();
   publish(null, topicOf(id));
-  publish(topicOf(id), topicOf(id, [2]));
+  publish(topicOf(id), { ...topicOf(id), partitions: [stateOf({ replicas: [2], leader: 2 })] });
   await checked();
+  assert.notEqual(replicas.findLeaving(id, 0), undefined);
+  unneeded.resolve();
+  await turns();
   assert.deepEqual([logs.count, disk.exists("/data/t-0")], [0, false]);
 });

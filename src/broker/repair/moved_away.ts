@@ -1,0 +1,58 @@
+/**
+ * Keeps the log of a replica that a reassignment has removed, until a remaining replica has checked its files and lacks
+ * nothing. A replica in the ISR may have lost a file without knowing it, and this log may be the only other copy.
+ */
+
+import type { Logger } from "../../core/logger.ts";
+import type { Timers } from "../../platform/platform.ts";
+import type { MetadataCache } from "../metadata/metadata_cache.ts";
+import type { Partition } from "../replica/partition.ts";
+import type { OtherReplicas } from "./other_replicas.ts";
+
+export interface MovedAwayParts {
+  readonly others: Pick<OtherReplicas, "ask">;
+  readonly metadata: Pick<MetadataCache, "topicById">;
+  readonly timers: Timers;
+  readonly logger: Logger;
+}
+
+/** The back-off between two rounds of requests doubles from the first value to the second. */
+const FIRST_PAUSE_MS = 20;
+const MAX_PAUSE_MS = 2_000;
+/** The operator is told when the pauses add up to this time. */
+const WARN_AFTER_MS = 10_000;
+
+/** Resolves when no other replica needs the log of `partition`, or when `isLeaving` returns false. */
+export async function untilUnneeded(
+  parts: MovedAwayParts,
+  partition: Partition,
+  isLeaving: () => boolean,
+): Promise<void> {
+  let [pauseMs, waitedMs] = [FIRST_PAUSE_MS, 0];
+  while (isLeaving() && await isNeeded(parts, partition)) {
+    if (waitedMs >= WARN_AFTER_MS && waitedMs - pauseMs < WARN_AFTER_MS) {
+      parts.logger.warn(
+        "keeping the log of a replica that was moved away, until a replica in sync is whole",
+        {
+          partition: partition.log.name,
+          help: 'run "sluice doctor"',
+        },
+      );
+    }
+    pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS);
+    waitedMs += pauseMs;
+    await parts.timers.sleep(pauseMs);
+  }
+}
+
+async function isNeeded({ others, metadata }: MovedAwayParts, partition: Partition): Promise<boolean> {
+  const { logStartOffset, logEndOffset } = partition.log;
+  if (logStartOffset === logEndOffset) return false;
+  // The partition's own state is not updated any more.
+  for (const id of metadata.topicById(partition.topicId)?.partitions[partition.index]?.isr ?? []) {
+    if (id === partition.localId) continue;
+    const answer = await others.ask(partition, id, { offset: logStartOffset, maxBytes: 0 });
+    if (answer?.lacksRecords === false) return false;
+  }
+  return true;
+}
