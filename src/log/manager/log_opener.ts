@@ -84,6 +84,9 @@ export class LogOpener {
     const log = yield* this.#openFiles({ ...one, saved }, disk, {
       directory: path,
       config: this.#parts.configOf(found.topic),
+      // An old log was not closed, and the checkpoint no longer has its start offset. Its deleted segments would seem
+      // missing.
+      ...isLeft ? { isAdopted: false, isStartComplete: false, isCompactionOwn: false } : {},
       // After a data loss, removes the "running" marker file. At the next start, that file would mean that no data was
       // lost, and this replica could wrongly count as in sync.
       onLoss: () => {
@@ -106,10 +109,9 @@ export class LogOpener {
   #openFiles(
     { directory, saved, lastEnd, isNamesake }: FoundLog,
     disk: LogDisk,
-    options: Pick<OpenLogOptions, "directory" | "config" | "onLoss">,
+    options: Pick<OpenLogOptions, "directory" | "config"> & Partial<OpenLogOptions>,
   ): Steps<PartitionLog> {
     return loadLog({ ...this.#context, disk, latency: directory.latency }, {
-      ...options,
       ...saved,
       isStartUnknown: directory.unread.has("logStartOffsets"),
       isStartComplete: lastEnd === "closed" && directory.wasOurs && !directory.unread.has("logStartOffsets"),
@@ -118,6 +120,7 @@ export class LogOpener {
       cleanShutdown: lastEnd === "closed",
       isAllWritten: lastEnd === "killed",
       isRepairable: true,
+      ...options,
     });
   }
 

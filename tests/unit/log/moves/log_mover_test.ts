@@ -304,6 +304,29 @@ Deno.test("the log that a move has left behind is not short by the checkpoints o
   logs.abandon();
 });
 
+Deno.test("the log that a move has left behind does not miss its deleted segments (seed 1100018)", async () => {
+  const disk = new CrashDisk();
+  const first = await start(disk);
+  first.logs.getOrCreate("t", 0, { topicId, config: tinyConfig });
+  for (let index = 0; index < 40; index++) write(first.log(), index);
+  await first.log().flush();
+  await until(() => disk.exists("/a/t-0/leader-epoch-checkpoint"));
+  first.log().raiseLogStartOffset(first.log().segments.list[1]!.baseOffset);
+  await first.mover.move(first.log(), first.logs.directories[1]!);
+  await until(() => first.logs.directoryOf(first.log()) === "/b");
+  await first.logs.close();
+  assert.ok(disk.exists("/a/t-0"), "the former log is still there");
+  const events: string[] = [];
+  const logs = await LogManager.open({
+    platform: manualPlatform(disk, new ManualTime()),
+    directories: ["/a", "/b"],
+    configOf: () => tinyConfig,
+    report: ({ kind }) => events.push(kind),
+  });
+  assert.deepEqual([logs.get("t", 0)!.logEndOffset, events.includes("damaged")], [40, false]);
+  logs.abandon();
+});
+
 Deno.test("a log that has moved still knows after a crash who wrote before its first segment (seed 6200322)", async () => {
   const disk = new CrashDisk();
   const { logs, mover, log } = await start(disk);
