@@ -227,3 +227,16 @@ Deno.test("a log that ends before its recovery point is short, and its broker ca
   const { log } = await reopen({ onLoss: () => losses++ });
   assert.deepEqual([log.isShort, log.integrity.expectedEnd, losses > 0], [true, all.length, true]);
 });
+
+Deno.test("a repair leaves a log alone while it is being emptied", async () => {
+  const { disk, bases, reopen, remove } = await closedLog();
+  remove(bases[1]!);
+  const { log } = await reopen();
+  const repairs: Promise<void>[] = [];
+  disk.onOperation = () => {
+    if (log.segments.count === 0) repairs.push(repairSegments(log, () => assert.fail("no copy is needed")));
+  };
+  await log.truncateFullyAndStartAt(100);
+  assert(repairs.length > 0, "the log has no segment for a moment");
+  await Promise.all(repairs);
+});
