@@ -4,7 +4,9 @@ import assert from "node:assert/strict";
 import { reportedMissing } from "../../src/broker/repair/damaged_replicas.ts";
 import { nodeId } from "../../src/core/ids.ts";
 import { directoryOf, LOST_DIRECTORY } from "../../src/metadata/directories.ts";
+import { deleteRecords } from "../../src/protocol/messages/21_delete_records.ts";
 import { describeLogDirs } from "../../src/protocol/messages/35_describe_log_dirs.ts";
+import { electLeaders } from "../../src/protocol/messages/43_elect_leaders.ts";
 import { incrementalAlterConfigs } from "../../src/protocol/messages/44_incremental_alter_configs.ts";
 import { alterPartitionReassignments } from "../../src/protocol/messages/45_alter_partition_reassignments.ts";
 import { batch } from "../harness/batches.ts";
@@ -363,6 +365,68 @@ Deno.test("an old copy of the last leader reports where it went on without the r
   await fill(staged, 1);
   const { results } = await staged.send(1, describeLogDirs, { topics: null, storage: true });
   assert.equal(results[0]!.topics[0]!.partitions[0]!.restoredAt, 10);
+});
+
+Deno.test("a replica that is elected in place of an old copy is not reported as restored", async () => {
+  const staged = await twoReplicas();
+  await fill(staged, 10);
+  await staged.stop(2, 1);
+  const backup = staged.backUp(1);
+  await staged.start(1);
+  await staged.stop(1);
+  staged.restore(1, backup);
+  await staged.start(1);
+  await staged.stop(1);
+  await staged.start(2);
+  await staged.send(2, electLeaders, { electionType: 1, topicPartitions: [{ topic: "t", partitions: [0] }] });
+  await fill(staged, 1);
+  assert.equal(staged.replica(2, "t")!.log.integrity.restoredAt, -1);
+});
+
+async function trim(staged: StagedCluster, offset: number): Promise<void> {
+  const topics = [{ name: "t", partitions: [{ partitionIndex: 0, offset }] }];
+  const response = await staged.send((await staged.leaderOf("t")).localId, deleteRecords, {
+    topics,
+    timeoutMs: 5000,
+  });
+  assert.equal(response.topics[0]!.partitions[0]!.lowWatermark, offset);
+}
+
+for (const [added, start] of [[0, 5], [0, 10], [10, 5], [10, 15], [10, 20]] as const) {
+  Deno.test(`an old copy of the last leader learns of a trim at ${start} of ${10 + added} records`, async () => {
+    const staged = await twoReplicas();
+    await fill(staged, 10);
+    await staged.stop(1);
+    const backup = staged.backUp(1);
+    await staged.start();
+    await staged.preferLeaders();
+    await fill(staged, added);
+    await trim(staged, start);
+    await staged.stop(2, 1);
+    staged.restore(1, backup);
+    await staged.start();
+    assert.equal(await staged.write("t", [{ value: "next" }]), 10 + added);
+    assert.equal([...(await staged.read("t")).keys()][0], start);
+  });
+}
+
+Deno.test("an old copy of the last leader ignores a trim of records that an unclean election gave up", async () => {
+  const staged = await twoReplicas({ ...SMALL_SEGMENTS, "unclean.leader.election.enable": "true" });
+  await fill(staged, 2);
+  await staged.stop(1);
+  await fill(staged, 10);
+  await trim(staged, 8);
+  await staged.stop(2);
+  await staged.start(1);
+  await fill(staged, 8);
+  await staged.stop(1);
+  const backup = staged.backUp(1);
+  await staged.start(1);
+  await staged.stop(1);
+  staged.restore(1, backup);
+  await staged.start(1);
+  await staged.start(2);
+  assert.equal((await staged.read("t")).size, 10);
 });
 
 for (const isFull of [false, true]) {

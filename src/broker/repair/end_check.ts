@@ -30,7 +30,8 @@ type Others = Pick<OtherReplicas, "of" | "ask">;
  */
 export async function checkEnd(others: Others, partition: Partition): Promise<void> {
   const ids = others.of(partition);
-  const { compared, isInterrupted } = await copyEnds(others, partition, ids);
+  const { answers, compared, isInterrupted } = await copyEnds(others, partition, ids);
+  if (partition.role.checksOldCopy) await takeStart(partition, answers);
   const { log, log: { integrity } } = partition;
   if (!partition.role.awaitsEndCheck || isInterrupted && !integrity.isLossAccepted) return;
   if (log.isShort && (compared.length === ids.length || integrity.isLossAccepted)) {
@@ -47,7 +48,11 @@ export async function copyEnds(
   others: Pick<Others, "ask">,
   partition: Partition,
   ids: readonly NodeId[],
-): Promise<{ readonly compared: readonly NodeId[]; readonly isInterrupted: boolean }> {
+): Promise<{
+  readonly answers: readonly ReplicaAnswer[];
+  readonly compared: readonly NodeId[];
+  readonly isInterrupted: boolean;
+}> {
   const probe = { offset: partition.log.logEndOffset, maxBytes: 0 };
   const answers = (await Promise.all(ids.map((id) => others.ask(partition, id, probe)))).filter((one) =>
     one !== null
@@ -61,7 +66,30 @@ export async function copyEnds(
     }
     if (isDone) compared.push(answer.id);
   }
-  return { compared, isInterrupted: compared.length < answers.length };
+  return { answers, compared, isInterrupted: compared.length < answers.length };
+}
+
+/**
+ * Deletes the records that the other replicas have deleted since this old copy was made. No other leader takes their
+ * word for that, because it may have the only copy. With remote storage, the store knows the start of the log.
+ */
+async function takeStart(partition: Partition, answers: readonly ReplicaAnswer[]): Promise<void> {
+  const { log, role } = partition;
+  const own = historyOf(partition);
+  // A replica that has missed an unclean election has deleted other records at these offsets. An empty log may have no
+  // epochs to show that.
+  const isSameHistory = (other: ReplicaAnswer) =>
+    (other.epochs.at(-1)?.epoch ?? Infinity) >= lastEpochOf(own) || commonEnd(own, other) > 0;
+  const start = Math.max(...answers.filter(isSameHistory).map(({ logStartOffset }) => logStartOffset));
+  if (start <= log.logStartOffset || log.config.tier !== null) return;
+  await role.pause(async () => {
+    if (!role.checksOldCopy || log.isBusy) return;
+    const deleted = rangeText({ from: log.logStartOffset, to: start });
+    if (start <= log.logEndOffset) log.raiseLogStartOffset(start);
+    else await log.truncateFullyAndStartAt(start, log.producers.encodeBefore(start));
+    const message = `deleted ${deleted} from an older copy of the log, as another replica has done`;
+    log.context.report({ kind: "repaired", log: log.name, message });
+  });
 }
 
 /**

@@ -64,6 +64,8 @@ interface CheckingEnd extends Omit<Leading, "name"> {
   readonly isInDoubt: boolean;
   /** The replicas that probably have records beyond the local log end. The check waits for their responses. */
   readonly ahead: readonly Awaited[];
+  /** Whether this replica led last, and has come back as an older copy of itself. */
+  readonly isOldCopy: boolean;
   /** Whether a follower has shown such records after this replica had begun to lead. */
   readonly isRepeated: boolean;
 }
@@ -195,7 +197,7 @@ function elected(before: PartitionImage | null, { state, isEndProven, nowMs }: R
   // An unclean election gives up the records that exist only on offline replicas. The leader must not copy these
   // records when such a replica comes back. So all replicas are marked as already compared with the local log.
   const isGivenUp = state.leaderRecoveryState !== 0 && before?.lastKnownElr.includes(state.leader) === false;
-  // The controller lists several last known replicas if this one is an old copy.
+  // The controller lists several last known replicas if the first of them is an old copy.
   const others = before?.lastKnownElr.includes(state.leader) === true ? before.lastKnownElr : [];
   return {
     name: "checking-end",
@@ -205,6 +207,7 @@ function elected(before: PartitionImage | null, { state, isEndProven, nowMs }: R
       id,
       untilMs: nowMs + AHEAD_TIMEOUT_MS,
     })),
+    isOldCopy: others.length > 1 && others[0] === state.leader,
     isRepeated: false,
     compared: isGivenUp ? state.replicas : [],
   };
@@ -214,7 +217,7 @@ function endChecked(role: Leading | CheckingEnd, responded: readonly NodeId[], {
   const compared = [...new Set([...role.compared, ...responded])];
   if (role.name === "leading") return { ...role, compared };
   if (role.ahead.some(({ id, untilMs }) => !responded.includes(id) && nowMs < untilMs)) return role;
-  return { ...role, isInDoubt: false, ahead: [], isRepeated: false, compared };
+  return { ...role, isInDoubt: false, ahead: [], isOldCopy: false, isRepeated: false, compared };
 }
 
 function followerAhead(role: Leading | CheckingEnd, id: NodeId, { isEndProven, nowMs }: RoleFacts) {
@@ -224,7 +227,14 @@ function followerAhead(role: Leading | CheckingEnd, id: NodeId, { isEndProven, n
 }
 
 function checkingEnd(role: Leading | CheckingEnd): CheckingEnd {
-  return { predecessor: null, isInDoubt: false, ahead: [], isRepeated: false, ...role, name: "checking-end" };
+  const nothingToCheck = {
+    predecessor: null,
+    isInDoubt: false,
+    ahead: [],
+    isOldCopy: false,
+    isRepeated: false,
+  };
+  return { ...nothingToCheck, ...role, name: "checking-end" };
 }
 
 /** An elected replica leads exactly when nothing is left to check. */

@@ -72,7 +72,7 @@ export class RoleDriver {
   /** Whether that comparison waits for all replicas, because this one led last and is now an older copy. */
   get checksOldCopy(): boolean {
     const role = steadyRoleOf(this.#role);
-    return role.name === "checking-end" && !role.isRepeated && role.ahead.length > 0;
+    return role.name === "checking-end" && role.isOldCopy;
   }
 
   /** Whether that comparison is repeated, because a follower has turned out to have records that the leader lacks. */
