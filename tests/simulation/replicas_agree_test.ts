@@ -296,6 +296,75 @@ for (const restarts of [false, true]) {
   });
 }
 
+/** Compaction has merged later records into the first segment of broker 1. `putBack` restores its earlier version. */
+async function withSameSize(staged: StagedCluster) {
+  async function compactTo(key: string) {
+    await staged.write("t", [{ key, value: "v" }]);
+    const { log } = staged.replica(1, "t")!;
+    log.config = { ...log.config, segmentIndexBytes: 100_000, segmentMs: 500 };
+    for (let rounds = 0; rounds < 4; rounds++) {
+      await fill(staged, 1);
+      await staged.wait(1500);
+    }
+    return segmentFiles(logOf(staged.backUp(1)))[0]!;
+  }
+  const older = await compactTo("old");
+  await staged.write("t", [{ key: "old", value: null }]);
+  assert.equal((await compactTo("new")).content.size, older.content.size);
+  return function putBack(): void {
+    const { machine } = staged.node(1);
+    machine.wasDamaged = true;
+    place(logOf(machine.medium.root), older.name, older.content);
+  };
+}
+
+for (const when of ["is stopped", "is stopped twice", "runs"]) {
+  Deno.test(`an older copy of a segment with the same size is noticed, if its broker ${when}`, async () => {
+    const staged = await twoReplicas(COMPACTED);
+    const putBack = await withSameSize(staged);
+    if (when !== "runs") await staged.stop(1);
+    putBack();
+    if (when === "is stopped twice") {
+      await staged.stop(2);
+      await staged.start(1);
+      await staged.stop(1);
+    }
+    await staged.wait(10_000);
+    if (when === "runs") await staged.stop(1);
+    await staged.start();
+    await assertTable(staged, ["new"]);
+  });
+}
+
+Deno.test("a single node names the offsets that an older copy of a segment lacks", async () => {
+  const staged = new StagedCluster([BOTH], {
+    "producer.id.expiration.ms": 1000,
+    "producer.id.expiration.check.interval.ms": 500,
+  }, { lines: 1e6 });
+  await staged.start();
+  await staged.createTopic("t", [1], COMPACTED);
+  (await withSameSize(staged))();
+  await staged.reach(() => reportedMissing(staged.replica(1, "t")!).some(({ isLost }) => isLost));
+  assert.match(staged.transcript.lines().join("\n"), /may bring back deleted keys/);
+  await staged.reach(() => staged.replica(1, "t")!.log.damage === null);
+  await staged.stop(1);
+  await staged.start();
+  assert.equal(staged.replica(1, "t")!.log.damage, null);
+});
+
+Deno.test("a compacted segment with another modification time is no damage", async () => {
+  const staged = await twoReplicas(COMPACTED, { lines: 1e6 });
+  await withSameSize(staged);
+  const touch = () => segmentFiles(logOf(staged.node(1).machine.medium.root))[0]!.content.modifiedMs += 5;
+  touch();
+  await staged.wait(5000);
+  await staged.stop(1);
+  touch();
+  await staged.start();
+  await assertTable(staged, ["new"]);
+  assert.doesNotMatch(staged.transcript.lines().join("\n"), /is damaged|is offline/);
+});
+
 Deno.test("a repair warns that deleted keys may return if no replica in sync is whole", async () => {
   const staged = await lessCompacted({ lines: 1e6 });
   await staged.stop(2);

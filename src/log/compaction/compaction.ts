@@ -24,6 +24,7 @@ import type { PartitionLog } from "../partition_log.ts";
 import { Segment } from "../segments/segment.ts";
 import { OrderedBatches } from "./ordered_batches.ts";
 import { isPlaceholder } from "../damage/placeholder.ts";
+import { stampOf } from "../damage/stamp.ts";
 import { type CompactionPlan, groupSegments } from "./compaction_plan.ts";
 import { KeyHash } from "./key_hash.ts";
 import { OffsetMap } from "./offset_map.ts";
@@ -288,6 +289,7 @@ class Compaction {
       this.#bytesWritten += writer.bytesWritten;
       if (!writer.isUnchanged) {
         writer.finish();
+        compacted.stamp = stampOf(context.disk, compacted.path(LOG_SUFFIX), writer.digest);
         if (!(yield* waitFor(swapSegments(this.#log, group, compacted)))) return false;
       }
       this.#bytesBefore += bytesBefore;

@@ -1,6 +1,7 @@
 /** Tracks the damaged offset ranges of a log, and whether the log ends at the expected offset. It does no I/O. */
 
 import type { EpochEntry } from "../files/leader_epoch_cache.ts";
+import type { Stamp } from "./stamp.ts";
 
 /** The offsets from `from` up to, but not including, `to`. */
 export interface OffsetRange {
@@ -35,6 +36,13 @@ export interface SavedDamage {
   readonly ranges: readonly DamagedRange[];
   /** If the log has lost its last records, the end offset that the log should have. Otherwise 0. */
   readonly expectedEnd: number;
+}
+
+/** A closed segment as the inventory lists it. */
+export interface ListedSegment {
+  readonly baseOffset: number;
+  readonly sizeBytes: number;
+  readonly stamp: Stamp | null;
 }
 
 const NO_DAMAGE: SavedDamage = { ranges: [], expectedEnd: 0 };
@@ -79,10 +87,10 @@ export class LogIntegrity implements SavedDamage {
   /** Counts the repairs that have changed a segment or the end of the log. */
   repairs = 0;
   /**
-   * The compacted segments that were found with another size than the inventory lists, with the listed size by base
-   * offset. Such a file may be an older copy, whose batches are sound but hold deleted keys.
+   * The compacted segments that were found with another size or stamp than the inventory lists, with their entries by
+   * base offset. Such a file may be an older copy, whose batches are sound but hold deleted keys.
    */
-  readonly staleSegments = new Map<number, number>();
+  readonly staleSegments = new Map<number, ListedSegment>();
   /** The damaged ranges, sorted by start offset. */
   #ranges: readonly DamagedRange[] = NO_DAMAGE.ranges;
 

@@ -3,7 +3,7 @@
  * the inventory with the directory reveals missing records without reading any batches.
  *
  * The file lists:
- * - the closed segments and their sizes
+ * - the closed segments and their sizes, and the stamps of those that were rewritten
  * - the known damage
  * - the checksums of the aborted-transaction indexes
  * - how far the log is compacted
@@ -28,7 +28,7 @@ import { INVENTORY } from "../files/file_names.ts";
 import type { LogParts } from "../log_parts.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { join } from "../files/paths.ts";
-import { DAMAGE_KINDS, type DamagedRange, type SavedDamage } from "./integrity.ts";
+import { DAMAGE_KINDS, type DamagedRange, type ListedSegment, type SavedDamage } from "./integrity.ts";
 
 /** The content of a log's inventory file, which lists the segments that the log's directory should contain. */
 export interface Holdings extends SavedDamage {
@@ -36,7 +36,7 @@ export interface Holdings extends SavedDamage {
    * The closed segments, in offset order. Each segment ends where the next one begins. The last one ends at the base
    * offset of `open`.
    */
-  readonly closed: readonly { readonly baseOffset: number; readonly sizeBytes: number }[];
+  readonly closed: readonly ListedSegment[];
   /**
    * The first segment after the `closed` segments; its data may not be durable yet. `writtenTo` is the log end offset
    * at the time when the inventory was saved.
@@ -72,6 +72,8 @@ const CLEANED_TO = CHECKSUM - 1;
 const DELETIONS_END = CHECKSUM - 2;
 const TRIM_OFFSET = CHECKSUM - 3;
 const TRIM_OWNER = CHECKSUM - 4;
+/** The stamp of the closed segment with the index `i` has the entries `STAMPS + 2 * i` and `STAMPS + 2 * i + 1`. */
+const STAMPS = CHECKSUM - 2 ** 32;
 
 /** Encodes an inventory in the format of Kafka's checkpoint files. Each line has a word and two numbers. */
 function encodeHoldings(holdings: Holdings): Uint8Array {
@@ -85,13 +87,18 @@ function encodeHoldings(holdings: Holdings): Uint8Array {
     `aborted ${CLEANED_TO} ${cleanedTo}`,
     `aborted ${DELETIONS_END} ${deletionsEnd}`,
     ...trim === null ? [] : [`aborted ${TRIM_OFFSET} ${trim.offset}`, `aborted ${TRIM_OWNER} ${trim.owner}`],
+    ...closed.flatMap(({ stamp }, index) =>
+      stamp === null
+        ? []
+        : [stamp.digest, stamp.modifiedMs].map((value, at) => `aborted ${STAMPS + 2 * index + at} ${value}`)
+    ),
   ];
   return encodeCheckpoint([...entries, `aborted ${CHECKSUM} ${checksumOf(entries.join())}`]);
 }
 
 /** Parses the content of an inventory file. Throws DecodeError. */
 export function decodeHoldings(bytes: Uint8Array): Holdings {
-  const closed: Holdings["closed"][number][] = [];
+  const closed: ListedSegment[] = [];
   const aborted: Holdings["aborted"][number][] = [];
   const ranges: DamagedRange[] = [];
   let open: Holdings["open"] = null;
@@ -99,6 +106,7 @@ export function decodeHoldings(bytes: Uint8Array): Holdings {
   let cleanedTo: number | null = null;
   let deletionsEnd = 0;
   const trim = { offset: 0, owner: 0 };
+  const stamps = new Map<number, number>();
   const entries = decodeCheckpoint(bytes, 3);
   for (const [word, ...numbers] of entries) {
     const [first, second] = numbers.map(checkpointNumber) as [number, number];
@@ -111,10 +119,11 @@ export function decodeHoldings(bytes: Uint8Array): Holdings {
     else if (word === "aborted" && first === TRIM_OWNER) trim.owner = second;
     else if (word === "aborted" && first === CHECKSUM) {
       expectChecksum(entries.slice(0, -1).map((fields) => fields.join(" ")).join(), second);
-    } else if (word === "aborted") aborted.push({ baseOffset: first, crc: second });
+    } else if (word === "aborted" && first >= STAMPS) stamps.set(first - STAMPS, second);
+    else if (word === "aborted") aborted.push({ baseOffset: first, crc: second });
     else if (open !== null || first <= (closed.at(-1)?.baseOffset ?? -1)) {
       throw new DecodeError(`cannot read the segment list of the log: segment ${first} is out of order`);
-    } else if (word === "closed") closed.push({ baseOffset: first, sizeBytes: second });
+    } else if (word === "closed") closed.push({ baseOffset: first, sizeBytes: second, stamp: null });
     else if (word === "open") open = { baseOffset: first, writtenTo: second };
     else {
       throw new DecodeError(
@@ -126,7 +135,12 @@ export function decodeHoldings(bytes: Uint8Array): Holdings {
     throw new DecodeError("cannot read the segment list of the log: the open segment is missing");
   }
   return {
-    closed,
+    closed: closed.map((segment, index) => {
+      const [digest, modifiedMs] = [stamps.get(2 * index), stamps.get(2 * index + 1)];
+      return digest === undefined || modifiedMs === undefined
+        ? segment
+        : { ...segment, stamp: { digest, modifiedMs } };
+    }),
     open,
     aborted,
     ranges,
@@ -222,11 +236,10 @@ export class Inventory {
     // copied here. Otherwise the inventory would differ from its file, and the file would be rewritten at every start.
     const ofOpen = this.#isClosing ? [] : this.#saved?.aborted.filter((one) => one.baseOffset === baseOffset);
     return {
-      // A stale segment keeps its listed size, so that the doubt survives a restart.
-      closed: settled.map(({ baseOffset, sizeBytes }) => ({
-        baseOffset,
-        sizeBytes: staleSegments.get(baseOffset) ?? sizeBytes,
-      })),
+      // A stale segment keeps its entry, so that the doubt survives a restart.
+      closed: settled.map(({ baseOffset, sizeBytes, stamp }) =>
+        staleSegments.get(baseOffset) ?? { baseOffset, sizeBytes, stamp }
+      ),
       open: isEmpty ? null : { baseOffset, writtenTo: logEndOffset },
       aborted: [...aborted, ...ofOpen ?? []],
       ranges,

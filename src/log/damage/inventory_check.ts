@@ -2,7 +2,7 @@
 
 import { DELETED_SUFFIX, LOG_SUFFIX, offsetName, offsetOfName } from "../files/file_names.ts";
 import type { EpochEntry } from "../files/leader_epoch_cache.ts";
-import { type DamagedRange, type OffsetRange, overlaps } from "./integrity.ts";
+import { type DamagedRange, type ListedSegment, type OffsetRange, overlaps } from "./integrity.ts";
 import type { Holdings } from "./inventory.ts";
 
 /** The files and checkpoint values found for a log at startup. */
@@ -25,6 +25,8 @@ export interface FoundFiles {
   readonly cleanShutdown?: boolean;
   /** The end of a segment that was read and found to hold the offsets of listed segments after it; 0 by default. */
   readonly mergedTo?: number;
+  /** The base offsets of the segments that have their listed size, but not their stamp; by default none. */
+  readonly replaced?: ReadonlySet<number>;
   /**
    * True if the operating system has kept running since the last write. All written data has then survived, including
    * unsynced data.
@@ -37,8 +39,8 @@ export interface InventoryFindings {
   /** The base offsets of the missing segments. An empty file must be created for each, and a repair fills it later. */
   readonly absent: readonly number[];
   readonly damage: readonly (DamagedRange & { readonly reason: string })[];
-  /** The segments that have records but not their listed size, with that size by base offset. */
-  readonly resized: ReadonlyMap<number, number>;
+  /** The entries of the segments that have records, but not their listed size or stamp. */
+  readonly changed: readonly ListedSegment[];
   /** Each segment below this offset is already synced to disk, and so are its index files. */
   readonly settledOffset: number;
   /** The expected minimum log end offset. */
@@ -52,7 +54,7 @@ export interface InventoryFindings {
 export const NO_FINDINGS: InventoryFindings = {
   absent: [],
   damage: [],
-  resized: new Map(),
+  changed: [],
   settledOffset: 0,
   endOffset: 0,
   listedTo: 0,
@@ -76,7 +78,7 @@ function compactedSince(
   segments: Map<number, number>,
 ): number {
   const { firstDirtyOffset = 0, mergedTo = 0 } = found;
-  const isRewritten = ({ baseOffset, sizeBytes }: Holdings["closed"][number]) =>
+  const isRewritten = ({ baseOffset, sizeBytes }: ListedSegment) =>
     baseOffset < firstDirtyOffset && (segments.get(baseOffset) ?? sizeBytes) !== sizeBytes;
   const isAhead = cleanedTo === null ? closed.some(isRewritten) : firstDirtyOffset > cleanedTo;
   return Math.max(isAhead ? firstDirtyOffset : 0, mergedTo);
@@ -147,22 +149,30 @@ export function checkInventory(holdings: Holdings, found: FoundFiles): Inventory
   const compactedTo = compactedSince(holdings, found, segments);
   const absent: number[] = [];
   const damage: InventoryFindings["damage"][number][] = [];
-  const resized = new Map<number, number>();
+  const changed: ListedSegment[] = [];
   let changedFrom = Infinity;
   const noteAbsent = (from: number, to: number) => {
     absent.push(from);
     damage.push(absence(from, to));
   };
-  for (const [index, { baseOffset: from, sizeBytes }] of closed.entries()) {
+  for (const [index, entry] of closed.entries()) {
+    const { baseOffset: from, sizeBytes, stamp } = entry;
     const to = (closed[index + 1] ?? open).baseOffset;
     const size = segments.get(from);
-    if (size === sizeBytes || to <= startOffset || deleted.get(from) === sizeBytes) continue;
+    const isExplained = size === sizeBytes
+      ? found.replaced?.has(from) !== true
+      : deleted.get(from) === sizeBytes;
+    if (isExplained || to <= startOffset) continue;
     if (from < compactedTo) changedFrom = Math.min(changedFrom, from);
     else if (size === undefined) noteAbsent(from, to);
     else {
-      if (size > 0) resized.set(from, sizeBytes);
-      const reason = `${offsetName(from)}${LOG_SUFFIX} has ${size} bytes, expected ${sizeBytes}`;
-      damage.push({ kind: size < sizeBytes ? "shortened" : "suspect", from, to, reason });
+      if (size > 0) changed.push(entry);
+      const what = size === sizeBytes
+        ? "is not the version that was last written"
+        : `has ${size} bytes, expected ${sizeBytes}`;
+      // An earlier version of a merged segment lacks the last offsets, even if it is larger.
+      const kind = size < sizeBytes || stamp !== null ? "shortened" : "suspect";
+      damage.push({ kind, from, to, reason: `${offsetName(from)}${LOG_SUFFIX} ${what}` });
     }
   }
   const { baseOffset, writtenTo } = open;
@@ -175,7 +185,7 @@ export function checkInventory(holdings: Holdings, found: FoundFiles): Inventory
   const findings = {
     absent,
     damage,
-    resized,
+    changed,
     settledOffset,
     // Sluice's compaction leaves no gap between segments, so the changed ones can be checked without the inventory.
     listedTo: found.isCompactionOwn

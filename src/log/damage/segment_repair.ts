@@ -10,7 +10,7 @@ import { runSteps, Stopped } from "../../core/work/runner.ts";
 import { type Steps, waitFor } from "../../core/work/steps.ts";
 import { BATCH_HEADER_BYTES, batches, BatchView, setPartitionLeaderEpoch } from "../../records/batch.ts";
 import { swapSegments } from "../compaction/segment_swap.ts";
-import { CLEANED_SUFFIX } from "../files/file_names.ts";
+import { CLEANED_SUFFIX, LOG_SUFFIX } from "../files/file_names.ts";
 import { MAX_RELATIVE_OFFSET } from "../segments/offset_index.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { CutRecords } from "../recovery/cut_records.ts";
@@ -19,6 +19,7 @@ import { Segment } from "../segments/segment.ts";
 import { type OffsetRange, overlaps, rangeText } from "./integrity.ts";
 import { placeholderFor } from "./placeholder.ts";
 import { checkSegment, type Gap, type OddEpoch, WRONG_OFFSET } from "./segment_check.ts";
+import { readDigest, stampOf } from "./stamp.ts";
 
 /**
  * The result of a search for a copy of missing batches. A result may cover only the first part of the requested offset
@@ -258,6 +259,11 @@ class SegmentRepair {
     yield* rebuildIndexes(repaired, log.config.indexIntervalBytes, this.#span.to);
     repaired.abortedTxns = this.#old.abortedTxns;
     repaired.seal();
+    if (log.mayLackDeletions) {
+      const [{ disk }, path] = [log.context, repaired.path(LOG_SUFFIX)];
+      const digest = yield* readDigest(disk, path);
+      if (digest !== null) repaired.stamp = stampOf(disk, path, digest);
+    }
     // Marks all bytes of the new file as unverified, so that the next read verifies their checksums.
     repaired.writtenFrom = repaired.sizeBytes;
     const damaged = gaps.filter(({ fault, position, endPosition }) =>

@@ -6,6 +6,7 @@ import type { Clock } from "../../platform/platform.ts";
 import type { LogContext } from "../log_context.ts";
 import type { CheckpointKind, LogDirectory } from "../log_directory.ts";
 import type { PartitionLog } from "../partition_log.ts";
+import { ClosedFiles } from "./closed_files.ts";
 import type { OpenLogs } from "./open_logs.ts";
 import type { LogScheduler } from "./scheduler.ts";
 
@@ -13,8 +14,6 @@ import type { LogScheduler } from "./scheduler.ts";
 const FLUSH_CHECK_INTERVAL_MS = 1000;
 /** The active file of a log without new records is checked once in so many intervals. */
 const IDLE_FILE_CHECK_TURNS = 15;
-/** The files of at most so many closed segments are checked in one interval, across all logs. */
-const CLOSED_FILE_CHECKS = 100;
 /** New records may stay unsynced until this many milliseconds have passed since the last flush of their log. */
 const UNFLUSHED_MS = 60_000;
 
@@ -67,13 +66,7 @@ export function startUpkeep(
     if (isDue || checkedEnds.get(log) !== log.logEndOffset) log.checkActiveFile();
     checkedEnds.set(log, log.logEndOffset);
   });
-  let closedChecks = checkClosedFiles(logs);
-  function* checkSomeClosedFiles(): PlainSteps<void> {
-    for (let left = CLOSED_FILE_CHECKS; left > 0; left--) {
-      if (closedChecks.next().done === true) return void (closedChecks = checkClosedFiles(logs));
-      yield;
-    }
-  }
+  const closedFiles = new ClosedFiles(logs);
   const flushAndRoll = forEachLog((log) => {
     log.rollIfOld();
     if (unflushedMs(log, clock) >= log.config.flushMs) void log.flush();
@@ -95,7 +88,7 @@ export function startUpkeep(
   scheduler.every(FLUSH_CHECK_INTERVAL_MS, flushAndRoll);
   scheduler.every(FLUSH_CHECK_INTERVAL_MS, () => ([turn, checks] = [turn + 1, 0], checkFiles()));
   scheduler.every(FLUSH_CHECK_INTERVAL_MS, async () => {
-    await runSteps(checkSomeClosedFiles(), { loop: context, what: "log: upkeep" });
+    await runSteps(closedFiles.checkSome(), { loop: context, what: "log: upkeep" });
   });
   scheduler.every(FLUSH_CHECK_INTERVAL_MS, saveRecoveryPointsEarly);
   scheduler.every(checkpointIntervalMs, () => flushOld(parts));
@@ -106,16 +99,6 @@ function* eachLog(logs: OpenLogs, task: (log: PartitionLog) => void): PlainSteps
   for (const log of logs.values()) {
     task(log);
     yield;
-  }
-}
-
-/** Checks the file of one closed segment in each step. */
-function* checkClosedFiles(logs: OpenLogs): Generator<void> {
-  for (const log of logs.values()) {
-    for (let index = 0; index < log.segments.count - 1; index++) {
-      log.checkFiles([log.segments.list[index]!]);
-      yield;
-    }
   }
 }
 

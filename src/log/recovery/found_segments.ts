@@ -36,6 +36,7 @@ import { Segment } from "../segments/segment.ts";
 import type { OpenLogOptions } from "./log_loader.ts";
 import { gapsBetween } from "./segment_gaps.ts";
 import { isPlaceholder } from "../damage/placeholder.ts";
+import { confirmStamp, readDigest } from "../damage/stamp.ts";
 import { CutRecords } from "./cut_records.ts";
 import { scanBatches } from "./segment_scan.ts";
 
@@ -143,7 +144,7 @@ export class FoundSegments {
     );
     const sizeOf = (name: string) =>
       sizes.get(name) ?? this.#context.disk.fileSize(join(this.#directory, name));
-    const files = { ...facts, names, sizeOf };
+    const files = { ...facts, names, sizeOf, replaced: yield* this.#takeStamps(holdings) };
     let findings = holdings === null ? NO_FINDINGS : checkInventory(holdings, files);
     const mergedTo = holdings === null ? 0 : yield* this.#mergedTo(findings);
     if (mergedTo > 0) findings = checkInventory(holdings!, { ...files, mergedTo });
@@ -203,6 +204,29 @@ export class FoundSegments {
       }
     }
     return names;
+  }
+
+  /**
+   * Gives the segments their listed stamps. Returns the base offsets of those that have their listed size, but are
+   * another version. Throws DiskError.
+   */
+  *#takeStamps(holdings: Holdings | null): Steps<Set<number>> {
+    const { disk } = this.#context;
+    const listed = new Map(holdings?.closed.map((entry) => [entry.baseOffset, entry]));
+    const replaced = new Set<number>();
+    for (const segment of this.list) {
+      const { sizeBytes, stamp = null } = listed.get(segment.baseOffset) ?? {};
+      if (stamp === null || sizeBytes !== segment.sizeBytes) continue;
+      const path = segment.path(LOG_SUFFIX);
+      segment.stamp = yield* confirmStamp(disk, path, stamp);
+      if (segment.stamp !== null) continue;
+      // A crash right after a swap leaves the listed version as a `.deleted` file.
+      const deleted = path + DELETED_SUFFIX;
+      const isSwapped = this.#deleted.includes(deleted) &&
+        (yield* readDigest(disk, deleted)) === stamp.digest;
+      if (!isSwapped) replaced.add(segment.baseOffset);
+    }
+    return replaced;
   }
 
   /** Returns the gaps between the segments after `listedTo`. Throws DiskError. */

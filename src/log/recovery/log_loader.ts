@@ -171,8 +171,8 @@ function markDamage(
     integrity.add(range);
     log.reportDamage(reason);
   }
-  for (const [baseOffset, sizeBytes] of findings.resized) {
-    if (baseOffset < log.deletionsEnd) integrity.staleSegments.set(baseOffset, sizeBytes);
+  for (const entry of findings.changed) {
+    if (entry.baseOffset < log.deletionsEnd) integrity.staleSegments.set(entry.baseOffset, entry);
   }
   for (const { baseOffset, reason } of opened.suspects) log.noteDamage(reason, baseOffset);
   integrity.remove({ from: logEndOffset, to: Infinity }, ...DAMAGE_KINDS);
