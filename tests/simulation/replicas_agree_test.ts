@@ -9,6 +9,8 @@ import { describeLogDirs } from "../../src/protocol/messages/35_describe_log_dir
 import { electLeaders } from "../../src/protocol/messages/43_elect_leaders.ts";
 import { incrementalAlterConfigs } from "../../src/protocol/messages/44_incremental_alter_configs.ts";
 import { alterPartitionReassignments } from "../../src/protocol/messages/45_alter_partition_reassignments.ts";
+import { BatchView } from "../../src/records/batch.ts";
+import { emptyBatchOf } from "../../src/records/batch_builder.ts";
 import { batch } from "../harness/batches.ts";
 import { unlikeTables } from "../simulator/checks/table_likeness.ts";
 import { place } from "../simulator/disk/copies.ts";
@@ -363,6 +365,24 @@ Deno.test("a compacted segment with another modification time is no damage", asy
   await staged.start();
   await assertTable(staged, ["new"]);
   assert.doesNotMatch(staged.transcript.lines().join("\n"), /is damaged|is offline/);
+});
+
+Deno.test("an empty batch with timestamp 0 that Kafka's compaction has left is no loss", async () => {
+  const staged = await twoReplicas({ ...COMPACTED, "min.compaction.lag.ms": "1000000" });
+  await fill(staged, 1);
+  await staged.stop(2);
+  const { log, leaderEpoch: partitionLeaderEpoch } = await staged.leaderOf("t");
+  const header = { baseOffset: 1, partitionLeaderEpoch };
+  log.appendAsFollower(emptyBatchOf(new BatchView(batch([{ key: "k", timestamp: 0 }], header)), header));
+  await fill(staged, 18);
+  await staged.start();
+  await staged.preferLeaders();
+  assert.deepEqual(reportedMissing(staged.replica(2, "t")!), []);
+  await staged.stop(1);
+  removeSegment(staged, 1, 0);
+  await staged.start();
+  await staged.preferLeaders();
+  assert.deepEqual(reportedMissing(staged.replica(1, "t")!), []);
 });
 
 Deno.test("a repair warns that deleted keys may return if no replica in sync is whole", async () => {
@@ -721,6 +741,22 @@ Deno.test("a replica that copies a log with a loss reports it, and gets the segm
   assert.equal(losses(1), 1);
   await putBack();
 });
+
+for (const configs of [SMALL_SEGMENTS, COMPACTED]) {
+  const kind = configs === COMPACTED ? "compacted" : "plain";
+  Deno.test(`a loss that an earlier release has found in a ${kind} log reaches a new replica`, async () => {
+    const { staged, losses, renewFirst } = await withLostSegment(configs);
+    await staged.stop(2);
+    const { content } = segmentFiles(logOf(staged.node(2).machine.medium.root))[1]!;
+    const placeholder = new BatchView(content.view());
+    content.view().set(emptyBatchOf(placeholder));
+    assert.equal(placeholder.baseTimestamp, -1);
+    await staged.start();
+    if (configs === COMPACTED) await mergeSegments(staged);
+    await renewFirst();
+    assert.equal(losses(1), 1);
+  });
+}
 
 Deno.test("an early copy of a lost segment leaves the loss of its last records reported", async () => {
   const { staged, content, batches, put } = await withLostSegment();

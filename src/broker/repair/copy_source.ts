@@ -6,12 +6,11 @@
 
 import type { NodeId } from "../../core/ids.ts";
 import type { OffsetRange } from "../../log/damage/integrity.ts";
-import { isPlaceholder } from "../../log/damage/placeholder.ts";
 import type { Copy } from "../../log/damage/segment_repair.ts";
 import { BatchCursor, type BatchView } from "../../records/batch.ts";
 import { StoreError } from "../../tier/store/object_store.ts";
 import type { Partition } from "../replica/partition.ts";
-import { commonEnd, historyOf, type OtherReplicas, type ReplicaAnswer } from "./other_replicas.ts";
+import { commonEnd, historyOf, type OtherReplicas, type ReplicaAnswer, showsLoss } from "./other_replicas.ts";
 import { REPAIR_BYTES } from "./repair_reads.ts";
 
 const STORE = "remote storage";
@@ -149,7 +148,7 @@ function holdingOf(
     const end = Math.min(cursor.baseOffset, to);
     return { kind: end <= sameUpTo || isOurs(cursor) ? "gap" : "nothing", to: end };
   }
-  if (isPlaceholder(cursor)) return { kind: "placeholder", to: upTo(cursor.nextOffset) };
+  if (showsLoss(cursor, answer, log)) return { kind: "placeholder", to: upTo(cursor.nextOffset) };
   // The log start offset may lie inside a batch. So if `from` is the log start offset, the first batch may begin before
   // `from`.
   let end = from === log.logStartOffset ? Math.min(from, cursor.baseOffset) : from;
@@ -157,7 +156,7 @@ function holdingOf(
   do {
     const follows = cursor.baseOffset === end ||
       cursor.baseOffset > end && (log.config.cleanupCompact || cursor.isWrapper);
-    if (!follows || cursor.nextOffset > to || isPlaceholder(cursor) || !isOurs(cursor)) break;
+    if (!follows || cursor.nextOffset > to || showsLoss(cursor, answer, log) || !isOurs(cursor)) break;
     end = cursor.nextOffset;
     bytes = cursor.nextAt;
   } while (cursor.next());

@@ -7,11 +7,10 @@
 
 import { NO_NODE, type NodeId } from "../../core/ids.ts";
 import type { OffsetRange } from "../../log/damage/integrity.ts";
-import { isPlaceholder } from "../../log/damage/placeholder.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { batches } from "../../records/batch.ts";
 import type { Partition } from "../replica/partition.ts";
-import type { OtherReplicas, ReplicaAnswer } from "./other_replicas.ts";
+import { type OtherReplicas, type ReplicaAnswer, showsLoss } from "./other_replicas.ts";
 import { REPAIR_BYTES } from "./repair_reads.ts";
 
 /** Whether a replica can read all that this one may have; "silent" if it does not respond. */
@@ -61,7 +60,9 @@ async function soundnessOf(
     if (answer.batches.length === 0) return "damaged";
     for (const batch of batches(answer.batches)) {
       offset = batch.nextOffset;
-      if (isPlaceholder(batch) && !log.integrity.hasGivenUp({ from: batch.baseOffset, to: offset })) {
+      if (
+        showsLoss(batch, answer, log) && !log.integrity.hasGivenUp({ from: batch.baseOffset, to: offset })
+      ) {
         return "damaged";
       }
     }

@@ -7,11 +7,13 @@ import { messageOf } from "../../core/errors.ts";
 import { NO_NODE, type NodeId } from "../../core/ids.ts";
 import type { Logger } from "../../core/logger.ts";
 import type { EpochEntry } from "../../log/files/leader_epoch_cache.ts";
+import { isPlaceholder } from "../../log/damage/placeholder.ts";
+import type { PartitionLog } from "../../log/partition_log.ts";
 import type { Timers } from "../../platform/platform.ts";
 import { within } from "../../platform/time/within.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { fetch } from "../../protocol/messages/01_fetch.ts";
-import { BatchCursor, verifyBatch } from "../../records/batch.ts";
+import { BatchCursor, type BatchView, verifyBatch } from "../../records/batch.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { Peers } from "../peers.ts";
 
@@ -146,6 +148,17 @@ function soundBatches(records: Uint8Array): Uint8Array {
     if (fault !== null) throw new Error(`${fault} at offset ${cursor.baseOffset}`);
   }
   return records.subarray(0, cursor.nextAt);
+}
+
+/** Whether a batch in another replica's response stands for lost records. */
+export function showsLoss(
+  batch: BatchView,
+  { lacksRecords, isLossAccepted }: Pick<ReplicaAnswer, "lacksRecords" | "isLossAccepted">,
+  log: PartitionLog,
+): boolean {
+  const isKnown = lacksRecords || isLossAccepted ||
+    log.integrity.hasGivenUp({ from: batch.baseOffset, to: batch.nextOffset });
+  return isPlaceholder(batch, { needsMark: log.mayLackDeletions && !isKnown });
 }
 
 /** The epoch of the last record; -1 when unknown. */

@@ -177,6 +177,7 @@ export interface FollowerBatches {
 export function checkFollowerBatches(
   records: Uint8Array,
   logEndOffset: number,
+  { isCompacted }: { readonly isCompacted: boolean },
 ): FollowerBatches | AppendRefused {
   const cursor = new BatchCursor(records);
   let nextOffset = logEndOffset;
@@ -195,8 +196,9 @@ export function checkFollowerBatches(
     }
     if (baseOffset < 0) baseOffset = cursor.baseOffset;
     if (cursor.recordsCount < cursor.nextOffset - nextOffset) {
-      if (isPlaceholder(cursor)) (lost ??= []).push({ from: cursor.baseOffset, to: cursor.nextOffset });
-      else sparseTo = cursor.nextOffset;
+      if (isPlaceholder(cursor, { needsMark: isCompacted || sparseTo > 0 })) {
+        (lost ??= []).push({ from: cursor.baseOffset, to: cursor.nextOffset });
+      } else sparseTo = cursor.nextOffset;
     }
     nextOffset = cursor.nextOffset;
     if (cursor.maxTimestamp > maxTimestamp) maxTimestamp = cursor.maxTimestamp;

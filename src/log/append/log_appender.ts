@@ -101,7 +101,7 @@ export class LogAppender {
         duplicate: false,
       });
     }
-    const checked = checkFollowerBatches(records, logEndOffset);
+    const checked = checkFollowerBatches(records, logEndOffset, { isCompacted: this.#log.mayLackDeletions });
     if ("error" in checked) return checked;
     const { baseOffset, lastOffset, maxTimestamp } = checked;
     // A segment stores offsets as 32-bit distances from its base offset. Compaction on the leader can leave an offset

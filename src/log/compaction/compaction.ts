@@ -15,7 +15,7 @@ import type { ByteQuota } from "../../core/work/byte_quota.ts";
 import { DecodeError } from "../../core/errors.ts";
 import { runSteps, Stopped } from "../../core/work/runner.ts";
 import { outcomeOf, type Steps, waitFor } from "../../core/work/steps.ts";
-import type { BatchView } from "../../records/batch.ts";
+import { BatchView } from "../../records/batch.ts";
 import { payloadOf } from "../../records/payload.ts";
 import { RecordCursor } from "../../records/record.ts";
 import { CLEANED_SUFFIX, LOG_SUFFIX } from "../files/file_names.ts";
@@ -23,7 +23,7 @@ import { shrinkGradually } from "../retention/gradual_removal.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { Segment } from "../segments/segment.ts";
 import { OrderedBatches } from "./ordered_batches.ts";
-import { isPlaceholder } from "../damage/placeholder.ts";
+import { isPlaceholder, placeholderFor } from "../damage/placeholder.ts";
 import { stampOf } from "../damage/stamp.ts";
 import { type CompactionPlan, groupSegments } from "./compaction_plan.ts";
 import { KeyHash } from "./key_hash.ts";
@@ -319,6 +319,14 @@ class Compaction {
       epochs.entries.some(({ startOffset }) => startOffset === baseOffset);
   }
 
+  /** A replica that copies this log learns of a loss from its placeholder, which must have the mark for that. */
+  #keptPlaceholder(batch: BatchView): BatchView | null {
+    const range = { from: batch.baseOffset, to: batch.nextOffset };
+    if (!this.#log.integrity.hasGivenUp(range)) return null;
+    if (isPlaceholder(batch, { needsMark: true })) return batch;
+    return new BatchView(placeholderFor(range, batch.partitionLeaderEpoch));
+  }
+
   *#copySegment(
     segment: Segment,
     writer: SegmentWriter,
@@ -334,14 +342,8 @@ class Compaction {
         while (filter.walk(RECORDS_AT_ONCE)) yield;
         let kept = yield* outcomeOf(filter.finish());
         yield;
+        if (isPlaceholder(batch)) kept ??= this.#keptPlaceholder(batch);
         if (this.#beginsEpoch(batch)) kept ??= BatchFilter.placeOf(batch);
-        // A replica that copies this log learns of the loss from its placeholder.
-        if (
-          isPlaceholder(batch) &&
-          this.#log.integrity.hasGivenUp({ from: batch.baseOffset, to: batch.nextOffset })
-        ) {
-          kept ??= batch;
-        }
         if (isLast && reader.isLast) kept ??= BatchFilter.placeOf(batch);
         if (batch.isControl && kept !== null && kept.recordsCount > 0) keepAbortedTxn(segment, writer, batch);
         if (kept !== batch && writer.isUnchanged) yield* writer.begin(segment);

@@ -3,7 +3,7 @@
  * resembles the empty batches that compaction leaves. Consumers and followers skip it.
  */
 
-import { BatchView, NO_PRODUCER_ID, setMaxTimestamp } from "../../records/batch.ts";
+import { BASE_TIMESTAMP_AT, BatchView, NO_PRODUCER_ID, setMaxTimestamp } from "../../records/batch.ts";
 import { BatchBuilder } from "../../records/batch_builder.ts";
 import type { OffsetRange } from "./integrity.ts";
 
@@ -14,16 +14,22 @@ import type { OffsetRange } from "./integrity.ts";
  * placeholder after an operator has accepted the loss and all earlier records are deleted.
  */
 const TIMESTAMP_MS = 0;
+/**
+ * The base timestamp of a placeholder: "LOST" in ASCII. Kafka's compaction may leave an empty batch with the timestamp 0
+ * too, but its base timestamp is -1. So is that of a placeholder from an earlier release.
+ */
+const MARK = 0x4c4f5354;
 
 export function placeholderFor({ from, to }: OffsetRange, partitionLeaderEpoch: number): Uint8Array {
   const builder = new BatchBuilder({ baseOffset: from, partitionLeaderEpoch });
   builder.keepLastOffset(to - 1);
   const bytes = builder.build();
+  new DataView(bytes.buffer, bytes.byteOffset).setBigInt64(BASE_TIMESTAMP_AT, BigInt(MARK));
   setMaxTimestamp(bytes, 0, { type: "CreateTime", maxTimestampMs: TIMESTAMP_MS });
   return bytes;
 }
 
-/** Changes the timestamp of an empty batch that compaction has built, if it would pass for a placeholder. */
+/** Changes the timestamp of an empty batch that compaction has built, if it would pass for an unmarked placeholder. */
 export function unlikePlaceholder(batch: BatchView): BatchView {
   if (!isPlaceholder(batch)) return batch;
   const bytes = batch.bytes.slice();
@@ -31,7 +37,8 @@ export function unlikePlaceholder(batch: BatchView): BatchView {
   return new BatchView(bytes);
 }
 
-export function isPlaceholder(batch: BatchView): boolean {
+/** Pass `needsMark` for a batch that compaction may have emptied, unless a loss is known there. */
+export function isPlaceholder(batch: BatchView, { needsMark = false } = {}): boolean {
   return batch.recordsCount === 0 && batch.producerId === NO_PRODUCER_ID &&
-    batch.maxTimestamp === TIMESTAMP_MS;
+    batch.maxTimestamp === TIMESTAMP_MS && (!needsMark || batch.baseTimestamp === MARK);
 }
