@@ -31,9 +31,9 @@ export const damageMutations: readonly Mutation[] = [
     name: "damage: give records up without asking the other replicas",
     ...flippedBits,
     in: "findCopy",
-    find: "for (const id of others.of(partition)) {",
+    find: "for (const id of holdersOf(others, partition)) {",
     replace:
-      'if (partition.index >= 0) return { kind: "lost", to }; for (const id of others.of(partition)) {',
+      'if (partition.index >= 0) return { kind: "lost", to }; for (const id of holdersOf(others, partition)) {',
   },
   {
     name: "damage: repair a segment without its missing batches",
