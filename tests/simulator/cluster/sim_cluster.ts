@@ -4,7 +4,7 @@ import type { Partition } from "../../../src/broker/replica/partition.ts";
 import { partitionForName } from "../../../src/broker/coordination/led_shards.ts";
 import type { NodeId, Uuid } from "../../../src/core/ids.ts";
 import { isInternalTopic, OFFSETS_TOPIC } from "../../../src/core/topic_names.ts";
-import type { MetadataImage, PartitionImage } from "../../../src/metadata/image.ts";
+import { type MetadataImage, type PartitionImage, topicConfigs } from "../../../src/metadata/image.ts";
 import type { Address } from "../../../src/platform/network/network.ts";
 import type { Moment } from "../model/partition_history.ts";
 import type { Voter } from "../../../src/raft/types.ts";
@@ -212,13 +212,18 @@ export class SimCluster {
   }
 
   /**
-   * Whether no other node is sure to have the committed records of an internal topic. Such a topic begins with as many
-   * replicas as there are live brokers, so it may have fewer than the plan promises.
+   * Whether a topic that should outlive a node has all its eligible replicas on this one. That happens to a topic that
+   * was created while the other brokers were away. Without the replica, its partitions rightly wait for an operator.
    */
   #hasOnlyCopy({ plan: { id } }: SimNode): boolean {
-    if (this.plan.minInSync < 2) return false;
-    return [...this.newestImage?.topics.byName.values() ?? []].some(({ name, partitions }) =>
-      isInternalTopic(name) &&
+    const image = this.newestImage;
+    if (image === null) return false;
+    const minInSync = (name: string) =>
+      isInternalTopic(name)
+        ? this.plan.minInSync
+        : Number(topicConfigs(image, name).get("min.insync.replicas") ?? 1);
+    return [...image.topics.byName.values()].some(({ name, partitions }) =>
+      minInSync(name) > 1 &&
       partitions.some(({ isr, elr }) => isr.length + elr.length === 1 && (isr[0] ?? elr[0]) === id)
     );
   }
