@@ -171,13 +171,10 @@ export class ClientConnection {
 
   /** Sends a request of version 0 that has no response. A failure closes the connection. */
   post<A extends Api>(api: A, request: Encodable<A["request"]>): void {
-    const close = (error: unknown) => this.close(error);
-    if (this.closed || this.obstacle !== null) {
-      return void this.send(api, request, { version: 0, noResponse: true }).catch(close);
+    if (!this.closed && this.#renewing === null) {
+      return this.#post(this.#encode(api, 0, request, { correlationId: 0, sizeHintBytes: 0 }));
     }
-    const frame = this.#encode(api, 0, request, { correlationId: 0, sizeHintBytes: 0 });
-    const done = this.#stream.writeNow?.(frame, frame.length) ?? 0;
-    if (done < frame.length) this.#write(frame.subarray(done)).catch(close);
+    this.send(api, request, { version: 0, noResponse: true }).catch((error) => this.close(error));
   }
 
   /** Receives the responses of version 0 that the other side pushes. Their bytes are valid only during the call. */
@@ -256,6 +253,8 @@ export class ClientConnection {
       await this.#write(frame);
       return null as unknown as Decoded<A["response"]>;
     }
+    // The request leaves first, so that the broker works while the wait for its response is prepared.
+    this.#post(frame);
     const pending = this.#expect(correlationId, options);
     const timeoutMs = options.timeoutMs ?? this.#options.requestTimeoutMs;
     const timer = this.#afterTimeout(timeoutMs, () => {
@@ -265,7 +264,6 @@ export class ClientConnection {
     });
     this.#waiting++;
     try {
-      this.#write(frame).catch((error) => this.close(error));
       const reader = await pending.response;
       if (isFlexible(api.response, version) && api.key !== apiVersions.key) reader.skipTaggedFields();
       const unsupported = api.key === apiVersions.key && this.#isVersionRefusal(reader);
@@ -338,8 +336,17 @@ export class ClientConnection {
     return writer.written;
   }
 
+  /** Writes a frame without waiting. A failure closes the connection. */
+  #post(frame: Uint8Array): void {
+    const done = this.#unwritten > 0 ? 0 : this.#stream.writeNow?.(frame, frame.length) ?? 0;
+    if (done < frame.length) {
+      this.#write(done === 0 ? frame : frame.subarray(done)).catch((error) => this.close(error));
+    }
+  }
+
   #write(frame: Uint8Array): Promise<void> {
-    const written = this.#writes.then(() => this.#stream.write(frame));
+    const write = () => this.#stream.write(frame);
+    const written = this.#unwritten > 0 ? this.#writes.then(write) : write();
     const onEnd = () => void this.#unwritten--;
     this.#unwritten++;
     this.#writes = written.then(onEnd, onEnd);
