@@ -28,6 +28,9 @@ const RECORDS_PER_STEP = 4_096;
 const PLACE_BYTES = 100;
 /** A batch of up to this size is always sent whole. */
 const SMALL_BYTES = 1_024;
+/** Small parts of batches are built here, because a new buffer costs more than they do. */
+const sharedBuilder = new BatchBuilder();
+const SHARED_BUILDER_BYTES = 64 * 1024;
 
 export class ShareBatch implements OfferedBatch {
   readonly view: BatchView;
@@ -102,14 +105,20 @@ export class ShareBatch implements OfferedBatch {
     }
     const { payload, records } = this.#opened;
     const indexOf = (offset: number) => partitionPoint(records.length, (at) => records[at]!.offset < offset);
-    const spans = acquired.slice(
-      partitionPoint(acquired.length, (at) => acquired[at]!.lastOffset < this.firstOffset),
-    )
-      .flatMap(({ firstOffset, lastOffset }) => records.slice(indexOf(firstOffset), indexOf(lastOffset + 1)));
+    const spans: PlacedRecord[] = [];
+    const first = partitionPoint(acquired.length, (at) => acquired[at]!.lastOffset < this.firstOffset);
+    for (const { firstOffset, lastOffset } of acquired.slice(first)) {
+      for (let at = indexOf(firstOffset); at < records.length && records[at]!.offset <= lastOffset; at++) {
+        spans.push(records[at]!);
+      }
+    }
     const bytes = spans.reduce((sum, { bodyAt, endAt }) => sum + endAt - bodyAt, 0);
     if (spans.length === records.length || bytes > view.sizeBytes / 2) return view.view;
-    const builder = new BatchBuilder(headerOf(view));
-    for (const record of spans) builder.appendFrom({ ...record, payload });
+    const builder = bytes <= SHARED_BUILDER_BYTES ? sharedBuilder : new BatchBuilder();
+    builder.reset(headerOf(view));
+    for (const { offset, timestamp, bodyAt, endAt } of spans) {
+      builder.appendFrom({ offset, timestamp, bodyAt, endAt, payload });
+    }
     builder.keepLastOffset(this.lastOffset);
     return builder.build();
   }

@@ -199,9 +199,14 @@ export class FetchedRecords implements TopicPartition {
   }
 
   #visibleBatches(keepsAborted = this.#keepsAborted): BatchView[] {
-    return this.#sections.flatMap(({ batches, aborted }) =>
-      batches.filter(visibility(keepsAborted ? null : aborted))
-    );
+    const visible: BatchView[] = [];
+    for (const { batches, aborted } of this.#sections) {
+      const isVisible = keepsAborted || aborted === null || aborted.length === 0
+        ? isData
+        : visibility(aborted);
+      for (const batch of batches) if (isVisible(batch)) visible.push(batch);
+    }
+    return visible;
   }
 }
 
@@ -226,8 +231,8 @@ function wholeBatches({ topic, partition }: TopicPartition, bytes: Uint8Array): 
  * Returns a filter that keeps only the batches that applications see. It drops markers and aborted transactions
  * (KIP-98).
  */
-function visibility(aborted: readonly AbortedTransaction[] | null): (batch: BatchView) => boolean {
-  const coming = [...aborted ?? []].sort((a, b) => a.firstOffset - b.firstOffset);
+function visibility(aborted: readonly AbortedTransaction[]): (batch: BatchView) => boolean {
+  const coming = aborted.toSorted((a, b) => a.firstOffset - b.firstOffset);
   const open = new Set<Long>();
   return (batch) => {
     while (coming.length > 0 && coming[0]!.firstOffset <= batch.lastOffset) {
@@ -239,6 +244,10 @@ function visibility(aborted: readonly AbortedTransaction[] | null): (batch: Batc
     }
     return !(batch.isTransactional && open.has(batch.producerId));
   };
+}
+
+function isData(batch: BatchView): boolean {
+  return !batch.isControl;
 }
 
 function isAbortMarker(batch: BatchView): boolean {

@@ -12,6 +12,8 @@ const ACKNOWLEDGE_TYPES = { gap: 0, accept: 1, release: 2, unused: 2, reject: 3,
 
 export interface SharePlace extends TopicPartition {
   readonly topicId: string;
+  /** Its {@link keyOfPlace}. */
+  readonly key: string;
 }
 
 /** A record that a worker has acquired. Its key and value point into the buffer of the response. */
@@ -101,8 +103,7 @@ export function shareTopics(
   const topics: { readonly topicId: string; readonly partitions: NamedPartition[] }[] = [];
   const named = new Map<string, NamedPartition>();
   const batchesOf = (place: SharePlace) => {
-    const { topicId, partition: partitionIndex } = place;
-    const key = keyOfPlace(place);
+    const { topicId, partition: partitionIndex, key } = place;
     let partition = named.get(key);
     if (partition === undefined) {
       named.set(key, partition = { partitionIndex, acknowledgementBatches: [] });
@@ -145,6 +146,6 @@ function addTo(batches: AcknowledgementBatch[], one: Acknowledgement): void {
   else batches.push({ firstOffset, lastOffset, acknowledgeTypes: [type], reason, retryAfterMs, isUnused });
 }
 
-export function keyOfPlace({ topicId, partition }: Pick<SharePlace, "topicId" | "partition">): string {
+export function keyOfPlace(topicId: string, partition: number): string {
   return `${topicId}-${partition}`;
 }

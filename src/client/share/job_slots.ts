@@ -5,9 +5,10 @@
 
 import { assert } from "../../core/assert.ts";
 import { Deque } from "../../core/collections/deque.ts";
+import { messageOf } from "../../core/errors.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { Retries } from "../../platform/time/retries.ts";
-import { keyOfPlace, type Outcome } from "./deliveries.ts";
+import type { Outcome } from "./deliveries.ts";
 import type { Lock } from "./locks.ts";
 import type { ShareSession } from "./session.ts";
 
@@ -25,8 +26,9 @@ interface Job {
 
 interface SlotOptions {
   readonly parallel: number;
-  /** Must not reject. */
   run(lock: Lock): Promise<Outcome | Deferral>;
+  /** Called when `run` fails. The record is then released. */
+  onFailure(error: unknown): void;
   onEnded(): void;
 }
 
@@ -81,7 +83,7 @@ export class JobSlots {
     for (let left = this.#waiting.size; left > 0; left--) {
       const job = this.#waiting.takeFirst()!;
       const { session, lock } = job;
-      const key = `${keyOfPlace(lock.place)}@${lock.delivery.offset}`;
+      const key = `${lock.place.key}@${lock.delivery.offset}`;
       const earlier = this.#running.get(key);
       if (!lock.isHeld()) continue;
       if (earlier !== undefined) {
@@ -100,7 +102,13 @@ export class JobSlots {
     const slot = { lock: job.lock, next: null as Job | null };
     this.#running.set(key, slot);
     assert(this.#running.size <= this.#options.parallel, "a worker runs no more jobs than it has slots");
-    const outcome = await this.#options.run(job.lock);
+    let outcome: Outcome | Deferral;
+    try {
+      outcome = await this.#options.run(job.lock);
+    } catch (error) {
+      this.#options.onFailure(error);
+      outcome = { type: "release", reason: messageOf(error) };
+    }
     this.#running.delete(key);
     if (outcome.type === "defer") {
       this.#pause(outcome);

@@ -129,7 +129,7 @@ export class ShareSession {
       // Acknowledgements are normally sent in the fetch request. They need a separate request if one of them is for a
       // revoked partition, because the fetch would add that partition to the session again.
       const fitsFetch = limits !== null &&
-        this.#acknowledgements.every(({ place }) => this.wanted.has(keyOfPlace(place)));
+        this.#acknowledgements.every(({ place }) => this.wanted.has(place.key));
       if (this.hasAcknowledgements && !fitsFetch) await this.#acknowledge();
       return limits === null ? [] : await this.#fetch(limits, fitsFetch ? this.#takeAcknowledgements() : []);
     } catch (error) {
@@ -199,7 +199,7 @@ export class ShareSession {
     let isRefused = false;
     for (const { topicId, partitions } of response.responses) {
       for (const answer of partitions) {
-        const key = keyOfPlace({ topicId, partition: answer.partitionIndex });
+        const key = keyOfPlace(topicId, answer.partitionIndex);
         const place = wanted.get(key) ?? before.get(key);
         if (place === undefined) continue;
         isRefused = !this.#checkFetched(place, answer) || isRefused;
@@ -238,8 +238,7 @@ export class ShareSession {
   #checkLocks(place: SharePlace, errorCode: number): void {
     const why = WHY_DROPPED.get(errorCode);
     if (why === undefined) return;
-    const key = keyOfPlace(place);
-    this.locks.lose(this.locks.all.filter((lock) => keyOfPlace(lock.place) === key), why);
+    this.locks.lose(this.locks.all.filter((lock) => lock.place.key === place.key), why);
   }
 
   async #acknowledge(): Promise<void> {
@@ -266,7 +265,7 @@ export class ShareSession {
     );
     const renewed = new Set<string>();
     for (const { place, errorCode, errorMessage } of results) {
-      if (errorCode === ErrorCode.NONE) renewed.add(keyOfPlace(place));
+      if (errorCode === ErrorCode.NONE) renewed.add(place.key);
       else {
         const { message: reason } = new BrokerError(keyOf(place), errorCode, errorMessage);
         this.#cluster.options.logger.warn("failed to renew the locks on records", { reason });
@@ -274,7 +273,7 @@ export class ShareSession {
       }
     }
     for (const lock of held) {
-      if (renewed.has(keyOfPlace(lock.place))) this.locks.extend(lock, { askedMs, lockMs });
+      if (renewed.has(lock.place.key)) this.locks.extend(lock, { askedMs, lockMs });
       else lock.renewalMs = Infinity;
     }
   }
@@ -288,11 +287,11 @@ export class ShareSession {
       topics: shareTopics([], acknowledgements),
     });
     mustSucceed(`cannot acknowledge for share group "${this.#options.groupId}"`, response);
-    const places = new Map(acknowledgements.map(({ place }) => [keyOfPlace(place), place]));
+    const places = new Map(acknowledgements.map(({ place }) => [place.key, place]));
     const results = response.responses.flatMap(({ topicId, partitions }) =>
       partitions.flatMap((answer) => {
         // The response may also confirm the acknowledgements of the last fetch.
-        const key = keyOfPlace({ topicId, partition: answer.partitionIndex });
+        const key = keyOfPlace(topicId, answer.partitionIndex);
         const place = places.get(key) ?? this.#named.get(key);
         return place === undefined ? [] : [{ ...answer, place }];
       })

@@ -110,6 +110,7 @@ export class ShareWorker {
     this.#slots = new JobSlots(cluster.options, {
       parallel: options.parallel,
       run: (lock) => this.#runJob(lock),
+      onFailure: (error) => this.#fail(error),
       // The last job has no other to wait for.
       onEnded: () => this.#slots.isIdle ? this.#pump() : this.#pumpSoon(),
     });
@@ -258,10 +259,7 @@ export class ShareWorker {
   #runJob(lock: Lock): Promise<Outcome | Deferral> {
     this.#tellWaitingMs = null;
     this.#checkDueTime(lock.delivery);
-    return this.#options.handle(lock.delivery, lock).catch((error): Outcome => {
-      this.#fail(error);
-      return { type: "release", reason: messageOf(error) };
-    });
+    return this.#options.handle(lock.delivery, lock);
   }
 
   /** Warns of a job that runs before its due time, or whose due time is invalid. */
@@ -320,8 +318,8 @@ export class ShareWorker {
     this.#notePartitions(partitions.length);
     const wanted = new Map<number, Map<string, SharePlace>>();
     for (const { index: partition, leaderId } of partitions.filter(({ leaderId }) => leaderId >= 0)) {
-      const place = { topic, topicId, partition };
-      wanted.set(leaderId, (wanted.get(leaderId) ?? new Map()).set(keyOfPlace(place), place));
+      const place = { topic, topicId, partition, key: keyOfPlace(topicId, partition) };
+      wanted.set(leaderId, (wanted.get(leaderId) ?? new Map()).set(place.key, place));
     }
     for (const brokerId of wanted.keys()) {
       if (this.#sessions.has(brokerId)) continue;

@@ -30,7 +30,7 @@ import { checkConsumeOptions, prepareReader } from "./consume_settings.ts";
 import type { ClientFormats } from "./formats.ts";
 import { checkPlace, COMMIT_FIELDS, Pauses, positionOf, SEEK_FIELDS } from "./places.ts";
 import { RecordRun } from "./record_run.ts";
-import { closeOwner, runAsJobOf } from "./running_jobs.ts";
+import { closeOwner, JobScope } from "./running_jobs.ts";
 import { Subscription } from "./subscription.ts";
 
 /**
@@ -264,8 +264,13 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
   }
 
   /** Runs a callback of the program. Closing waits for the callback, so a `close` inside it must not wait. */
-  #tell(callback: () => unknown): Promise<unknown> {
-    return runAsJobOf([this, this.#parts.open], async () => await callback());
+  async #tell(callback: () => unknown): Promise<void> {
+    const scope = new JobScope([this, this.#parts.open]);
+    try {
+      await scope.run(callback);
+    } finally {
+      scope.end();
+    }
   }
 
   #setPaused(call: "pause" | "resume", targets: Pausable | readonly Pausable[] | undefined): void {

@@ -5,29 +5,34 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 
-/**
- * The worker and the client that run the current job. If the job itself closes one of them, `close` must not wait for
- * the job. The set is emptied when the job ends.
- */
-const owners = new AsyncLocalStorage<Set<object>>();
+const scopes = new AsyncLocalStorage<JobScope | null>();
 let running = 0;
 
-/** Runs a job. `waiting` lists the objects whose `close` methods wait for this job. */
-export async function runAsJobOf<T>(waiting: readonly object[], run: () => Promise<T>): Promise<T> {
-  const own = new Set(waiting);
-  running++;
-  try {
-    return await owners.run(own, run);
-  } finally {
-    own.clear();
+/** The time from the start of a job until {@link end}. */
+export class JobScope {
+  /** The objects whose `close` methods wait for this job; none after its end. */
+  waiting: readonly object[];
+
+  constructor(waiting: readonly object[]) {
+    this.waiting = waiting;
+    running++;
+  }
+
+  /** Calls the program's code. Whatever that code starts belongs to this job. */
+  run<A extends unknown[], R>(task: (...args: A) => R, ...args: A): R {
+    return scopes.run(this, task, ...args);
+  }
+
+  end(): void {
+    this.waiting = [];
     // Before version 24, Node runs a hook for every promise, timer and write while a storage is enabled.
-    if (--running === 0) owners.disable();
+    if (--running === 0) scopes.disable();
   }
 }
 
 /** Calls `close` and waits for it, unless the caller is a running job of `owner`. */
 export function closeOwner(owner: object, close: () => Promise<void>): Promise<void> {
-  if (!owners.getStore()?.has(owner)) return close();
-  void owners.run(new Set(), close);
+  if (!scopes.getStore()?.waiting.includes(owner)) return close();
+  void scopes.run(null, close);
   return Promise.resolve();
 }

@@ -14,7 +14,7 @@ import type { Serdes } from "../../stream/serdes/serde.ts";
 import { onAbort, SIGNAL, throwPublic } from "./calls.ts";
 import { type ClientFormats, decodeRecord, schemasFor } from "./formats.ts";
 import { JobTimeouts } from "./job_timeouts.ts";
-import { closeOwner, runAsJobOf } from "./running_jobs.ts";
+import { closeOwner, JobScope } from "./running_jobs.ts";
 
 const WORK_OPTIONS: Readonly<Record<keyof WorkOptions, Rule>> = {
   group: TEXT,
@@ -43,25 +43,18 @@ export function startWorker<V, K>(
   const serdes = parts.formats.serdes(options, "deserialize");
   const timeoutMs = options.timeout === undefined ? null : msOf(options.timeout, "work: timeout", 1);
   const timeouts = timeoutMs === null ? null : new JobTimeouts(parts.cluster, timeoutMs);
-  const runner = { serdes, handle: parts.handle, timeouts, logger: parts.cluster.logger };
   const cluster = new Cluster(parts.cluster);
   const member: ShareWorker = new ShareWorker(cluster, {
     topic,
     groupId: options.group,
     parallel: options.parallel ?? 1,
     stopsWhenEmpty: false,
-    async handle(delivery, lock) {
-      const outcome = await runAsJobOf([member, parts.open], () => runJob(delivery, lock, runner));
-      // The worker has warned of a lost lock. The broker never hears of that outcome.
-      if (outcome.type === "accept" || !lock.isHeld()) return outcome;
-      const job = `${keyOf(delivery)} at offset ${delivery.offset}, delivery ${delivery.deliveryCount}`;
-      const end = member.endAtLimit(delivery);
-      const failed = end === null ? "a job has failed" : `a job was ${end}`;
-      const message = outcome.type === "reject" ? "a job was rejected" : failed;
-      cluster.options.logger.warn(message, { reason: `${job}: ${outcome.reason}` });
-      return outcome;
-    },
+    handle: (delivery, lock) => runJob(delivery, lock, runner),
   });
+  const runner: JobRunner<V, K> = {
+    ...{ serdes, timeouts, member, handle: parts.handle, logger: parts.cluster.logger },
+    owners: [member, parts.open],
+  };
   const stopListening = onAbort(options.signal, () => member.stop());
   const ended = member.run().finally(() => {
     stopListening();
@@ -79,11 +72,16 @@ export function startWorker<V, K>(
   return worker;
 }
 
+type Failure = Exclude<Outcome, { type: "accept" }>;
+
 interface JobRunner<V, K> {
   readonly serdes: Serdes;
   /** Null for no limit. */
   readonly timeouts: JobTimeouts | null;
   readonly logger: ClusterOptions["logger"];
+  readonly member: ShareWorker;
+  /** The objects whose `close` waits for the jobs. */
+  readonly owners: readonly object[];
   handle(job: Job<V, K>): unknown;
 }
 
@@ -96,18 +94,19 @@ interface JobRunner<V, K> {
 async function runJob<V, K>(
   delivery: Delivery,
   lock: JobLock,
-  { serdes, timeouts, logger, handle }: JobRunner<V, K>,
+  runner: JobRunner<V, K>,
 ): Promise<Outcome> {
+  const { serdes, timeouts, logger, handle } = runner;
   try {
     const loading = schemasFor(serdes, delivery, delivery);
     if (loading !== null) await loading;
   } catch (error) {
     if (!(error instanceof BrokerError)) throw error;
-    return { type: "release", reason: error.message };
+    return reported({ type: "release", reason: error.message }, delivery, lock, runner);
   }
-  let outcome = null as Outcome | null;
+  let outcome = null as Failure | null;
   let hasEnded = false;
-  const choose = (call: string, chosen: Outcome) => {
+  const choose = (call: string, chosen: Failure) => {
     if (!hasEnded) return void (outcome = chosen);
     logger.warn(`${call} has no effect after the job has ended`, {
       reason: `${
@@ -119,33 +118,56 @@ async function runJob<V, K>(
     choose("reject", { type: "reject", reason: messageOf(reason) });
   const retryIn = (delay: Duration, reason = NO_RETRY_REASON) =>
     choose("retryIn", { type: "release", reason: messageOf(reason), retryAfterMs: retryMsOf(delay) });
+  const scope = new JobScope(runner.owners);
   try {
     const { deliveryCount } = delivery;
     const record = decodeRecord<V, K>(serdes, delivery, delivery);
-    const job = withSignal(Object.assign(record, { deliveryCount, reject, retryIn }), lock);
-    await (timeouts === null ? handle(job) : timeouts.run(delivery, lock, () => handle(job)));
+    const job = Object.assign(new LockedJob(lock), record, { deliveryCount, reject, retryIn });
+    await (timeouts === null
+      ? scope.run(handle, job)
+      : timeouts.run(delivery, lock, () => scope.run(handle, job)));
   } catch (error) {
     if (outcome === null || outcome.type === "release" && outcome.reason === NO_RETRY_REASON) {
       outcome = { ...outcome, type: "release", reason: messageOf(error) };
     }
+  } finally {
+    scope.end();
   }
   hasEnded = true;
-  return outcome ?? { type: "accept" };
+  return outcome === null ? { type: "accept" } : reported(outcome, delivery, lock, runner);
+}
+
+/** Warns of a job that has failed, and returns its outcome. */
+function reported(
+  outcome: Failure,
+  delivery: Delivery,
+  lock: JobLock,
+  { member, logger }: Pick<JobRunner<unknown, unknown>, "member" | "logger">,
+): Failure {
+  // The worker has warned of a lost lock. The broker never hears of that outcome.
+  if (!lock.isHeld()) return outcome;
+  const job = `${keyOf(delivery)} at offset ${delivery.offset}, delivery ${delivery.deliveryCount}`;
+  const end = member.endAtLimit(delivery);
+  const failed = end === null ? "a job has failed" : `a job was ${end}`;
+  logger.warn(outcome.type === "reject" ? "a job was rejected" : failed, {
+    reason: `${job}: ${outcome.reason}`,
+  });
+  return outcome;
 }
 
 const NO_RETRY_REASON = "the handler asked for a retry";
-const LOCK = Symbol("lock");
-/** All jobs share this getter. A getter for each would give every job its own hidden class, which is slow. */
-const SIGNAL_PROPERTY = {
-  get(this: { readonly [LOCK]: JobLock }) {
-    return this[LOCK].signal;
-  },
-};
 
-/** Adds `signal`, which is created only if the handler reads it, and which a copy of the job lacks. */
-function withSignal<T extends object>(job: T, lock: JobLock): T & Pick<JobLock, "signal"> {
-  Object.defineProperty(job, LOCK, { value: lock });
-  return Object.defineProperty(job, "signal", SIGNAL_PROPERTY) as T & Pick<JobLock, "signal">;
+/** Gives a job its `signal`, which is created only if the handler reads it, and which a copy of the job lacks. */
+class LockedJob {
+  readonly #lock: JobLock;
+
+  constructor(lock: JobLock) {
+    this.#lock = lock;
+  }
+
+  get signal(): AbortSignal {
+    return this.#lock.signal;
+  }
 }
 
 function retryMsOf(delay: Duration): number {
