@@ -155,6 +155,8 @@ Deno.test("an Avro reader gets defaults, aliases and promotions, and no fields t
   );
   assert.throws(() => readAs(writer, record(), "{}"), /gone is missing and has no default/);
   assert.throws(() => readAs(avro(decimal(2)), avro(decimal(3)), "1.5"), /scale 3\) as .*scale 2/);
+  assert.throws(() => readAs(avro(decimal(2)), avro("string"), '"9.5"'), /cannot read string as .*decimal/);
+  assert.throws(() => readAs(avro("string"), avro(decimal(2)), "1.5"), /decimal.* as string/);
 });
 
 Deno.test("a Protobuf reader goes by field numbers, and a JSON reader by properties", () => {

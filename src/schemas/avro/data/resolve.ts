@@ -41,6 +41,8 @@ function meaningOf(type: AvroType): string | null {
 function matches(reader: AvroType, writer: AvroType): boolean {
   const [wanted, given] = [meaningOf(reader), meaningOf(writer)];
   if (wanted !== null && given !== null && wanted !== given) return false;
+  // Avro promotes text to bytes and back, but the bytes of a decimal are a number, not its digits.
+  if (reader.kind !== writer.kind && (wanted ?? given)?.startsWith("decimal")) return false;
   if (reader.kind !== writer.kind) return isPromoted(reader, writer);
   if (reader.kind === "fixed" && writer.kind === "fixed" && reader.size !== writer.size) return false;
   return !isNamed(reader) || !isNamed(writer) || hasName(reader, writer);
