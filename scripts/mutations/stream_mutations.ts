@@ -88,6 +88,12 @@ const results: readonly Mutation[] = [
     replace: "flow.depthOf(topic)",
   },
   {
+    name: "programs: do not warn of records that overtake an asynchronous step",
+    in: "mixed",
+    find: "differ(one.waits, other.waits)",
+    replace: "false",
+  },
+  {
     name: "programs: let the records of a loop move a task's place in the order",
     in: "Task.see",
     find: "if (this.#isFromLoop)",

@@ -73,12 +73,13 @@ for (const [name, [delayed, count]] of Object.entries(delays)) {
 
   Deno.test(`${name} in another branch does not stop the timers behind a repartition topic`, async () => {
     const { ticks, warnings } = await ticksOf(() => (delayed().to("side"), stream("left")));
-    assert.deepEqual([ticks, warnings], [["0", "10000", "20000"], ""]);
+    assert.deepEqual(ticks, ["0", "10000", "20000"]);
+    assert.doesNotMatch(warnings, /held back/);
   });
 
   Deno.test(`timers behind ${name} and a repartition topic are warned of`, async () => {
     const { warnings } = await ticksOf(() => delayed().selectKey(() => "all").merge(stream("left")));
-    assert.match(warnings, /holds results back.* timers/);
+    assert.match(warnings, /of process .* held back/);
   });
 
   Deno.test(`a fold that gets the results of ${name} out of order is warned of`, async () => {

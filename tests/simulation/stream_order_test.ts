@@ -5,7 +5,6 @@ import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import { alterConfigs, ResourceType, topicConfigValues } from "../../src/client/admin/configs.ts";
 import { deleteTopics } from "../../src/client/admin/topics.ts";
 import { encodeUtf8, textOf } from "../../src/core/bytes/bytes.ts";
-import { OrderPlan } from "../../src/stream/graph/order_plan.ts";
 import { declared } from "../../src/stream/graph/program.ts";
 import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
 import {
@@ -14,7 +13,6 @@ import {
   store,
   stream,
   table,
-  untilTimeLimit,
   untilWindowCloses,
 } from "../../src/stream/index.ts";
 import type { StreamOptions } from "../../src/stream/runtime/options.ts";
@@ -110,6 +108,32 @@ test(
     await produce("a", rows(300, (at) => [`user${at % 2}`, at % 60, OLD_MS + at * 1_000]));
     start();
     assert.equal((await results()).length, 300);
+  },
+);
+
+test(
+  "a sink behind a repartition topic gets the records of a key in the order of their times",
+  () => stream<number>("a").selectKey(() => "all").repartition().to("out"),
+  async ({ lab, produce, start, results }) => {
+    await produce("a", rows(30, (at) => [`k${at}`, at, OLD_MS + at]));
+    start();
+    await results();
+    const written = (await lab.read("out")).map(({ value }) => Number(textOf(value!)));
+    assert.deepEqual([written, lab.warnings], [[...Array(30).keys()], []]);
+  },
+);
+
+test(
+  "a record without a partner goes before a newer match of its key, although stream time lags",
+  () => stream("a").leftJoin(customersBy(), (one, two) => `${one} ${two}`, { within: 10 }).to("out", json),
+  async ({ lab, produce, start, results }) => {
+    await produce("a", [["k", "old", OLD_MS], ["k", "new", OLD_MS + 100]]);
+    await produce("b", [["row", "k", OLD_MS + 101]]);
+    start();
+    await lab.sleep(6_000);
+    await results();
+    const written = (await lab.read("out")).map(({ value }) => JSON.parse(textOf(value!)!));
+    assert.deepEqual([written, lab.warnings], [["old null", "new k"], []]);
   },
 );
 
@@ -386,29 +410,6 @@ Deno.test("windows of closed windows lose nothing of a backlog that they are slo
   });
 });
 
-Deno.test("a join of results that were held back is told, unless it looks rows up by their time", async () => {
-  const warningsOf = async (declare: () => unknown) =>
-    new OrderPlan(topologyOf(await declared(declare), "app")).warnings().join();
-  const counts = () => closedCounts().toStream(() => "all");
-  assert.match(await warningsOf(() => counts().join(table("b"), () => 1)), /store "b-table" .* held back/);
-  assert.match(
-    await warningsOf(() => stream("a").join(table("b").suppress(untilTimeLimit("5s")), () => 1)),
-    /held back/,
-  );
-  assert.equal(await warningsOf(() => counts().join(table("b", { history: "1h" }), () => 1)), "");
-  assert.equal(
-    await warningsOf(() => stream("a").join(table("b"), () => 1).toTable().suppress(untilTimeLimit("5s"))),
-    "",
-  );
-});
-
-Deno.test("a join of windows is told", async () => {
-  const counts = (topic: string) =>
-    stream(topic).groupByKey().window("1m").count().suppress(untilWindowCloses());
-  const topology = topologyOf(await declared(() => counts("a").join(counts("b"), () => 1)), "app");
-  assert.match(new OrderPlan(topology).warnings().join(), /looks up the windows of store "a-count"/);
-});
-
 for (const [partitions, isTold] of [[1, false], [3, true]] as const) {
   Deno.test(`a topic that ${partitions} tasks write for a join is ${isTold ? "told" : "in order"}`, async () => {
     const declare = () => [customersBy().to("mid", json), stream("a").join(table("mid"), () => 1).to("out")];
@@ -420,7 +421,7 @@ for (const [partitions, isTold] of [[1, false], [3, true]] as const) {
       lab.start({ topology });
       await lab.untilDone(topology, 1_000);
     });
-    assert.equal(/several tasks write topic "mid"/.test(lab.warnings.join()), isTold);
+    assert.equal(/the results of to\("mid"\)/.test(lab.warnings.join()), isTold);
   });
 }
 

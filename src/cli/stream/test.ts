@@ -4,7 +4,7 @@ import { ByteWriter } from "../../core/bytes/bytes.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { savedText } from "../../core/text/text_file.ts";
 import { LocalRun } from "../../stream/local_run.ts";
-import { OrderPlan } from "../../stream/graph/order_plan.ts";
+import { watchResults } from "../../stream/graph/proof/warnings.ts";
 import { lateReason } from "../../stream/runtime/late_records.ts";
 import { topologyOf } from "../../stream/graph/subtopologies.ts";
 import type { AnySerde } from "../../stream/serdes/serde.ts";
@@ -169,7 +169,8 @@ async function run(
     idleTimeoutMs: options.idleTimeout ?? null,
   });
 
-  for (const warning of new OrderPlan(topology).warnings()) await sayLine(context, warning);
+  watchResults(topology, (text) => void warnings.push(text));
+  for (const warning of warnings.splice(0)) await sayLine(context, warning);
 
   let hasFailed = false;
   /** Runs one step of the test, then prints the records, warnings and errors that it produced. */

@@ -18,6 +18,7 @@ export class Branches<K, V> {
   constructor(made: StreamParts) {
     this.#made = made;
     this.#node = made.program.add([made.node], {
+      roles: ["pass"],
       make: splitting(this.#predicates),
     });
   }
@@ -42,6 +43,7 @@ export class Branches<K, V> {
     const node = this.#made.program.add([this.#node], {
       kind: "branch",
       code: predicate ?? undefined,
+      roles: ["select"],
       make: passing,
     });
     return new classes.KStream({ ...this.#made, node });

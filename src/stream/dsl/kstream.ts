@@ -2,6 +2,7 @@
 
 import { UsageError } from "../../core/errors.ts";
 import type { Node } from "../graph/node.ts";
+import { Habits } from "../graph/proof/habits.ts";
 import { serdeAt } from "../serdes/schemas.ts";
 import { SinkKeys } from "../serdes/sink_keys.ts";
 import { serdeAfter } from "../serdes/serde.ts";
@@ -30,6 +31,7 @@ import {
   type Processor,
   type ProcessorOptions,
   type ProcessorStores,
+  roleOfStores,
   storesOf,
   type ValueProcessor,
   type Yielded,
@@ -77,22 +79,35 @@ export class KStream<K, V> {
   filter<W extends V>(predicate: (value: V, key: K) => value is W): KStream<K, W>;
   filter(predicate: (value: V, key: K) => boolean): KStream<K, V>;
   filter(predicate: (value: V, key: K) => boolean): KStream<K, V> {
-    return this.#then({ kind: "filter", code: predicate, make: filtering(predicate, true) });
+    return this.#then({
+      kind: "filter",
+      roles: ["select"],
+      code: predicate,
+      make: filtering(predicate, true),
+    });
   }
 
   /** Drops the records for which `predicate` returns true. */
   filterNot(predicate: (value: V, key: K) => boolean): KStream<K, V> {
-    return this.#then({ kind: "filterNot", code: predicate, make: filtering(predicate, false) });
+    return this.#then({
+      kind: "filterNot",
+      roles: ["select"],
+      code: predicate,
+      make: filtering(predicate, false),
+    });
   }
 
   /** Replaces each record. A later aggregate or join sends the records through a repartition topic. */
   map<K2, V2>(mapper: (value: V, key: K) => readonly [K2, V2]): KStream<K2, V2> {
-    return this.#then({ kind: "map", code: mapper, make: mapping(mapper) }, "key", "value");
+    return this.#then({ kind: "map", roles: ["rekey"], code: mapper, make: mapping(mapper) }, "key", "value");
   }
 
   /** Replaces each value. Keys stay, so a later aggregate or join needs no repartition topic. */
   mapValues<V2>(mapper: (value: V, key: K) => V2): KStream<K, V2> {
-    return this.#then({ kind: "mapValues", code: mapper, make: mappingValues(mapper) }, "value");
+    return this.#then(
+      { kind: "mapValues", roles: ["pass"], code: mapper, make: mappingValues(mapper) },
+      "value",
+    );
   }
 
   /**
@@ -107,6 +122,7 @@ export class KStream<K, V> {
     return this.#then(
       {
         kind: "mapAsync",
+        roles: ["wait", "rekey"],
         waits: true,
         code: mapper,
         make: mappingLater(mapper, checked("mapAsync", options, ASYNC_OPTIONS)),
@@ -122,6 +138,7 @@ export class KStream<K, V> {
     return this.#then(
       {
         kind: "mapValuesAsync",
+        roles: ["wait"],
         waits: true,
         code: mapper,
         make: mappingLater(mapped, checked("mapValuesAsync", options, ASYNC_OPTIONS)),
@@ -133,22 +150,34 @@ export class KStream<K, V> {
 
   /** Replaces each record with any number of records. */
   flatMap<K2, V2>(mapper: (value: V, key: K) => Iterable<readonly [K2, V2]>): KStream<K2, V2> {
-    return this.#then({ kind: "flatMap", code: mapper, make: flatMapping(mapper) }, "key", "value");
+    return this.#then(
+      { kind: "flatMap", roles: ["expand", "rekey"], code: mapper, make: flatMapping(mapper) },
+      "key",
+      "value",
+    );
   }
 
   /** Replaces each value with any number of values, all with the same key. */
   flatMapValues<V2>(mapper: (value: V, key: K) => Iterable<V2>): KStream<K, V2> {
-    return this.#then({ kind: "flatMapValues", code: mapper, make: flatMappingValues(mapper) }, "value");
+    return this.#then({
+      kind: "flatMapValues",
+      roles: ["expand"],
+      code: mapper,
+      make: flatMappingValues(mapper),
+    }, "value");
   }
 
   /** Replaces each key. A later aggregate or join sends the records through a repartition topic. */
   selectKey<K2>(mapper: (value: V, key: K) => K2): KStream<K2, V> {
-    return this.#then({ kind: "selectKey", code: mapper, make: selectingKeys(mapper) }, "key");
+    return this.#then(
+      { kind: "selectKey", roles: ["rekey"], code: mapper, make: selectingKeys(mapper) },
+      "key",
+    );
   }
 
   /** Calls `look` with each record, and passes the record on. */
   peek(look: (value: V, key: K) => void): KStream<K, V> {
-    return this.#then({ kind: "peek", code: look, make: peeking(look) }, "content");
+    return this.#then({ kind: "peek", roles: ["pass"], code: look, make: peeking(look) }, "content");
   }
 
   /** Calls `look` with each record. After a crash, it may be called again for the most recently processed records. */
@@ -168,7 +197,7 @@ export class KStream<K, V> {
     const hasSame = hasSameKeys && one.valueSerde === two.valueSerde;
     return new KStream({
       ...one,
-      node: one.program.add([one.node, two.node], { kind: "merge", make: passing }),
+      node: one.program.add([one.node, two.node], { kind: "merge", roles: ["merge"], make: passing }),
       topics: [...one.topics, ...two.topics],
       // If the two streams serialize keys differently, equal keys may be in different partitions. The merged stream
       // then needs repartitioning.
@@ -340,6 +369,7 @@ export class KStream<K, V> {
     });
     program.add([node], {
       kind: "to topics that the records name",
+      roles: ["sink"],
       make,
       serdes,
       ...(typeof topic === "string" ? { sink: { name: checkedTopic(topic) } } : {}),
@@ -356,10 +386,17 @@ export class KStream<K, V> {
   ): StreamParts["node"] {
     const { program, node } = this[parts];
     const stores = storesOf(this[parts], checked("process", options, ["stores"]).stores ?? {});
-    const make = stepOfProcessor(processor as Parameters<typeof stepOfProcessor>[0], stores, keepsKeys);
+    const habits = new Habits(program.habits);
+    const make = stepOfProcessor(
+      processor as Parameters<typeof stepOfProcessor>[0],
+      { stores, habits },
+      keepsKeys,
+    );
     return program.add([node], {
       kind: keepsKeys ? "processValues" : "process",
       code: processor as object,
+      roles: [roleOfStores(stores), "expand", keepsKeys ? "select" : "rename"],
+      habits,
       hasTimers: true,
       stores: Object.values(stores),
       make,
@@ -372,7 +409,7 @@ export class KStream<K, V> {
    * - "content": it may modify the key or value object in place.
    */
   #then<K2, V2>(
-    operator: Pick<Node, "make" | "waits"> & { readonly kind: string; readonly code: unknown },
+    operator: Pick<Node, "make" | "roles" | "waits"> & { readonly kind: string; readonly code: unknown },
     ...changed: ("key" | "value" | "content")[]
   ): KStream<K2, V2> {
     const { kind, code } = operator;

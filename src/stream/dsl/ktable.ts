@@ -18,7 +18,6 @@ import {
 } from "../steps/tables.ts";
 import { transforming } from "../steps/processors.ts";
 import { listSerde } from "../stores/list_serde.ts";
-import type { StoreSpec } from "../stores/store.ts";
 import { timeStore } from "../stores/time_store.ts";
 import { classes } from "./classes.ts";
 import { joinByForeignKey } from "./joins/foreign_key_join.ts";
@@ -27,8 +26,17 @@ import type { GroupOptions, KStream } from "./kstream.ts";
 import { storeFor } from "./operator_store.ts";
 import { checked, HISTORY_OPTIONS, SERDE_OPTIONS, STORE_OPTIONS } from "./options.ts";
 import { type AnyOptions, chosenSerdes, parts, type StoreOptions, type TableParts } from "./parts.ts";
-import { type ProcessorOptions, type ProcessorStores, storesOf, type ValueTransformer } from "./processor.ts";
+import {
+  type ProcessorOptions,
+  type ProcessorStores,
+  roleOfStores,
+  storesOf,
+  type ValueTransformer,
+} from "./processor.ts";
 import { nodesFrom } from "../graph/flow.ts";
+import type { Node } from "../graph/node.ts";
+import { Habits } from "../graph/proof/habits.ts";
+import type { Windowed } from "./groups/windows.ts";
 
 type Mapper = (value: unknown, key: unknown) => unknown;
 
@@ -75,13 +83,14 @@ export class KTable<K, V> {
     options: StoreOptions<K, NoInfer<V2>> & ProcessorOptions<S> = {},
   ): KTable<K, V2> {
     const stores = storesOf(this[parts], options.stores ?? {});
-    const open = transforming(transformer as Parameters<typeof transforming>[0], stores);
+    const habits = new Habits(this[parts].program.habits);
+    const open = transforming(transformer as Parameters<typeof transforming>[0], { stores, habits });
     const own = Object.values(stores);
     return this.#derive(
       "transformValues",
       { open, isFilter: false, isStateful: own.length > 0 },
       options,
-      own,
+      { stores: own, habits, roles: [roleOfStores(stores)] },
     );
   }
 
@@ -90,13 +99,27 @@ export class KTable<K, V> {
   toStream<K2>(keySelector: (value: V | null, key: K) => K2): KStream<K2, V | null>;
   // deno-lint-ignore no-explicit-any -- The signatures above say what keys there are.
   toStream(keySelector: ((value: V | null, key: K) => unknown) | null = null): KStream<any, V | null> {
-    const { program, node, label, topics, keySerde, valueSerde } = this[parts];
+    const { program, node, label, topics, keySerde, valueSerde, windowMs } = this[parts];
+    const habits = new Habits(program.habits);
+    const keyOf = keySelector && ((value: unknown, key: unknown) => {
+      const made = keySelector(value as V | null, key as K);
+      if (made !== key) {
+        habits.noteKey(
+          "newKeys",
+          made ?? null,
+          windowMs === undefined ? key : (key as Windowed<unknown>).key,
+        );
+      }
+      return made;
+    });
     return new classes.KStream({
       program,
       label,
       topics,
       node: program.add([node], {
-        make: streaming(keySelector as Mapper | null),
+        roles: [keyOf === null ? "pass" : "rename"],
+        habits,
+        make: streaming(keyOf),
       }),
       keySerde: keySelector === null ? keySerde : serdeAfter(keySerde),
       valueSerde,
@@ -155,6 +178,7 @@ export class KTable<K, V> {
     };
     const node = made.program.add([made.node], {
       kind: "suppress",
+      roles: [options.until === "windowCloses" ? "close" : "throttle"],
       delayMs: options.ms + (options.until === "windowCloses" ? made.windowMs ?? 0 : 0),
       stores: [state.store],
       make: suppressing(state, options),
@@ -228,7 +252,7 @@ export class KTable<K, V> {
     kind: string,
     derivation: Derivation,
     options: StoreOptions<K, NoInfer<V2>>,
-    stores: readonly StoreSpec[] = [],
+    { stores, ...operator }: Pick<Node, "stores" | "roles" | "habits"> = { stores: [], roles: ["pass"] },
   ): KTable<K, V2> {
     checked(kind, options, kind === "transformValues" ? [...STORE_OPTIONS, "stores"] : STORE_OPTIONS);
     const former = this[parts];
@@ -242,6 +266,7 @@ export class KTable<K, V> {
     if (isFilter) state.sendsPrevious = former.sendPrevious(false);
     const node = former.program.add([former.node], {
       kind,
+      ...operator,
       ...kind === "transformValues" && { hasTimers: true },
       stores: state.store === null ? [...stores] : [state.store, ...stores],
       make: deriving(state, { ...derivation, isFilter }),
@@ -317,6 +342,8 @@ export class KTable<K, V> {
     const sides = [{ isLeft: true, other: ofRight }, { isLeft: false, other: ofLeft }].map((side) =>
       program.add([side.isLeft ? left.node : right.node], {
         kind: mayLack === "none" ? "join" : mayLack === "both" ? "outerJoin" : "leftJoin",
+        roles: ["joinTables"],
+        meets: [side.isLeft ? right.node : left.node],
         stores: [...side.other.stores],
         reads: side.other.stores,
         make: joiningTables(state, { join, mayLack }, { ...side, isRelated }),
@@ -324,6 +351,7 @@ export class KTable<K, V> {
     );
     program.copartitioned.push([...left.topics, ...right.topics]);
     const node = program.add(sides, {
+      roles: ["sides"],
       stores: state.store === null ? [] : [state.store],
       make: merging(state, isRelated),
     });

@@ -1,6 +1,7 @@
 /** Processors: custom code with its own stores and timers, for logic that no built-in operator covers. */
 
 import type { Program } from "../graph/program.ts";
+import type { Role } from "../graph/proof/rules.ts";
 import { innerOf, jsonSerde, textSerde } from "../serdes/serde.ts";
 import type { Header } from "../records.ts";
 import type { TableStore } from "../steps/tables.ts";
@@ -164,6 +165,12 @@ export interface ProcessorOptions<S extends ProcessorStores> {
 }
 
 export type DeclaredStores = Readonly<Record<string, TableStore | StoreSpec<TimeStore<unknown, unknown>>>>;
+
+/** The rule for a processor with these stores. */
+export function roleOfStores(stores: DeclaredStores): Role {
+  const all = Object.values(stores);
+  return all.length === 0 ? "pass" : all.some(({ isTimed }) => isTimed) ? "foldInTime" : "fold";
+}
 
 /** The stores of each program, keyed by the options object that declared them. */
 const declaredBy = new WeakMap<Program, Map<object, DeclaredStores[string]>>();

@@ -33,9 +33,11 @@ export function repartition(former: StreamParts, options: RepartitionOptions): S
     keySerde: innerKeyOf(options.keySerde),
     valueSerde: innerOf(options.valueSerde),
   };
-  const withKey = options.keepsNullKeys === true ? former.node : program.add([former.node], { make: keyed });
-  program.add([withKey], { sink: topic, make: writing(topic, { ...serdes, partitioner }) });
-  const node = program.add([], { source: topic, make: reading(serdes) });
+  const withKey = options.keepsNullKeys === true
+    ? former.node
+    : program.add([former.node], { roles: ["pass"], make: keyed });
+  program.add([withKey], { roles: ["pass"], sink: topic, make: writing(topic, { ...serdes, partitioner }) });
+  const node = program.add([], { roles: ["pass"], source: topic, make: reading(serdes) });
   return {
     ...former,
     keySerde: options.keySerde,

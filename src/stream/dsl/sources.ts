@@ -63,6 +63,7 @@ function read(topic: string | RegExp, options: SourceOptions): StreamParts {
     program,
     label: isPattern ? topic.source.replace(/[^\w-]+/g, "") || "pattern" : topic,
     node: program.add([], {
+      roles: ["pass"],
       source: name,
       serdes,
       make: reading({ ...serdes, timestampOf }),

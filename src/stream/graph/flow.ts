@@ -26,7 +26,7 @@ export function mayFailPartly({ nodes }: Subtopology): boolean {
 }
 
 /** Whether an operator combines records with code of the program, whose result may depend on their order. */
-export const isFold = ({ stores, kind = "" }: Node): boolean =>
+const isFold = ({ stores, kind = "" }: Node): boolean =>
   stores.length > 0 && /^(reduce|aggregate|process)/.test(kind);
 
 /** Whether the results of a subtopology depend on how the records of its topics are merged. */

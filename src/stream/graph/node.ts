@@ -3,6 +3,8 @@
 import type { Header, SourceRecord } from "../records.ts";
 import type { AnySerde, Serdes } from "../serdes/serde.ts";
 import type { StoreSpec } from "../stores/store.ts";
+import type { Habits } from "./proof/habits.ts";
+import type { Role } from "./proof/rules.ts";
 import type { TaskParts } from "../task/task_parts.ts";
 
 /**
@@ -48,6 +50,12 @@ export interface Node {
   /** The next operators, which get each record in the order of their declaration. */
   readonly children: Node[];
   readonly make: MakeStep;
+  /** The rules that say what the operator needs of its records and what it keeps, in the order in which they apply. */
+  readonly roles: readonly [Role, ...Role[]];
+  /** The operators whose results this one combines with its own records, by way of a store. */
+  readonly meets?: readonly Node[];
+  /** Set if the rules depend on what the operator's function does when it runs. */
+  readonly habits?: Habits;
   /**
    * The user function that the operator runs. Its source text is used to tell apart two operators of the same kind,
    * such as two filters.
@@ -57,8 +65,6 @@ export interface Node {
   readonly hasTimers?: true;
   /** Set if the operator joins the records of a stream with the current rows of a table. */
   readonly looksUp?: true;
-  /** Set for an aggregate of a table. It takes each former row back, so only the last rows count. */
-  readonly subtracts?: true | undefined;
   /**
    * Set if the operator holds results back until their time is over, and then emits them with their old timestamps. No
    * result that it holds is further behind its stream time than this.

@@ -3,6 +3,7 @@
 import { UsageError } from "../../core/errors.ts";
 import type { Node, TopicName } from "./node.ts";
 import type { ProgramSchemas } from "../serdes/schemas.ts";
+import type { HabitWatch } from "./proof/habits.ts";
 import type { GlobalTable } from "./topology.ts";
 
 /** Collects the operators that `stream`, `table` and their chained methods declare. */
@@ -12,6 +13,7 @@ export class Program {
   readonly copartitioned: (readonly TopicName[])[] = [];
   readonly globals: GlobalTable[] = [];
   readonly schemas: ProgramSchemas = { registry: null, isTest: false, warn() {} };
+  readonly habits: HabitWatch = { onNew() {} };
   /** The generated names, each paired with its base name (the name without the number). */
   readonly families: (readonly [name: string, family: string])[] = [];
   readonly #counts = new Map<string, number>();

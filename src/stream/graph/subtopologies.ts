@@ -98,6 +98,7 @@ export function topologyOf(program: Program, applicationId: string): Topology {
     subtopologies,
     globalTables: program.globals,
     schemas: program.schemas,
+    habits: program.habits,
     families: [...program.families].sort(([one], [other]) => other.length - one.length),
     keyForm: new KeyForm((text) => program.schemas.warn(text)),
   };

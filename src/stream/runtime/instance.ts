@@ -20,7 +20,7 @@ import { Application } from "./state/application.ts";
 import { StuckError } from "./output/failures.ts";
 import { endRetention, prepareTopics } from "./topics/internal_topics.ts";
 import { LateRecords } from "./late_records.ts";
-import { OrderPlan } from "../graph/order_plan.ts";
+import { watchResults } from "../graph/proof/warnings.ts";
 import { ProblemCounts } from "./problem_counts.ts";
 import { defaultStreamOptions, type StreamOptions } from "./options.ts";
 import { type PartitionCounts, taskCount } from "./topics/partition_counts.ts";
@@ -203,10 +203,10 @@ export class StreamInstance {
 
   /** Logs each warning once. A later session may have more of them, because topics have grown or match a pattern. */
   #warnOfOrder(topology: Topology, counts: PartitionCounts): void {
-    for (const warning of new OrderPlan(topology).warnings((topic) => counts.get(topic) ?? 1)) {
+    watchResults(topology, (warning) => {
       if (!this.#warned.has(warning)) this.#clusters.writes.options.logger.warn(warning);
       this.#warned.add(warning);
-    }
+    }, (topic) => counts.get(topic) ?? 1);
   }
 
   async #readLimits(): Promise<TopicLimits> {

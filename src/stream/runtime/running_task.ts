@@ -12,7 +12,7 @@ import { Merge } from "./order/merge.ts";
 import { mayOvertake, type OrderPlan } from "../graph/order_plan.ts";
 import { SortedInput } from "./order/sorted_input.ts";
 import { TimeWait } from "./order/time_wait.ts";
-import { TIME_BEHIND, TIME_DELAYED } from "../task/record_problems.ts";
+import { TIME_BEHIND } from "../task/record_problems.ts";
 import type { LocalState } from "./state/local_state.ts";
 import type { TableFill } from "./state/table_fill.ts";
 
@@ -30,8 +30,6 @@ export interface RunningTaskParts {
   readonly plan: OrderPlan;
   /** Whether all records come from one partition, and no delay holds stream time back either. */
   readonly hasOneSource?: boolean;
-  /** Whether an operator before the task holds results back. */
-  readonly isDelayed?: boolean;
   /**
    * Whether the initial offsets must be committed even if no record is processed. This is needed when the task starts
    * at the end of its topics. Otherwise a restart would begin at the new end and skip records.
@@ -80,12 +78,10 @@ export class RunningTask {
   readonly #timeWait: TimeWait | null;
   /** Whether the next record has waited for stream time in vain. */
   #isOverdue = false;
-  /** Whether delays keep the records from waiting for stream time, and no warning has said so yet. */
-  #owesDelayWarning: boolean;
   #isPrepared = false;
 
   constructor(parts: RunningTaskParts) {
-    const { task, local, fill, inputs, plan, hasOneSource, isDelayed, mustCommit, clock, busy } = parts;
+    const { task, local, fill, inputs, plan, hasOneSource, mustCommit, clock, busy } = parts;
     this.local = local;
     this.#fill = fill;
     this.#committedMarks = mustCommit ? "" : task.marks;
@@ -102,9 +98,8 @@ export class RunningTask {
     const plans = this.merge.lanes.map(({ plan }) => plan);
     const isInOrder = plans.every(({ isInLoop, isAfterLoop }) => !isInLoop && !isAfterLoop);
     const hasDirect = plans.some(({ upstream }) => upstream.length === 0);
-    const isLimited = local.state.isTimeHeld && isInOrder && !hasDirect && !hasOneSource && !isDelayed;
+    const isLimited = local.state.isTimeHeld && isInOrder && !hasDirect && !hasOneSource && !task.getsDelayed;
     this.#timeWait = isLimited ? new TimeWait(clock) : null;
-    this.#owesDelayWarning = isDelayed === true && !hasOneSource;
     this.#direct = local.state.isTimeHeld && isInOrder && hasDirect ? local.state.marks.of("direct") : null;
   }
 
@@ -156,7 +151,8 @@ export class RunningTask {
         if (pending !== undefined) await pending;
         const problem = lane === this.#plainLane ? null : this.merge.pass(lane);
         if (problem !== null) this.task.warn(problem);
-        this.#warnOfTime();
+        if (this.#isOverdue) this.task.warn(TIME_BEHIND);
+        this.#isOverdue = false;
         this.#lastOffset = input.head!.offset;
         input.advance();
         last = input;
@@ -244,14 +240,6 @@ export class RunningTask {
   raiseTimeLimit(limitMs: number): void {
     this.#timeLimitMs = Math.max(this.#timeLimitMs, limitMs);
     this.task.raiseTimeLimit(Math.min(this.#timeLimitMs, this.merge.earliestMs));
-  }
-
-  #warnOfTime(): void {
-    if (this.#isOverdue) this.task.warn(TIME_BEHIND);
-    this.#isOverdue = false;
-    if (!this.#owesDelayWarning || !this.task.isTimeWatched) return;
-    this.#owesDelayWarning = false;
-    this.task.warn(TIME_DELAYED);
   }
 
   #awaitsTime(lane: Lane): boolean {

@@ -19,7 +19,7 @@ import type { OrderPlan } from "../graph/order_plan.ts";
 import { SortedInput, type SortMemory } from "./order/sorted_input.ts";
 import type { Outbox } from "./output/outbox.ts";
 import { restoreStores } from "./state/restore.ts";
-import { getsDelayed, staysBehind } from "../graph/upstream.ts";
+import { staysBehind } from "../graph/upstream.ts";
 import { RunningTask, type Stall } from "./running_task.ts";
 import type { StreamClusters } from "./session.ts";
 import type { Standbys } from "./state/standbys.ts";
@@ -242,7 +242,6 @@ export class Tasks {
       plan,
       hasOneSource: inputs.length === 1 && !isAfterLoop && upstream.every(({ length }) => length === 1) &&
         !this.#isSpread(upstream.flat()) && !staysBehind(options.topology, subtopology),
-      isDelayed: getsDelayed(this.#parts.state.topology, task.subtopology),
       task,
       local,
       fill: new TableFill(clusters.writes, local.state, { stores: subtopology.stores, inputs }),

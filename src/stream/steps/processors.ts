@@ -12,6 +12,7 @@ import type {
 import { msOf } from "../dsl/groups/windows.ts";
 import { UsageError } from "../../core/errors.ts";
 import type { MakeStep, Step } from "../graph/node.ts";
+import type { Habits } from "../graph/proof/habits.ts";
 import { isPromise, refusePromise } from "../promises.ts";
 import { LATE_CALL } from "../task/record_problems.ts";
 import { TimeStore } from "../stores/time_store.ts";
@@ -28,6 +29,8 @@ type AnyStateStore =
   | VersionedStateStore<unknown, unknown>
   | StateStore<unknown, unknown>
   | WindowStateStore<unknown, unknown>;
+
+type StoreMethod = (first: unknown, second: unknown, third: unknown) => unknown;
 
 function windowStateStore(
   rows: TimeStore<unknown, unknown>,
@@ -63,16 +66,24 @@ function stateStore(rows: ReturnType<TableStore["open"]>, time: () => number): A
   return { ...common, all: () => values(null, null), range: values };
 }
 
+/** What an operator with a function of the program has declared, and where it reports what that function does. */
+interface ProcessorParts {
+  readonly stores: DeclaredStores;
+  readonly habits: Habits;
+}
+
 class TaskContext {
   readonly stores: Readonly<Record<string, AnyStateStore>>;
   current: Omit<ProcessorRecord<unknown, unknown>, "value"> = { key: null, timestamp: 0, headers: [] };
   readonly #task: TaskParts;
   readonly #next: Step;
+  readonly #habits: Habits;
   /** How many functions of the processor are running. */
   #depth = 0;
   #hasReturnedPromise = false;
 
-  constructor(task: TaskParts, next: Step, stores: DeclaredStores) {
+  constructor(task: TaskParts, next: Step, { stores, habits }: ProcessorParts) {
+    this.#habits = habits;
     this.#task = task;
     this.#next = task.guarded(next);
     this.stores = Object.fromEntries(
@@ -84,13 +95,27 @@ class TaskContext {
         const store = rows instanceof TimeStore
           ? windowStateStore(rows, { now, late })
           : stateStore(rows, now);
-        const changes = {
-          put: this.#checked<never[]>(store.put),
-          delete: this.#checked<never[]>(store.delete),
-        };
-        return [name, { ...store, ...changes } as AnyStateStore];
+        const methods = Object.entries(store).map(([method, act]) => {
+          const watched = this.#watched(method, act, rows instanceof TimeStore ? spec.retentionMs : null);
+          return [method, method === "put" || method === "delete" ? this.#checked(watched) : watched];
+        });
+        return [name, Object.fromEntries(methods) as AnyStateStore];
       }),
     );
+  }
+
+  /** Wraps a method of a store, to notice when it reaches rows of other keys, or rows that stream time may have dropped. */
+  #watched(method: string, act: StoreMethod, retentionMs: number | null): StoreMethod {
+    const isScan = method === "all" || method === "fetchAll";
+    const mayMiss = retentionMs !== null && (method === "get" || method.startsWith("fetch"));
+    return (first, second, third) => {
+      if (isScan) this.#habits.note("otherRows");
+      else this.#habits.noteKey("otherRows", first, this.current.key);
+      if (mayMiss && Number(isScan ? first : second) < this.#task.streamTimeMs - retentionMs) {
+        this.#habits.note("streamTime");
+      }
+      return act(first, second, third);
+    };
   }
 
   /** Runs a function of the processor, which may forward records and change stores until it returns. */
@@ -121,10 +146,12 @@ class TaskContext {
 
   get streamTimeMs(): number {
     this.#task.watchTime();
+    this.#habits.note("streamTime");
     return this.#task.streamTimeMs;
   }
 
   get wallMs(): number {
+    this.#habits.note("wallClock");
     return this.#task.wallMs;
   }
 
@@ -145,6 +172,7 @@ class TaskContext {
       throw new UsageError("forward: the argument is not a record; expected { key, value }");
     }
     const { key, value, timestamp, headers } = record;
+    this.#habits.noteKey("newKeys", key ?? null, this.current.key);
     this.#next(
       key ?? null,
       unshared(value ?? null),
@@ -157,6 +185,7 @@ class TaskContext {
     if (clock !== "stream" && clock !== "wall") {
       throw new UsageError('schedule: invalid second argument; expected the clock type "stream" or "wall"');
     }
+    this.#habits.note(clock === "stream" ? "streamTime" : "wallClock");
     return this.#task.schedule(msOf(every, "schedule", 1), clock, (nowMs) => {
       this.current = { key: null, timestamp: nowMs, headers: [] };
       this.forwardYielded(this.call(() => act(nowMs)), "a timer");
@@ -179,13 +208,13 @@ class TaskContext {
 
 export const stepOfProcessor = (
   processor: (context: Context) => (record: ProcessorRecord<unknown, unknown>) => unknown,
-  stores: DeclaredStores,
+  parts: ProcessorParts,
   keepsKeys = false,
 ): MakeStep =>
 (task, next) => {
   const withKey: Step = (_, value, timestamp, headers) =>
     next(context.current.key, value, timestamp, headers);
-  const context = new TaskContext(task, keepsKeys ? withKey : next, stores);
+  const context = new TaskContext(task, keepsKeys ? withKey : next, parts);
   const process = context.call(() => processor(context as unknown as Context));
   if (typeof process !== "function") {
     throw new UsageError(
@@ -206,7 +235,7 @@ export const stepOfProcessor = (
  */
 export const transforming = (
   transformer: ValueTransformer<unknown, unknown, unknown, never>,
-  stores: DeclaredStores,
+  parts: ProcessorParts,
 ): Derivation["open"] =>
 (task) => {
   const refuse = () => {
@@ -214,7 +243,7 @@ export const transforming = (
       "transformValues: forward() is not supported here; return the new value instead, or use process()",
     );
   };
-  const context = new TaskContext(task, refuse, stores);
+  const context = new TaskContext(task, refuse, parts);
   const transform = context.call(() => transformer(context as never));
   return (value, key, timestamp, headers) => {
     const record = { key, value, timestamp, headers: copyOfHeaders(headers) };

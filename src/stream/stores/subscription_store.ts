@@ -10,7 +10,7 @@ import type { Rows } from "./rows/rows.ts";
 import type { Store, StoreParts, StoreSpec } from "./store.ts";
 
 /** The layout of these stores. */
-export const SUBSCRIPTIONS = "subscriptions";
+const SUBSCRIPTIONS = "subscriptions";
 
 /** A left row of a foreign-key join that has subscribed to a right row. */
 export interface Subscriber {

@@ -32,10 +32,6 @@ export const SORT_FULL =
 export const TIME_BEHIND =
   "stream time stays behind the records of a repartition topic, because a partition before it has older ones, " +
   "so timers and window stores may act later than in a test";
-export const TIME_DELAYED =
-  "an operator before a repartition topic holds results back (suppress, onClose or an outer join), so timers, " +
-  "window stores and streamTimeMs behind it depend on when the program runs and on its partitions; put the " +
-  "processor before that operator, or use windows";
 export const SPLIT_SESSION =
   "a record is within the gap of a session that has already closed, so it begins another session; " +
   "give the sessions a longer grace";

@@ -25,6 +25,7 @@ import type { Mark, Origin, TaskParts } from "./task_parts.ts";
 import { TaskState } from "./task_state.ts";
 import { Timers } from "./timers.ts";
 import { internalTopics, readersOf, type Subtopology, topicOf, type Topology } from "../graph/topology.ts";
+import { getsDelayed } from "../graph/upstream.ts";
 import { unshared } from "../serdes/values.ts";
 
 export type { Failure };
@@ -117,6 +118,7 @@ export class Task implements TaskParts {
   sourceTopic = "";
   readonly #topology: Topology;
   readonly subtopology: Subtopology;
+  readonly getsDelayed: boolean;
   readonly #host: TaskHost;
   readonly #state: TaskState;
   readonly #time: OperatorTime;
@@ -158,6 +160,7 @@ export class Task implements TaskParts {
     this.#host = options.host;
     this.#globals = options.globals ?? new GlobalTables(topology);
     this.subtopology = options.subtopology;
+    this.getsDelayed = getsDelayed(topology, this.subtopology);
     this.#internal = internalTopics(topology);
     this.#state = options.state ??
       new TaskState(this.subtopology.stores, options.memory ?? new StateMemory(), {

@@ -46,6 +46,8 @@ export interface TaskParts {
   time(name: string): OperatorTime;
   /** Says that user code depends on the stream time at each record, and not only on which records are late. */
   watchTime(): void;
+  /** Whether the task gets results that an upstream task has held back. */
+  readonly getsDelayed: boolean;
   /** Observes the timestamp of the record that a source has read. Throws when the timestamp is invalid. */
   see(timestamp: number): void;
   /**

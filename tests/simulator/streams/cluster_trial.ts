@@ -12,6 +12,7 @@ import {
   differenceOf,
   extractsTime,
   type Judge,
+  passedTopicsOf,
   sinksOf,
   sourcesOf,
   type Trial,
@@ -26,7 +27,7 @@ async function runTrial(lab: StreamLab, trial: Trial): Promise<string | null> {
   const prng = new Prng(trial.seed);
   const topology = await topologyOfTrial(trial);
   const topics = ["global", ...sourcesOf(tree).map(topicOf)];
-  await lab.createTopics([...topics, ...sinksOf(tree)], schedule.partitions);
+  await lab.createTopics([...topics, ...sinksOf(tree), ...passedTopicsOf(tree)], schedule.partitions);
 
   const extracted = sourcesOf(tree).filter(extractsTime).map(topicOf);
   const produce = (topic: string, records: readonly InputRecord[]) => {
@@ -70,7 +71,7 @@ async function runTrial(lab: StreamLab, trial: Trial): Promise<string | null> {
 
   const results = new Map<string, Written[]>();
   for (const topic of sinksOf(tree)) results.set(topic, (await lab.read(topic)).map(writtenOf));
-  return differenceOf(trial, results);
+  return differenceOf(trial, results, lab.warnings);
 }
 
 export const judgeInCluster = (host: Host): Judge => (trial) => {

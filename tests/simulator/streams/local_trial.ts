@@ -8,7 +8,7 @@ import type { Topology } from "../../../src/stream/graph/topology.ts";
 import * as library from "../../../src/stream/index.ts";
 import { LocalRun } from "../../../src/stream/local_run.ts";
 import type { SinkRecord } from "../../../src/stream/records.ts";
-import { OrderPlan } from "../../../src/stream/graph/order_plan.ts";
+import { watchResults } from "../../../src/stream/graph/proof/warnings.ts";
 import type { InputRecord } from "./model/model.ts";
 import { declareTree } from "./programs.ts";
 import { differenceOf, type Judge, type Trial, type Written } from "./trial.ts";
@@ -32,8 +32,8 @@ export const recordOf = ({ key, value, time }: InputRecord): SinkRecord => ({
 export const judgeLocally: Judge = async (trial) => {
   const results = new Map<string, Written[]>();
   const topology = await topologyOfTrial(trial);
-  const [warning] = new OrderPlan(topology).warnings();
-  if (warning !== undefined) return `a program with one right answer is warned: ${warning}`;
+  const warnings: string[] = [];
+  watchResults(topology, (text) => void warnings.push(text));
   const run = new LocalRun(topology, {
     wallMs: 0,
     written: (topic, record) => addTo(results, topic, writtenOf(record)),
@@ -42,5 +42,5 @@ export const judgeLocally: Judge = async (trial) => {
   for (const record of trial.input) {
     if (run.reads(record.topic)) await run.process(record.topic, recordOf(record));
   }
-  return differenceOf(trial, results);
+  return differenceOf(trial, results, warnings);
 };

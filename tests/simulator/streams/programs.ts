@@ -1,10 +1,18 @@
 /**
- * Generates stream programs that have one right answer. A program is a tree of operators as plain data, so that it can
+ * Generates stream programs, most of which have one right answer. A program is a tree of operators as plain data, so that it can
  * be printed and shrunk, and be declared with the library as well as with the model.
  */
 
 import type { Prng } from "../../../src/core/prng.ts";
-import { hopping, session, sliding, store, tumbling, untilWindowCloses } from "../../../src/stream/index.ts";
+import {
+  hopping,
+  session,
+  sliding,
+  store,
+  tumbling,
+  untilTimeLimit,
+  untilWindowCloses,
+} from "../../../src/stream/index.ts";
 import type { Any } from "./model/events.ts";
 import { Refusal, type Sources } from "./model/model.ts";
 
@@ -27,10 +35,14 @@ interface Operator {
   readonly groups?: true;
   /** Whether one record can lead to several with different keys, which then have the same time. */
   readonly fansOut?: true;
-  /** Whether its records meet each other again, so that no two of them may have the same time. */
+  /** Whether its records part and meet again, so that no two of them may have the same time. */
   readonly forks?: true;
   /** Whether only the last rows of its inputs matter for the last rows of its result. */
   readonly isOrderFree?: true;
+  /** Whether its results may depend on timing or on the partitions, whatever its input is. */
+  readonly isOpen?: true;
+  /** Whether its records leave the step in which their source record was read, although they keep their keys. */
+  readonly waits?: true;
 }
 
 export const KEYS = ["a", "b", "c", "d", "e"] as const;
@@ -70,6 +82,11 @@ function windowed(records: Any, salt: number, emit: { readonly emit?: "onClose" 
   return records.groupByKey().windowedBy(windows).aggregate(() => "", mix, ...salt % 4 === 2 ? [mix] : []);
 }
 
+// The model has no asynchronous steps, because they must make no difference.
+const mappedLater = (records: Any, salt: number): Any =>
+  records.mapValuesAsync?.((value: unknown) => Promise.resolve(mapper(salt)(value))) ??
+    records.mapValues(mapper(salt));
+
 const of = (
   gives: Kind,
   takes: string,
@@ -81,7 +98,15 @@ const of = (
   declare,
   ...traits,
 });
-const [rekeys, groups, fansOut, forks, isOrderFree] = [true, true, true, true, true] as const;
+const [rekeys, groups, fansOut, forks, isOrderFree, isOpen, waits] = [
+  true,
+  true,
+  true,
+  true,
+  true,
+  true,
+  true,
+] as const;
 
 const operators: Readonly<Record<string, Operator>> = {
   stream: of("stream", "", (_, salt, { stream }) => stream(topicOf({ salt }), text)),
@@ -92,14 +117,7 @@ const operators: Readonly<Record<string, Operator>> = {
 
   filter: of("stream", "stream", ([one], salt) => one.filter(passes(salt))),
   mapValues: of("stream", "stream", ([one], salt) => one.mapValues(mapper(salt))),
-  // The model has no asynchronous steps, because they must make no difference.
-  mapValuesAsync: of(
-    "stream",
-    "stream",
-    ([one], salt) =>
-      one.mapValuesAsync?.((value: unknown) => Promise.resolve(mapper(salt)(value))) ??
-        one.mapValues(mapper(salt)),
-  ),
+  mapValuesAsync: of("stream", "stream", ([one], salt) => mappedLater(one, salt), { waits }),
   flatMapValues: of(
     "stream",
     "stream",
@@ -121,8 +139,45 @@ const operators: Readonly<Record<string, Operator>> = {
         forward({ value: mix(last.get(key), value) });
         last.put(key, value);
       }, { stores: { last: store() } }),
-    { rekeys, groups },
+    { rekeys, groups, fansOut },
   ),
+  // The rows of its store belong to other keys than those of the records.
+  sharedRows: of(
+    "stream",
+    "stream",
+    ([one], salt) =>
+      one.processValues(({ stores: { last }, forward }: Any) => ({ value }: Any) => {
+        forward({ value: mix(last.get(keyOf(salt)(value)), value) });
+        last.put(keyOf(salt)(value), value);
+      }, { stores: { last: store() } }),
+    { isOpen },
+  ),
+  timer: of(
+    "stream",
+    "stream",
+    ([one], salt) =>
+      one.repartition().process(({ stores: { all }, forward, schedule }: Any) => {
+        schedule(20 + salt, "stream", () => {
+          for (const [key, value] of [...all.all()]) forward({ key, value }), all.delete(key);
+        });
+        return ({ key, value }: Any) => all.put(key, mix(all.get(key), value));
+      }, { stores: { all: store() } }),
+    { rekeys, groups, fansOut, isOpen },
+  ),
+  asyncBranch: of("stream", "stream", ([one], salt) => {
+    const branches = one.split();
+    return mappedLater(branches.branch(passes(salt)), salt).merge(branches.defaultBranch());
+  }, { isOpen, waits }),
+  asyncLookUp: of("stream", "stream", ([one], salt) => {
+    const rows = one.groupByKey().reduce(mix);
+    return mappedLater(one, salt).join(rows, mix);
+  }, { groups, forks, isOpen, waits }),
+  // A topic of the user has no order header. The model needs no topic.
+  through: of("stream", "stream", ([one], salt, { stream }) => {
+    if (one.mapValuesAsync === undefined) return one;
+    one.to(`mid${salt}`, text);
+    return stream(`mid${salt}`, text);
+  }, { isOpen, waits }),
   refuse: of(
     "stream",
     "stream",
@@ -172,6 +227,17 @@ const operators: Readonly<Record<string, Operator>> = {
   ),
   filterRows: of("table", "table", ([rows], salt) => rows.filter(passes(salt)), { isOrderFree }),
   mapRows: of("table", "table", ([rows], salt) => rows.mapValues(mapper(salt)), { isOrderFree }),
+  transformRows: of(
+    "table",
+    "table",
+    ([rows], salt) =>
+      rows.transformValues(({ stores: { all } }: Any) => ({ key, value }: Any) => {
+        // The model repeats removals that a join leaves out.
+        if (value === null) return null;
+        all.put(key, mix(all.get(key), value));
+        return all.get(key);
+      }, { stores: { all: store() }, store: `transformed${salt}` }),
+  ),
   refuseRows: of("table", "table", ([rows], salt) => rows.mapValues(refusing(salt))),
   ...Object.fromEntries(["join", "leftJoin", "outerJoin"].map((join) => [
     `${join}Rows`,
@@ -194,7 +260,7 @@ const operators: Readonly<Record<string, Operator>> = {
     const [left, right] = salt % 2 === 0 ? [rows, other] : [other, rows];
     left.join(right, foreignKey(salt), mix);
     return one.selectKey(keyOf(salt + 1)).leftJoin(rows, mix).groupBy(keyOf(salt)).reduce(mix);
-  }, { rekeys, groups }),
+  }, { rekeys, groups, forks }),
   // A group that is empty again is left out, because a passing state of the rows may or may not have created it.
   sumRows: of(
     "table",
@@ -206,6 +272,14 @@ const operators: Readonly<Record<string, Operator>> = {
     { rekeys, groups, fansOut, isOrderFree },
   ),
 
+  // A join finds the rows that were released, which the model does not know.
+  throttled: of(
+    "final",
+    "stream",
+    ([one], salt) => one.groupByKey().reduce(mix).suppress(untilTimeLimit(10 + salt)).toStream(),
+    { groups, isOpen },
+  ),
+  twoSinks: of("final", "stream stream", ([one, other]) => (one.to("out", text), other), { isOpen }),
   windows: of("final", "stream", ([one], salt) => windowed(one, salt).toStream(windowKey), { groups }),
   closedWindows: of(
     "final",
@@ -254,9 +328,13 @@ interface Traits {
   readonly ties: "none" | "together" | "apart";
   /** Whether their order depends on timing. */
   readonly isLoose: boolean;
+  /** Whether a join may have repeated a change, which the model does not do. */
+  readonly mayRepeat: boolean;
+  /** Whether an operator so far may have more than one right answer. */
+  readonly isOpen: boolean;
 }
 
-/** Returns null if the program has more than one right answer. */
+/** Returns null if the model cannot tell the results of the program. */
 function traitsOf({ operator: name, inputs }: Tree): Traits | null {
   const operator = operators[name]!;
   const given = inputs.map(traitsOf);
@@ -266,22 +344,30 @@ function traitsOf({ operator: name, inputs }: Tree): Traits | null {
   const isForeign = name.endsWith("ForeignKey");
   const moves = (operator.groups === true && isRekeyed) || isForeign;
   // A join repeats its result if it is told of the removal of a row that did not exist, as derived tables may do.
-  const mayRepeat = /joinRows/i.test(name) &&
-    inputs.flatMap(nodesOf).some(({ operator }) => /(filter|join|sum)Rows/i.test(operator));
-  const isLoose = isForeign || mayRepeat || some((one) => one.isLoose || (moves && one.ties === "apart"));
-  const hasMoved = moves || name === "mapValuesAsync" || some((one) => one.hasMoved);
+  const mayRepeat = some((one) => one.mayRepeat) || /joinRows/i.test(name) &&
+      inputs.flatMap(nodesOf).some(({ operator }) => /(filter|join|sum)Rows/i.test(operator));
+  const isLoose = isForeign || some((one) => one.isLoose || (moves && one.ties === "apart"));
+  const hasMoved = moves || operator.waits === true || some((one) => one.hasMoved);
   const hasTies = operator.fansOut === true || some((one) => one.ties !== "none");
   if (operator.forks && hasTies) return null;
-  if ((isLoose && !operator.isOrderFree) || (hasMoved && name.startsWith("refuse"))) return null;
+  if ((mayRepeat && !operator.isOrderFree) || (hasMoved && name.startsWith("refuse"))) return null;
   return {
     isRekeyed: isRekeyed && !operator.groups,
     hasMoved,
     ties: !hasTies ? "none" : moves || some((one) => one.ties === "apart") ? "apart" : "together",
     isLoose,
+    mayRepeat,
+    isOpen: operator.isOpen === true || (isLoose && !operator.isOrderFree) || some((one) => one.isOpen),
   };
 }
 
-export const hasOneAnswer = (tree: Tree): boolean => traitsOf(tree) !== null;
+export const isModelled = (tree: Tree): boolean => traitsOf(tree) !== null;
+
+/** Whether the set of its results is certain. Otherwise a program may have a warning instead of the model's results. */
+export const hasOneAnswer = (tree: Tree): boolean => traitsOf(tree)?.isOpen === false;
+
+/** The operators whose salt names a topic or a store. */
+const NUMBERED = ["alsoWrite", "through", "transformRows"];
 
 export function generateTree(prng: Prng): Tree {
   let [topics, sides] = [0, 0];
@@ -295,13 +381,14 @@ export function generateTree(prng: Prng): Tree {
     return {
       operator,
       inputs,
-      salt: isLeaf ? topics++ : operator === "alsoWrite" ? sides++ : prng.below(100),
+      salt: isLeaf ? topics++ : NUMBERED.includes(operator) ? sides++ : prng.below(100),
     };
   };
+  const isWanted = prng.chance(0.65) ? hasOneAnswer : (tree: Tree) => traitsOf(tree)?.isOpen;
   while (true) {
     [topics, sides] = [0, 0];
     const tree = grow(prng.pick(["stream", "stream", "table", "table", "final"]), 2 + prng.below(5));
-    if (hasOneAnswer(tree)) return tree;
+    if (isWanted(tree)) return tree;
   }
 }
 

@@ -1,4 +1,4 @@
-/** A trial is a generated program, its input and a schedule. Its results must be those of the reference model. */
+/** A trial is a generated program, its input and a schedule. It must have the results of the model, or a warning. */
 
 import { Prng } from "../../../src/core/prng.ts";
 import type { Event } from "./model/events.ts";
@@ -7,6 +7,7 @@ import {
   declareTree,
   generateTree,
   hasOneAnswer,
+  isModelled,
   KEYS,
   nodesOf,
   smallerTrees,
@@ -85,12 +86,41 @@ function lastRows<W extends Written>(records: readonly W[]): W[] {
   return [...new Map(records.map((one) => [one.key, one])).values()].filter(({ value }) => value !== null);
 }
 
-/** Returns how `results` differ from those of the model; null if they do not. */
-export function differenceOf({ tree, input }: Trial, results: Results): string | null {
+/** The topics of the user that the program writes and reads. */
+export const passedTopicsOf = (tree: Tree): string[] =>
+  nodesOf(tree).filter(({ operator }) => operator === "through").map(({ salt }) => `mid${salt}`);
+
+const isOfResults = (warning: string): boolean => warning.startsWith("the results of ");
+
+/** Returns the sink of a warning that doubts only the order of its records. */
+const unorderedSinkOf = (warning: string): string | undefined =>
+  /^the results of to\("(out|side\d+)"\).*needs the records of each key/.exec(warning)?.[1];
+
+/** Returns a key whose records are in another order than in `right`, which may have more. */
+function misorderedKey(written: readonly Written[], right: readonly Written[]): string | null | undefined {
+  const rest = Map.groupBy(right, ({ key }) => key);
+  return written.find((one) => {
+    const later = rest.get(one.key)!;
+    return later.splice(0, later.findIndex((other) => lineOf(other) === lineOf(one)) + 1).length === 0;
+  })?.key;
+}
+
+/** Returns how `results` differ from those of the model in a way that no warning has told; null if they do not. */
+export function differenceOf(
+  { tree, input }: Trial,
+  results: Results,
+  warnings: readonly string[],
+): string | null {
+  const unordered = warnings.filter(isOfResults).map(unorderedSinkOf);
+  if (unordered.includes(undefined)) {
+    return hasOneAnswer(tree)
+      ? `a program with one right answer is warned: ${warnings.filter(isOfResults)}`
+      : null;
+  }
   const { written, failed } = runModel((sources) => declareTree(tree, sources), input);
   for (const topic of sinksOf(tree)) {
-    const counted = <W extends Written>(all: readonly W[]) =>
-      topic === "out" && writesTable(tree) ? lastRows(all) : all;
+    const isTable = topic === "out" && writesTable(tree);
+    const counted = <W extends Written>(all: readonly W[]) => isTable ? lastRows(all) : all;
     const right: readonly (Written & Partial<Event>)[] = topic === "failed" ? failed : written.get(topic)!;
     const extra = counted(results.get(topic) ?? []).map(lineOf);
     const missing = counted(right).toSorted((one, other) =>
@@ -104,6 +134,9 @@ export function differenceOf({ tree, input }: Trial, results: Results): string |
     if (missing.length + extra.length > 0) {
       return `"${topic}" lacks [${missing}] and must not have [${extra}]`;
     }
+    if (isTable || topic === "failed" || unordered.includes(topic)) continue;
+    const key = misorderedKey(results.get(topic) ?? [], right);
+    if (key !== undefined) return `"${topic}" has the records of key ${key} in another order`;
   }
   return null;
 }
@@ -113,7 +146,7 @@ export type Judge = (trial: Trial) => Promise<string | null>;
 
 function* smallerTrials(trial: Trial): Generator<Trial> {
   const { tree, input, schedule } = trial;
-  for (const smaller of smallerTrees(tree)) if (hasOneAnswer(smaller)) yield { ...trial, tree: smaller };
+  for (const smaller of smallerTrees(tree)) if (isModelled(smaller)) yield { ...trial, tree: smaller };
   const plain: Schedule = { partitions: 1, instances: 1, backlog: 1, kills: 0, hasSmallFetches: false };
   for (const [name, value] of Object.entries(plain)) {
     if (schedule[name as keyof Schedule] !== value) {

@@ -5,6 +5,7 @@ import { pathToFileURL } from "node:url";
 import { encodeUtf8, textOf } from "../../../src/core/bytes/bytes.ts";
 import { manualPages, readPage } from "../../../src/manual/pages.ts";
 import { LocalRun } from "../../../src/stream/local_run.ts";
+import { watchResults } from "../../../src/stream/graph/proof/warnings.ts";
 import { declared } from "../../../src/stream/graph/program.ts";
 import { topologyOf } from "../../../src/stream/graph/subtopologies.ts";
 
@@ -15,6 +16,9 @@ async function linesOf(file: string, lines: readonly string[]): Promise<string[]
   const topology = topologyOf(await declared(() => import(pathToFileURL(file).href)), "app");
   topology.schemas.isTest = true;
   const seen: string[] = [];
+  // Only the sums of the timer depend on the partitions.
+  const warnings: string[] = [];
+  watchResults(topology, (text) => void warnings.push(text), () => 3);
   const run = new LocalRun(topology, {
     wallMs: Date.parse(`${DAY}12:00:00Z`),
     written: (topic, { key, value }) => {
@@ -37,6 +41,7 @@ async function linesOf(file: string, lines: readonly string[]): Promise<string[]
       headers: [],
     });
   }
+  assert.equal(warnings.length > 0, Deno.readTextFileSync(file).includes("schedule("), warnings.join());
   return seen;
 }
 

@@ -64,11 +64,12 @@ export class CogroupedStream<K, A> {
     const topics = this.#members.flatMap(({ placed }) => placed.topics);
     const nodes = this.#members.map(({ placed }, member) =>
       program.add([placed.node], {
+        roles: ["pass"],
         make: mappingValues((value) => value === null && !hasNulls ? null : [member, value]),
       })
     );
     program.copartitioned.push(topics);
-    const node = program.add(nodes, { make: passing });
+    const node = program.add(nodes, { roles: ["merge"], make: passing });
     return new classes.GroupedStream({ ...first, program, node, topics, members: nodes }, undefined);
   }
 }

@@ -114,6 +114,7 @@ export class GroupedStream<K, V> {
   #aggregate<A>(kind: string, aggregation: Aggregation, options: StoreOptions<K, NoInfer<A>>): KTable<K, A> {
     return new classes.KTable(aggregateOf(this.#partitioned(), {
       kind,
+      role: kind === "count" ? "count" : "fold",
       options,
       isOfValues: aggregation.initial === null,
       code: aggregation.add,

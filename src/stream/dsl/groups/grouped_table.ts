@@ -35,9 +35,12 @@ function regroup(
     keySerde: innerKeyOf(keySerde),
     valueSerde: changeSerde<Change<unknown>>(innerOf(valueSerde)),
   };
-  const grouped = program.add([table.node], { make: regrouping(mapper, serdes.keySerde) });
-  program.add([grouped], { sink: topic, make: writing(topic, serdes) });
-  const node = program.add([], { source: topic, make: reading(serdes) });
+  const grouped = program.add([table.node], {
+    roles: ["regroup"],
+    make: regrouping(mapper, serdes.keySerde),
+  });
+  program.add([grouped], { roles: ["pass"], sink: topic, make: writing(topic, serdes) });
+  const node = program.add([], { roles: ["pass"], source: topic, make: reading(serdes) });
   return { program, label, node, keySerde, valueSerde, topics: [topic] };
 }
 
@@ -107,7 +110,7 @@ export class GroupedTable<K, V> {
       options,
       isOfValues: aggregation.initial === null,
       code: aggregation.add,
-      subtracts: true,
+      role: "subtract",
       make: (state) => aggregatingRows(state, aggregation),
     }));
   }

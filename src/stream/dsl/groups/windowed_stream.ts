@@ -101,6 +101,8 @@ function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<W
     return program.add([one], {
       kind,
       code: of.code,
+      roles: [kind === "count" ? "pass" : "fold", "window", windows.onClose ? "close" : "pass"],
+      meets: members.filter((other) => other !== one),
       stores: [state.store],
       ...windows.onClose && { delayMs: lengthOf(windows) + closesAfter(windows) },
       make: of.make(own),
@@ -108,7 +110,7 @@ function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<W
   });
   return new classes.KTable({
     ...made,
-    node: nodes.length === 1 ? nodes[0]! : program.add(nodes, { make: passing }),
+    node: nodes.length === 1 ? nodes[0]! : program.add(nodes, { roles: ["sides"], make: passing }),
     keySerde: windowedSerde(keySerde),
     valueSerde,
     closesAfterMs: closesAfter(windows),

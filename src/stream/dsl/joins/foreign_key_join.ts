@@ -51,28 +51,32 @@ export function joinByForeignKey(
   const kind = join.isLeft ? "leftJoin" : "join";
   const subscriptions = program.add([left.node], {
     kind,
+    roles: ["table"],
     make: subscribing(join, { foreignKeySerde, valueSerde }),
   });
   const subscribe = writing(asked, askedSerdes);
-  program.add([subscriptions], { sink: asked, make: subscribe });
+  program.add([subscriptions], { roles: ["pass"], sink: asked, make: subscribe });
   const answers = [
-    program.add([program.add([], { source: asked, make: reading(askedSerdes) })], {
+    program.add([program.add([], { roles: ["pass"], source: asked, make: reading(askedSerdes) })], {
       kind,
+      roles: ["pass"],
       stores: [store, ...ofRight.stores],
       reads: ofRight.stores,
       make: answeringSubscriptions(store, ofRight),
     }),
-    program.add([right.node], { kind, stores: [store], make: answeringChanges(store) }),
+    program.add([right.node], { kind, roles: ["table"], stores: [store], make: answeringChanges(store) }),
   ];
   program.add(answers, {
+    roles: ["sides"],
     sink: answered,
     make: writing(answered, { ...answeredSerdes, partitionOf: (answer) => (answer as Answer).partition }),
   });
   program.copartitioned.push([...right.topics, asked], [...left.topics, answered]);
 
-  const source = program.add([], { source: answered, make: reading(answeredSerdes) });
+  const source = program.add([], { roles: ["pass"], source: answered, make: reading(answeredSerdes) });
   const node = program.add([source], {
     kind,
+    roles: ["joinResponses"],
     stores: [...ofLeft.stores],
     reads: ofLeft.stores,
     make: joiningAnswers(ofLeft, join, { valueSerde, subscribe }),

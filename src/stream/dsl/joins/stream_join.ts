@@ -116,6 +116,8 @@ export function joinStreams(one: StreamParts, two: StreamParts, options: JoinOpt
   const nodes = [left, right].map(({ node, side }) =>
     program.add([node], {
       kind: kind === "inner" ? "join" : `${kind}Join`,
+      roles: kind === "inner" ? ["joinStreams"] : ["joinStreams", "unmatched"],
+      meets: [side.isLeft ? right.node : left.node],
       stores: [...stores],
       ...kind !== "inner" && { delayMs: Math.max(afterMs, kind === "outer" ? beforeMs : 0) + graceMs },
       make: joiningStreams(streamJoin, side),
@@ -126,7 +128,7 @@ export function joinStreams(one: StreamParts, two: StreamParts, options: JoinOpt
   return {
     ...left,
     topics,
-    node: program.add(nodes, { make: passing }),
+    node: program.add(nodes, { roles: ["sides"], make: passing }),
     valueSerde: serdeAfter(left.valueSerde),
     hasSourceKey: false,
     hasSourceValue: false,

@@ -2,6 +2,7 @@
 
 import { UsageError } from "../../../core/errors.ts";
 import type { MakeStep, TopicName } from "../../graph/node.ts";
+import type { Role } from "../../graph/proof/rules.ts";
 import { jsonSerde, serdeAfter } from "../../serdes/serde.ts";
 import type { Joiner } from "../../steps/joins/stream_joins.ts";
 import { joiningRows } from "../../steps/joins/table_joins.ts";
@@ -29,14 +30,14 @@ interface KeyedAggregate {
    */
   readonly isOfValues: boolean;
   readonly code: object;
-  readonly subtracts?: true;
+  readonly role: Role;
   readonly make: (state: TableState) => MakeStep;
 }
 
 /** Builds the table that holds the aggregate of each key of a grouped stream or table. */
 export function aggregateOf(
   made: Parts,
-  { kind, options, isOfValues, code, subtracts, make }: KeyedAggregate,
+  { kind, options, isOfValues, code, role, make }: KeyedAggregate,
 ): TableParts {
   checked(kind, options, HISTORY_OPTIONS);
   const serdes = chosenSerdes(options, isOfValues ? made : { ...made, valueSerde: jsonSerde });
@@ -45,7 +46,7 @@ export function aggregateOf(
   return {
     ...made,
     ...serdes,
-    node: made.program.add([made.node], { kind, code, subtracts, stores: [store], make: make(state) }),
+    node: made.program.add([made.node], { kind, code, roles: [role], stores: [store], make: make(state) }),
     sendPrevious: () => state.sendsPrevious = true,
     view: () => storeView(store),
   };
@@ -72,6 +73,7 @@ export function tableOf(made: Parts, { kind, isKept, ...options }: TableOptions)
   const state: TableState = { store: null, sendsPrevious: false };
   const hasVersions = options.history !== undefined;
   const node = made.program.add([made.node], {
+    roles: [hasVersions ? "versions" : "table"],
     make: hasVersions ? keepingVersions(state) : keeping(state),
   });
   const keep = (): TableStore => {
@@ -129,6 +131,8 @@ export function joinTable(
     : (_: unknown, key: unknown) => key;
   const node = program.add([placed.node], {
     kind: isLeft ? "leftJoin" : "join",
+    roles: [isGlobal ? "select" : view.stores[0]?.historyMs === undefined ? "lookUp" : "lookUpVersion"],
+    meets: "node" in table ? [table.node] : [],
     stores: [...view.stores],
     reads: view.stores,
     ...!isGlobal && { looksUp: true },

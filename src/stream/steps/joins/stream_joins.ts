@@ -66,9 +66,24 @@ function releasing(join: StreamJoin, task: TaskParts, next: Step) {
         released.push({ side, rows: rows!, key, row });
       }
     }
-    const closingMs = ({ side, row }: Unmatched) => row.time + side.afterMs;
-    for (const one of released.sort((a, b) => closingMs(a) - closingMs(b))) passOn(one, next);
+    passAllOn(released, next);
   };
+}
+
+/** Returns the unmatched records of `key` whose join window has closed at `nowMs`. */
+function closedOf(join: StreamJoin, task: TaskParts, key: unknown, nowMs: number): Unmatched[] {
+  return [join.right, join.left].flatMap((side) => {
+    const rows = side.unmatched && task.store(side.unmatched);
+    const lastMs = nowMs - side.afterMs - join.graceMs - 1;
+    return rows === null || lastMs < 0
+      ? []
+      : rows.fetch(key, 0, lastMs).map((row) => ({ side, rows, key, row }));
+  });
+}
+
+function passAllOn(released: Unmatched[], next: Step): void {
+  const closingMs = ({ side, row }: Unmatched) => row.time + side.afterMs;
+  for (const one of released.sort((a, b) => closingMs(a) - closingMs(b))) passOn(one, next);
 }
 
 function passOn({ side, rows, key, row }: Unmatched, next: Step): void {
@@ -111,6 +126,11 @@ export const joiningStreams = (join: StreamJoin, side: JoinSide): MakeStep => (t
     if (timestamp >= observed.ms) release(observed.ms);
     const last = timestamp + side.afterMs;
     const partners = others.fetch(key, Math.max(0, timestamp - side.beforeMs), last);
+    // Behind a repartition topic, stream time lags. A match must still follow the older results of its key, unless
+    // these wait for a partner that an upstream task holds back.
+    if (partners.length > 0 && timestamp > observed.ms && !task.getsDelayed) {
+      passAllOn(closedOf(join, task, key, timestamp), alone);
+    }
     for (const partner of partners) {
       if (othersUnmatched !== null && othersUnmatched.get(key, partner.time) !== null) {
         othersUnmatched.put(key, { time: partner.time, value: null, timestamp });

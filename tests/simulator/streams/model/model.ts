@@ -1,7 +1,7 @@
 /** The reference model: what a program must make of its input, whenever and wherever it runs. */
 
 import type { globalTable, stream, table } from "../../../../src/stream/index.ts";
-import type { Any, Event } from "./events.ts";
+import { type Any, type Event, inOrder } from "./events.ts";
 import { Stream } from "./operators.ts";
 
 /** The functions with which a program begins: those of `sluice/stream`, or those of the model. */
@@ -31,7 +31,7 @@ function evaluate(
   const stream = (name: string) =>
     new Stream(
       input.flatMap(({ topic, ...record }, at) => topic === name ? { ...record, at } : []),
-      (topic, events) => written.set(topic, events),
+      (topic, events) => written.set(topic, inOrder(written.get(topic) ?? [], events)),
     );
   const table = (name: string, options: Any) => stream(name).toTable(options);
   declare({ stream, table, globalTable: table } as unknown as Sources);

@@ -16,6 +16,7 @@ import {
   timeAt,
   withKey,
 } from "./events.ts";
+import { processed, throttled } from "./processors.ts";
 import { type Fold, sessions, slidingWindows, timeWindows } from "./windows.ts";
 
 /** Takes the records that a program writes to a topic. */
@@ -55,18 +56,9 @@ export class Stream {
     return { branch, defaultBranch: () => branch(() => true) };
   }
 
-  /** Runs a processor that has one plain store and no timers. */
-  processValues(processor: Fn, { stores }: Any): Stream {
-    const rows = new Map();
-    const store = {
-      get: (key: Any) => rows.get(key) ?? null,
-      put: (key: Any, row: Any) => rows.set(key, row),
-    };
-    const forwarded: unknown[] = [];
-    const forward = ({ value }: Any) => forwarded.push(value);
-    const process = processor({ stores: { [Object.keys(stores)[0]!]: store }, forward });
-    return this.flatMapValues((value, key) => (process({ key, value }), forwarded.splice(0)));
-  }
+  process = (processor: Fn, options: Any) =>
+    new Stream(processed(this.events, processor, options), this.sink);
+  processValues = this.process;
 
   toTable({ history }: { history?: number } = {}): Table {
     const events = this.events.filter(hasKey);
@@ -255,8 +247,16 @@ class Table {
   toStream = (keyOf?: Fn) => new Stream(this.changes, this.sink).selectKey(keyOf ?? ((_, key) => key));
   to = (topic: string) => this.toStream().to(topic);
 
-  /** Knows only `untilWindowCloses()`. */
-  suppress(): Table {
+  transformValues(transformer: Fn, options: Any): Table {
+    const processor = (context: Any) => {
+      const transform = transformer(context);
+      return (record: Event) => context.forward({ value: transform(record) });
+    };
+    return new Table(processed(this.changes, processor, options), this.sink);
+  }
+
+  suppress(until: Any): Table {
+    if (until.until === "timeLimit") return new Table(throttled(this.changes, until.ms), this.sink);
     const clock = this.changes.map((change) => ({ ...change, key: change.key.key }));
     return new Table(finalsOf(this.changes, clock, this.traits.closesAfterMs! - 1), this.sink);
   }

@@ -1,0 +1,71 @@
+/** What is proven of the records that a task reads from a topic. */
+
+import type { Flow } from "../flow.ts";
+import type { OrderPlan } from "../order_plan.ts";
+import type { Subtopology } from "../topology.ts";
+import { common, type Doubt, type Proof, Ties, without } from "./facts.ts";
+
+export interface Layout {
+  readonly flow: Flow;
+  readonly plan: OrderPlan;
+  readonly internal: ReadonlySet<string>;
+  readonly partitionsOf: (topic: string) => number;
+}
+
+const LOOP: Doubt = "records return to tasks that they have left, and cannot wait for each other there; " +
+  "give the first part a program of its own";
+const AHEAD: Doubt =
+  "a topic that also leads into a foreign-key join goes ahead while a stream waits for that join; " +
+  "give that join a program of its own";
+const TIED: Doubt =
+  "the results of one record pass two repartition topics, and reach the second from different tasks; " +
+  "set the last key before the first one";
+const HELD_TIME: Doubt =
+  "stream time behind a repartition topic follows the commits of the tasks before it; use windows";
+
+/** `written` is what holds for the records that the program writes to `topic`; null if it writes none. */
+export function afterTopic(topic: string, written: Proof | null, layout: Layout): Proof {
+  const { flow, plan, internal, partitionsOf } = layout;
+  const { sources } = flow.readerOf(topic);
+  const partitions = partitionsOf(topic);
+  const before = written === null ? common([]) : inTopic(topic, written, layout);
+  const spread = partitions === 1
+    ? null
+    : `topic "${topic}" has ${partitions} partitions, each with a task ` +
+      "of its own; use aggregates and windows, or topics of one partition";
+  let read: Proof = {
+    ...without(before, ["time"], spread),
+    together: null,
+    alone: spread,
+    partitions,
+    topics: new Set([...before.topics, topic]),
+    ties: before.ties === Ties.NONE ? Ties.NONE : partitions === 1 ? Ties.TOGETHER : Ties.APART,
+  };
+  if (sources.length > 1 && sources.some((one) => internal.has(one))) {
+    read = without(read, ["time"], HELD_TIME);
+  }
+  const awaitsLoop = sources.some((one) => plan.of(one).isInLoop && plan.of(one).upstream.length > 0);
+  return awaitsLoop && plan.of(topic).feedsLoop
+    ? without(read, ["sequence", "place", "timely", "time"], AHEAD)
+    : read;
+}
+
+function inTopic(topic: string, written: Proof, { flow, plan, internal, partitionsOf }: Layout): Proof {
+  const { isInLoop, isOrdered, upstream } = plan.of(topic);
+  if (isInLoop) return without(written, ["order", "sequence", "last", "place", "timely", "time"], LOOP);
+  const writers = [...new Set<Subtopology>(flow.before(topic).map((one) => flow.readerOf(one)))];
+  const inputs = writers.flatMap(({ sources }) => sources);
+  const isSpread = writers.length > 1 || inputs.some((one) => partitionsOf(one) > 1);
+  const unsorted = `several tasks write topic "${topic}", and its reader cannot sort their records; ` +
+    "go on from the stream that you write to it, with toTable() for a table";
+  const isAwaited = upstream.length > 0 || flow.readerOf(topic).sources.length === 1;
+  let proof = written;
+  if (!isAwaited || (isSpread && !isOrdered)) {
+    proof = without(proof, internal.has(topic) ? ["place"] : ["place", "timely"], unsorted);
+  }
+  if (isSpread && proof.ties === Ties.APART) proof = without(proof, ["place"], TIED);
+  // The records of a key that come from several tasks have only their places to be sorted by.
+  if (proof.together !== null) proof = without(proof, ["order", "last"], proof.place);
+  proof = without(proof, ["sequence", "time"], proof.place);
+  return without(proof, ["time"], inputs.length > 1 ? HELD_TIME : null);
+}

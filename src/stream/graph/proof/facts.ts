@@ -1,0 +1,81 @@
+/** What can be proven of the records between two operators, whenever the program runs and on whichever partitions. */
+
+/** Each fact, in the words with which a warning says that an operator needs it. */
+export const FACTS = {
+  records: "the same records in each run",
+  order: "the records of each key in the same order",
+  sequence: "all records of a task in the same order",
+  last: "the same last value of each key",
+  place: "each record at its place in the order of the input",
+  timely: "each record before its time is over",
+  together: "the records of each key in one task",
+  alone: "all records in one task",
+  time: "the stream time of the whole input",
+} as const;
+
+export type Fact = keyof typeof FACTS;
+
+/** Why a fact is not proven, and what helps. */
+export type Doubt = string;
+
+/** The doubt about all results of an operator that has a warning. The operators after it get none. */
+export const TOLD: Doubt = "told";
+
+/** Whether one input record can lead to several records, and whether these can be in different tasks. */
+export const Ties = { NONE: 0, TOGETHER: 1, APART: 2 } as const;
+
+/** A fact is proven if it has no doubt. The other fields say where the records have been. */
+export interface Proof extends Readonly<Record<Fact, Doubt | null>> {
+  /** The topics that the records have passed. */
+  readonly topics: ReadonlySet<string>;
+  /** The asynchronous steps that the records have passed. */
+  readonly waits: ReadonlySet<object>;
+  readonly ties: number;
+  /** The number of partitions of the last topic. */
+  readonly partitions: number;
+}
+
+export const factsOf = (doubtOf: (fact: Fact) => Doubt | null): Record<Fact, Doubt | null> =>
+  Object.fromEntries(Object.keys(FACTS).map((fact) => [fact, doubtOf(fact as Fact)])) as never;
+
+/** Returns `proof` with a doubt about `facts`. An earlier doubt stays, because it is nearer to the cause. */
+export function without(proof: Proof, facts: readonly Fact[], doubt: Doubt | null): Proof {
+  return { ...proof, ...factsOf((fact) => proof[fact] ?? (facts.includes(fact) ? doubt : null)) };
+}
+
+/** Returns what holds for each of `proofs`. */
+export function common(proofs: readonly Proof[]): Proof {
+  return {
+    ...factsOf((fact) => proofs.find((one) => one[fact] !== null)?.[fact] ?? null),
+    topics: new Set(proofs.flatMap(({ topics }) => [...topics])),
+    waits: new Set(proofs.flatMap(({ waits }) => [...waits])),
+    ties: Math.max(Ties.NONE, ...proofs.map(({ ties }) => ties)),
+    partitions: Math.max(1, ...proofs.map(({ partitions }) => partitions)),
+  };
+}
+
+const OVERTAKEN = "records that wait in an asynchronous step meet others of the same topic that do not; " +
+  "put that step before the ways part or after they meet";
+const UNEVEN = "it gets topics with different numbers of partitions; call repartition() after they meet";
+
+const differ = <T>(one: ReadonlySet<T>, other: ReadonlySet<T>): boolean =>
+  one.size !== other.size || [...one].some((item) => !other.has(item));
+
+/** Returns what holds when the records of `proofs` reach one operator, each when it comes. */
+export function mixed(proofs: readonly Proof[]): Proof {
+  let all = common(proofs);
+  for (const [index, one] of proofs.entries()) {
+    for (const other of proofs.slice(0, index)) {
+      if (one.partitions !== other.partitions) all = without(all, ["together"], UNEVEN);
+      if (![...one.topics].some((topic) => other.topics.has(topic))) continue;
+      // A task lets its asynchronous steps finish before it changes to another topic, but not within a topic.
+      if (differ(one.waits, other.waits)) all = without(all, ["place"], OVERTAKEN);
+      const hasMoved = differ(one.topics, other.topics) && all.partitions > 1;
+      all = { ...all, ties: Math.max(all.ties, hasMoved ? Ties.APART : Ties.TOGETHER) };
+    }
+  }
+  return proofs.length > 1 ? without(all, ["order", "sequence"], all.place) : all;
+}
+
+/** Returns `proof` for records of which each counts, so that the last one is only as certain as all before it. */
+export const asEvents = (proof: Proof): Proof => without(proof, ["last"], proof.records ?? proof.order);

@@ -1,0 +1,35 @@
+/** What the program's own functions turn out to do. A declaration cannot show it, so their steps report it. */
+
+export type Habit = "newKeys" | "otherRows" | "streamTime" | "wallClock";
+
+export interface HabitWatch {
+  /** Called when an operator shows a habit for the first time. */
+  onNew(): void;
+}
+
+/** The habits of one operator, in all tasks of the process. */
+export class Habits {
+  readonly seen = new Set<Habit>();
+  readonly #watch: HabitWatch;
+
+  constructor(watch: HabitWatch) {
+    this.#watch = watch;
+  }
+
+  note(habit: Habit): void {
+    if (this.seen.has(habit)) return;
+    this.seen.add(habit);
+    this.#watch.onNew();
+  }
+
+  /** Notes `habit` unless `made` is the record's key `own` or contains it, as "ann 12:00" contains "ann". */
+  noteKey(habit: Habit, made: unknown, own: unknown): void {
+    if (made !== own && !this.seen.has(habit) && !contains(made, own)) this.note(habit);
+  }
+}
+
+function contains(made: unknown, own: unknown): boolean {
+  if (made === null || own === null) return false;
+  if (typeof made === "object") return Object.values(made).includes(own);
+  return typeof made === "string" && typeof own !== "object" && made.includes(String(own));
+}

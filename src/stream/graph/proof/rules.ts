@@ -1,0 +1,134 @@
+/** What each kind of operator needs of its records, and what it keeps. Each node names its rules as `roles`. */
+
+import { asEvents, type Doubt, type Fact, type Proof, Ties, without } from "./facts.ts";
+
+/** What a rule may know of its operator. */
+export interface Operator {
+  /** Whether its function has so far kept the old key in each new key. */
+  readonly keepsKeys: boolean;
+  /** Whether its results go to a repartition topic. */
+  readonly isRepartitioned: boolean;
+}
+
+export interface Rule {
+  /** The operator gets a warning unless these facts are proven of its input. */
+  readonly needs: readonly Fact[];
+  /** If set, its own records are not mixed with those that it `meets`, of which it needs these facts, too. */
+  readonly needsOfOthers?: readonly Fact[];
+  /** Returns what is proven of its results. */
+  readonly gives: (input: Proof, operator: Operator) => Proof;
+  /** A case in which the warning does not matter. */
+  readonly unless?: string;
+}
+
+const REKEYED: Doubt =
+  "records with new keys stay in the tasks of their old ones; call repartition() before it";
+const HELD: Doubt =
+  "records or rows are held back by suppress, onClose or an outer join until a later record reaches their " +
+  "task; put it before that operator, keep the keys, or let a join look up a table with a history";
+const FOREIGN: Doubt =
+  "a foreign-key join comes at its own pace and skips outdated results, so only its last rows are certain; " +
+  "go on with operators of tables, or give the first part a program of its own";
+const WAITED: Doubt = "the task reads on while records wait in an asynchronous step; put it before that step";
+
+const same = (input: Proof) => input;
+const fannedOut = (input: Proof): Proof => ({ ...input, ties: Math.max(input.ties, Ties.TOGETHER) });
+
+/** The changes of a table, whose last rows are certain. The changes before them follow the order of the input. */
+const rows = (input: Proof): Proof => ({ ...without(input, ["records"], input.order), last: null });
+
+function rekeyed(input: Proof, { isRepartitioned }: Operator): Proof {
+  // A test has one partition, but must warn of what more of them would do to an aggregate.
+  const ordered = without(input, ["order"], isRepartitioned ? input.place : input.sequence);
+  return asEvents(without(ordered, ["together"], input.alone === null ? null : REKEYED));
+}
+
+/** Results that wait for stream time. Their sequence is certain unless `doubt` is set. */
+const held = (input: Proof, doubt: Doubt | null): Proof => ({
+  ...without(fannedOut(input), ["place"], HELD),
+  sequence: doubt === null ? null : HELD,
+});
+
+export const RULES = {
+  /** Makes one record of each, with the same key. */
+  pass: { needs: [], gives: same },
+  /** Collects the results of the sides of one operator, each of which `meets` the others. */
+  sides: { needs: [], gives: same },
+  /** Drops records. */
+  select: { needs: [], gives: asEvents },
+  /** Makes any number of records of each. */
+  expand: { needs: [], gives: (input) => asEvents(fannedOut(input)) },
+  rekey: { needs: [], gives: rekeyed },
+  /** May change keys, but usually keeps them, or adds a window to them. */
+  rename: {
+    needs: [],
+    gives: (input, operator) =>
+      operator.keepsKeys && !operator.isRepartitioned ? asEvents(input) : rekeyed(input, operator),
+  },
+  merge: { needs: [], gives: asEvents },
+  wait: {
+    needs: [],
+    gives: (input, operator) => ({
+      ...without(input, ["time"], WAITED),
+      waits: new Set([...input.waits, operator]),
+    }),
+  },
+  /** Writes a topic of the user. Its readers may keep the last value of each key. */
+  sink: { needs: ["last", "together"], gives: same },
+
+  table: { needs: ["last", "together"], gives: same },
+  versions: { needs: ["last", "together", "timely"], gives: same },
+  count: { needs: ["records", "together"], gives: (input) => ({ ...input, order: null, last: null }) },
+  /** Combines the records of a key with code of the program. */
+  fold: {
+    needs: ["records", "order", "together"],
+    gives: same,
+    unless: "any order gives the same, as for a sum",
+  },
+  /** The same with a store that drops old rows. */
+  foldInTime: { needs: ["records", "order", "together", "timely"], gives: same },
+  /** Sends each row of a table to a group, and takes the former row back. */
+  regroup: { needs: ["last"], gives: (input, operator) => rekeyed(fannedOut(input), operator) },
+  subtract: { needs: [], gives: rows },
+
+  window: { needs: ["records", "together", "timely"], gives: (input) => rows(fannedOut(input)) },
+  /** Emits the last row of each window, when it closes. */
+  close: {
+    needs: ["last", "timely"],
+    gives: (input) => ({ ...held(input, input.alone), records: null, order: null }),
+  },
+  /** Emits the change that a row has when stream time reaches a limit. */
+  throttle: {
+    needs: ["records", "order", "time"],
+    gives: (input) => held(input, input.sequence),
+  },
+
+  lookUp: { needs: ["records", "place", "together"], gives: asEvents },
+  /** Finds the row of a record's own time, so the record may come later than its place. The row may not. */
+  lookUpVersion: { needs: ["records", "timely", "together"], needsOfOthers: ["place"], gives: asEvents },
+  joinStreams: { needs: ["records", "timely", "together"], gives: (input) => asEvents(fannedOut(input)) },
+  /** Emits a record without a partner when its window closes. */
+  unmatched: { needs: [], gives: (input) => held(input, input.sequence ?? input.time) },
+  joinTables: { needs: ["last", "together"], gives: rows },
+  /** Gets the responses of a foreign-key join. */
+  joinResponses: {
+    needs: [],
+    gives: (input) => ({
+      ...input,
+      records: FOREIGN,
+      order: FOREIGN,
+      sequence: FOREIGN,
+      place: FOREIGN,
+      timely: FOREIGN,
+      time: FOREIGN,
+      last: null,
+      together: null,
+    }),
+  },
+
+  // The rules of habits.
+  otherRows: { needs: ["records", "place", "alone"], gives: same },
+  streamTime: { needs: ["records", "place", "time"], gives: same },
+} as const satisfies Record<string, Rule>;
+
+export type Role = keyof typeof RULES;
