@@ -41,6 +41,8 @@ export interface Step {
   readonly ground?: unknown;
   /** Whether the plan continues when one of these changes is refused. */
   readonly isIndependent?: boolean;
+  /** Whether a run asks `check` before its first step, so that a refusal leaves no item changed in part. */
+  readonly isCheckedFirst?: boolean;
   /** An earlier step with a temporary change. If that may have been made, this step runs even after a failure. */
   readonly undoes?: Step;
 }
@@ -154,6 +156,14 @@ export async function carryOut(
   { steps }: Pick<Plan<unknown>, "steps">,
   { isPreview = false } = {},
 ): Promise<Result[]> {
+  for (const checked of isPreview ? [] : steps.filter(({ isCheckedFirst }) => isCheckedFirst)) {
+    const answers = await carryOut(cluster, { steps: [checked] }, { isPreview: true });
+    const refusals = new Map(answers.flatMap((one) => one.error === null ? [] : [[one.change, one]]));
+    if (refusals.size === 0) continue;
+    return changesIn({ steps }).map((change) =>
+      refusals.get(change) ?? { change, error: null, outcome: "skipped" }
+    );
+  }
   const results: Result[] = [];
   let isOver = false;
   const begun = new Set<Step | undefined>();

@@ -132,7 +132,7 @@ Deno.test("a change prints the outcome of each item as JSON, also when it fails 
   };
   await done("topic create json -p 2");
   assert.deepEqual(await outcomes("config set retention.ms=30d --topic json"), [0, "done"]);
-  assert.deepEqual(await outcomes("topic alter json -p 2 -c retention.ms=40d"), [1, "done", "refused"]);
+  assert.deepEqual(await outcomes("topic alter json -p 2 -c retention.ms=40d"), [1, "skipped", "refused"]);
   assert.deepEqual(await outcomes("topic delete json missing"), [1, "done", "refused"]);
   assert.deepEqual(await outcomes("topic delete json --if-exists"), [0]);
 });

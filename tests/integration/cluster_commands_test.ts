@@ -206,6 +206,13 @@ cluster("reassign shows a plan, does it, and takes its throttle away", async () 
   assert.equal(await replicasOf(nodes, "orders"), "2,3");
   await untilValuesAre(nodes, "orders", values);
 
+  const misplaced = [{ ...partitions[0], replicas: [2], log_dirs: ["/no/such/directory"] }];
+  Deno.writeTextFileSync(file, JSON.stringify({ version: 1, partitions: misplaced }));
+  const refused = await run(nodes, `cluster reassign -f ${file} --execute --wait`);
+  assert.equal(refused.code, 1);
+  assert.match(refused.stderr, /cannot move orders-0: unknown directory/);
+  assert.equal(await replicasOf(nodes, "orders"), "2,3", "a refused directory stops the whole move");
+
   const unknown = await run(nodes, "cluster reassign -p orders:0=1,9 --execute");
   assert.equal(unknown.code, 1);
   assert.match(unknown.stderr, /unknown broker 9; the brokers of the cluster are 1, 2, 3/);

@@ -4,9 +4,13 @@ import assert from "node:assert/strict";
 import { freePort } from "../../scripts/testing/free_ports.ts";
 import { addAcls } from "../../src/admin/access/acls.ts";
 import { parseResource } from "../../src/admin/access/resource.ts";
+import { type ChangeResult, loggedText } from "../../src/admin/change.ts";
+import { anybody } from "../../src/admin/operation.ts";
 import { carryOut } from "../../src/admin/plan.ts";
+import { alterTopic } from "../../src/admin/topics/change.ts";
 import { deleteTopic } from "../../src/admin/topics/delete.ts";
 import { connect } from "../../src/package/client/client.ts";
+import { createPartitions } from "../../src/protocol/messages/37_create_partitions.ts";
 import { AclOperation } from "../../src/security/acl/names.ts";
 import { bootstrapOf } from "../harness/broker.ts";
 import { clientOf } from "../harness/client.ts";
@@ -259,13 +263,38 @@ Deno.test("a deletion that arrives late spares a newer topic of the same name", 
   await node.rest.done("GET", "/topics/late");
 });
 
-Deno.test("a change that is made in part says what was done, and the log has its old and new value", async () => {
+Deno.test("a refused number of partitions stops the change of configs, and the log has old and new values", async () => {
   await done("topic create halved -p 2 -c retention.ms=1000");
   const body = { partitions: 1, configs: { "retention.ms": 2000 } };
   const { body: problem } = await node.rest.ask("PATCH", "/topics/halved", { body });
-  assert.match(problem.detail, /of 2 changes, 1 was made/);
-  assert.deepEqual(problem.changes.map(({ outcome }: { outcome: string }) => outcome), ["done", "refused"]);
-  assert.ok(node.log.some((line) => line.includes('"change topic halved retention.ms: 1000 -> 2000"')));
+  assert.deepEqual(problem.changes.map(({ outcome }: { outcome: string }) => outcome), [
+    "skipped",
+    "refused",
+  ]);
+  await node.rest.done("PATCH", "/topics/halved", { ...body, partitions: 3 });
+  assert.ok(node.log.some((line) => line.includes("change topic halved retention.ms: 1000 -> 2000")));
+});
+
+Deno.test("a change that is made in part says and logs what was done", async () => {
+  await done("topic create raced -p 2 -c retention.ms=1000");
+  using cluster = clientOf([node.address]);
+  const send = cluster.sendToController.bind(cluster);
+  // Somebody else adds the partitions between the check and the change.
+  cluster.sendToController = async (api, request) => {
+    const isGrowth = api.key === createPartitions.key;
+    if (isGrowth && !(request as { validateOnly?: boolean }).validateOnly) {
+      await done("topic alter raced -p 3");
+    }
+    return await send(api, request);
+  };
+  const logged: string[] = [];
+  const noteChange = (changes: readonly ChangeResult[] = []) => void logged.push(...changes.map(loggedText));
+  const input = { topic: "raced", partitions: 3, configs: { "retention.ms": 2000 } };
+  await assert.rejects(
+    alterTopic.run(cluster, input, { ...anybody, noteChange }),
+    /of 2 changes, 1 was made/,
+  );
+  assert.deepEqual(logged, ["change topic raced retention.ms: 1000 -> 2000"]);
 });
 
 Deno.test("a command that is refused in part tells a script what was done", async () => {

@@ -204,11 +204,11 @@ export const alterTopic = changeOperation({
       throw new OperationError("invalid", 'nothing to change; specify "partitions" or "configs"');
     }
     const resource = { type: ResourceType.TOPIC, name: topic };
-    return planOf(
-      ...configs.length === 0
-        ? []
-        : [await configStep(cluster, { resource, configs }, { force, action: "change" })],
-      ...count === undefined ? [] : [await growStep(cluster, { topic, count, force })],
-    );
+    const steps = configs.length === 0
+      ? []
+      : [await configStep(cluster, { resource, configs }, { force, action: "change" })];
+    if (count === undefined) return planOf(...steps);
+    const growth = await growStep(cluster, { topic, count, force });
+    return planOf(...steps, { ...growth, isCheckedFirst: steps.length > 0 });
   },
 });

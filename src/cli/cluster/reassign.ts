@@ -4,7 +4,7 @@ import { savedText } from "../../core/text/text_file.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { type ConnectionOptions, resultFlags, withCluster } from "../shared/connection/connect.ts";
-import { type CliContext, tell, warn } from "../context.ts";
+import { type CliContext, ExitCode, tell, warn } from "../context.ts";
 import { message, multiple, option, optional, string, toggle } from "../shared/values/options.ts";
 import { moveReplicas } from "./disk_moves.ts";
 import { moveFlags } from "../shared/moves/flags.ts";
@@ -18,6 +18,7 @@ import {
 } from "../shared/moves/moves.ts";
 import { dryRunFlag, runPlan, sayObstacles } from "../shared/change.ts";
 import { cancelReassignments, reassignPartitions } from "../../admin/cluster/reassign.ts";
+import { mustBeAccepted } from "../../admin/plan.ts";
 import { type PlannedMove } from "../../admin/cluster/moves.ts";
 import { type TopicPartition } from "../../client/leaders.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
@@ -96,9 +97,16 @@ export const reassignCommand = defineCommand({
         }
         return await tell(context, "", hint(plan.facts, directories.length));
       }
+      if (directories.length > 0 && plan.facts.length > 0) {
+        // A partition's brokers and its directories are one move, so a refusal of either must stop both.
+        const { steps } = await moveBetweenDisks.plan(cluster, { moves: directories });
+        await mustBeAccepted(cluster, [...steps, ...plan.steps]);
+      }
       // Requests the directory moves first, so that new replicas are created in the requested directory.
       const code = await moveReplicas(directories, moving);
-      return Math.max(code, await movePartitions(plan, moving));
+      if (code === ExitCode.DONE) return await movePartitions(plan, moving);
+      if (plan.facts.length > 0) await warn(context, ["no partition was moved to other brokers"]);
+      return code;
     });
   },
 });
