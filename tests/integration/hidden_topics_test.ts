@@ -1,4 +1,4 @@
-/** An export says that it may be incomplete whenever ACLs hide topics from its user, and only then. */
+/** An export or a reset of all topics says that it may be incomplete whenever ACLs hide topics from its user, and only then. */
 
 import assert from "node:assert/strict";
 import { bootstrapOf, sharedBroker } from "../harness/broker.ts";
@@ -21,7 +21,7 @@ async function done(line: string) {
 
 const exportsWarn = (expected: boolean, why: string) =>
   eventually(async () => {
-    for (const line of ["export --only topics", "group export g"]) {
+    for (const line of ["export --only topics", "group export g", "group reset g --all-topics --to end"]) {
       assert.equal(/may be incomplete/.test((await done(line)).stderr), expected, `${line}: ${why}`);
     }
   });

@@ -10,7 +10,17 @@ import { keyOf } from "../../client/group/topic_partitions.ts";
 import { comparePlaces, partitionsByTopic, type TopicPartition } from "../../client/leaders.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
-import { groupId, partitionIndex, partitionIndexes, place, position, topicName } from "../fields.ts";
+import {
+  groupId,
+  partitionIndex,
+  partitionIndexes,
+  place,
+  position,
+  topicName,
+  warnings,
+  warningsOf,
+} from "../fields.ts";
+import { mayMissTopics } from "../access/hidden_topics.ts";
 import { changeOperation } from "../operation.ts";
 import { OperationError } from "../errors.ts";
 import {
@@ -75,7 +85,7 @@ export const resetGroup = changeOperation({
     share: withDefault(boolean({ description: "If the group does not exist, create a share group." }), false),
     dryRun: withDefault(boolean({ description: "Only show what would change." }), false),
   },
-  output: struct({ groupId: string(), dryRun: boolean(), moves: list(move) }),
+  output: struct({ groupId: string(), dryRun: boolean(), moves: list(move), warnings }),
   isDryRun: ({ dryRun }) => dryRun,
   waitsFor: "coordinator",
   async plan(cluster, { group, to, shift, offsets, share, dryRun, ...input }, caller) {
@@ -95,9 +105,8 @@ export const resetGroup = changeOperation({
     if (share && type !== SHARE_PROTOCOL) {
       throw new OperationError("conflict", `"${group}" is not a share group`);
     }
-    const committed = (await admin.committed(type)).filter(({ topic }) =>
-      caller.has(TopicRight.DESCRIBE, topic)
-    );
+    const stored = await admin.committed(type);
+    const committed = stored.filter(({ topic }) => caller.has(TopicRight.DESCRIBE, topic));
     const places = topics === undefined
       ? await committedPlaces(cluster, group, committed)
       : await chosenPlaces(cluster, topics);
@@ -118,10 +127,14 @@ export const resetGroup = changeOperation({
     }).sort(comparePlaces);
     const planned = moves.map(({ topic, partition, after }) => ({ topic, partition, offset: after }));
     const ranges = new Map(moves.map((one) => [keyOf(one), one]));
+    const caveat = topics === undefined && (committed.length < stored.length || await mayMissTopics(cluster))
+      ? `the reset of group "${group}" may be incomplete: it covers only the topics that this user is authorized to see`
+      : undefined;
+    const steps = commitSteps(cluster, { group, type, offsets: planned, committed, ranges });
     return {
-      steps: commitSteps(cluster, { group, type, offsets: planned, committed, ranges }),
+      steps: steps.map((one) => ({ ...one, caveat })),
       pinnedInput: { offsets: planned, share },
-      output: () => ({ groupId: group, dryRun, moves }),
+      output: () => ({ groupId: group, dryRun, moves, ...warningsOf([caveat]) }),
     };
   },
 });

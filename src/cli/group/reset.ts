@@ -6,7 +6,7 @@ import { UsageError } from "../../core/errors.ts";
 import { subtractLongs } from "../../core/bytes/long.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags } from "../shared/connection/connect.ts";
-import { say } from "../context.ts";
+import { say, warn } from "../context.ts";
 import { argument, message, multiple, option, string, toggle } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
 import { absolutePosition } from "../shared/values/position.ts";
@@ -53,15 +53,18 @@ export const resetCommand = defineCommand({
     const topics = options.allTopics ? undefined : options.topics;
     await runChange(resetGroup, { group, topics, share, ...target }, {
       ...{ options, context, showsDryRun: true },
-      show: ({ moves }) =>
-        printResult(context, moves, {
+      async show({ moves, warnings }) {
+        // A dry run has printed them as the caveats of its plan.
+        if (!options.dryRun) await warn(context, warnings);
+        await printResult(context, moves, {
           TOPIC: (one) => one.topic,
           PARTITION: (one) => one.partition,
           BEFORE: (one) => one.before ?? "-",
           AFTER: (one) => one.after,
           LAG: (one) => one.endOffset - one.after,
           CHANGE: changeOf,
-        }),
+        });
+      },
     });
     if (options.dryRun) await say(context, "dry run: nothing was changed\n");
   },
