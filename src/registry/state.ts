@@ -10,7 +10,14 @@ import type {
   StoredSchema,
   UnreadableRecord,
 } from "./records.ts";
-import { contextOf, contextPrefix, DEFAULT_CONTEXT, GLOBAL_CONTEXT, subjectSeenFrom } from "./subjects.ts";
+import {
+  contextOf,
+  contextPrefix,
+  DEFAULT_CONTEXT,
+  GLOBAL_CONTEXT,
+  subjectBehind,
+  subjectSeenFrom,
+} from "./subjects.ts";
 
 /**
  * Whether a query excludes soft-deleted versions ("without"), includes them ("with"), or returns only them ("only").
@@ -199,8 +206,13 @@ export class RegistryState {
 
   /** Returns the target subject if `name` is configured as an alias; otherwise returns `name`. */
   behind(name: string): string {
-    const alias = this.config(name)?.alias;
-    return alias ? subjectSeenFrom(contextOf(name), alias) : name;
+    return subjectBehind(name, this.config(name));
+  }
+
+  /** The subjects and contexts with a config, and those with a mode other than the usual. Null is the whole registry. */
+  get settingOwners(): { configs: (string | null)[]; modes: (string | null)[] } {
+    const modes = [...this.#modes].filter(([name, mode]) => name !== null || mode !== "READWRITE");
+    return { configs: [...this.#configs.keys()].sort(), modes: modes.map(([name]) => name).sort() };
   }
 
   /** The sorted names of all subjects that are aliases of another subject. */

@@ -45,6 +45,22 @@ export function subjectSeenFrom(context: string, subject: string): string {
   return parsed.context === DEFAULT_CONTEXT ? subjectText({ ...parsed, context }) : subject;
 }
 
+/** Returns the subject that `name` stands for if `config` is its own config: the target of its alias, or itself. */
+export function subjectBehind(name: string, config: { readonly alias?: string } | null | undefined): string {
+  if (!config?.alias) return name;
+  return subjectText(parseSubject(subjectSeenFrom(contextOf(name), config.alias)));
+}
+
+/** Spells a subject of the default context with that context, for places where its plain name has another meaning. */
+export function qualifiedSubject(name: string): string {
+  return `:${DEFAULT_CONTEXT}:${name}`;
+}
+
+/** Spells a subject so that the path of a URL can contain it. */
+export function subjectSegment(subject: string): string {
+  return subject === "." || subject === ".." ? qualifiedSubject(subject) : subject;
+}
+
 /** Whether `subject` is a valid name: it has no control characters and is not reserved. */
 export function isValidSubject(subject: string): boolean {
   // deno-lint-ignore no-control-regex -- they are what must not be there

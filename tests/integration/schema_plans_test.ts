@@ -161,3 +161,44 @@ Deno.test("the plan of an import warns of an id or a version that its input has 
     "the input has version 1 twice; id 901 replaces id 900",
   ]);
 });
+
+Deno.test("the level and the mode of an alias are those of the subject behind it", async () => {
+  await register("real", '"int"');
+  await registry.ask("PUT", "/config/nick", { alias: "real" });
+  for (const action of [{ level: "FULL" }, { mode: "READWRITE", force: false }] as const) {
+    const [{ change } = assert.fail()] = await carryOut(null, await planAction("nick", action));
+    assert.deepEqual([change.name, change.warning], ["real", '"nick" is an alias of it']);
+  }
+  const [removal] = await carryOut(null, await planAction("nick", { level: null }));
+  assert.match(removal!.change.warning!, /this removes the alias/);
+  const { level, mode } = await stateOf("real");
+  assert.deepEqual([level, mode], ["FULL", "READWRITE"]);
+});
+
+Deno.test("an import neither writes nor deletes through an alias", async () => {
+  await register("renamed", '"int"');
+  const old = { subject: "former", version: 1, id: 950, schema: '"long"', deleted: true };
+  const config = { compatibilityLevel: "NONE", alias: "renamed" };
+  await carryOut(null, await planImport(registry, [{ ...old, config }]));
+  assert.deepEqual([(await stateOf("renamed")).versions, (await stateOf("former")).versions], [["1"], [
+    "1 deleted",
+  ]]);
+  await assert.rejects(
+    planImport(registry, [{ ...old, version: 2, id: 951 }]),
+    /it is an alias of "renamed"/,
+  );
+});
+
+Deno.test("no name of a subject comes to mean the whole registry", async () => {
+  const whole = () => Promise.all(["/config", "/mode"].map((path) => registry.ask("GET", path)));
+  const before = await whole();
+  for (const action of [{ level: "FULL" }, { mode: "READONLY", force: false }] as const) {
+    await assert.rejects(planAction("", action), /invalid name ""/);
+    for (const subject of [".", "..", "*"]) {
+      const [{ change, outcome } = assert.fail()] = await carryOut(null, await planAction(subject, action));
+      assert.deepEqual([change.name, outcome], [subject === "*" ? ":.:*" : subject, "done"]);
+    }
+  }
+  assert.deepEqual(await whole(), before);
+  assert.equal((await stateOf("..")).level, "FULL");
+});

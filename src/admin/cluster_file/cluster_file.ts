@@ -90,6 +90,10 @@ export async function exportCluster(target: Target, names: readonly SectionName[
     }
   }
   const document = new Document(content, { aliasDuplicateObjects: false });
-  visit(document, { Seq: (_, list) => void (list.flow = list.items.every(isScalar)) });
+  visit(document, {
+    Seq: (_, list) => void (list.flow = list.items.every(isScalar)),
+    // Without quotes, this name would be a merge key.
+    Scalar: (_, text) => void (text.value === "<<" && (text.type = "QUOTE_DOUBLE")),
+  });
   return document.toString({ lineWidth: 0, flowCollectionPadding: false });
 }

@@ -162,6 +162,7 @@ export class Field {
       throw this.invalid(`the file merges more than ${MAX_MERGED} maps`);
     }
     const found = new Map<string, Field>();
+    let merged: Field | undefined;
     if (this.isNull) return found;
     if (!isMap(this.#node)) throw this.invalid("expected a map of names and values");
     for (const { key, value } of this.#node.items) {
@@ -173,15 +174,16 @@ export class Field {
       }
       const name = key.source ?? String(key.value);
       const field = this.#child(value, this.#path === "" ? name : `${this.#path}.${name}`, key);
-      if (found.has(name)) throw field.invalid("duplicate key");
-      found.set(name, field);
+      // In quotes, `<<` is a name like any other. An object has no quotes to tell by.
+      const isMerge = name === "<<" && (key.type === "PLAIN" || this.#source.lines === null);
+      if (isMerge ? merged !== undefined : found.has(name)) throw field.invalid("duplicate key");
+      if (isMerge) merged = field;
+      else found.set(name, field);
     }
-    const merged = found.get("<<");
     if (merged === undefined) return found;
     if (merges === MAX_MERGES) {
       throw merged.invalid(`more than ${MAX_MERGES} maps are merged into each other`);
     }
-    found.delete("<<");
     // Of several merged maps, the first one that has a key gives its value.
     const maps = isSeq(merged.#node) ? merged.list().toReversed() : [merged];
     return new Map([...maps.flatMap((one) => [...one.entries(merges + 1)]), ...found]);

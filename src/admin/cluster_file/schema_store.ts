@@ -12,6 +12,7 @@ import type { Basis, Decide, Registry } from "../../registry/registry.ts";
 import { plainSchema } from "../../registry/changes/sent.ts";
 import { changeConfig, configOf, removeConfig } from "../../registry/changes/settings.ts";
 import { RegistryState } from "../../registry/state.ts";
+import type { SettingOwners } from "../schemas/registry_api.ts";
 
 export type NewVersion = Pick<StoredSchema, "subject" | "schemaType" | "schema" | "references">;
 
@@ -22,6 +23,8 @@ export interface SchemaStore {
   versions(): Promise<readonly StoredSchema[]>;
   /** Returns the subject's own settings, or null if it has none. */
   config(subject: string | null): Promise<RegistryConfig | null>;
+  /** Lists who has settings; null if the registry cannot. */
+  settingOwners(): Promise<SettingOwners | null>;
   /** Returns the mode that applies to a subject, such as READONLY; null if it is unknown. */
   mode(subject: string): Promise<string | null>;
   /**
@@ -43,6 +46,7 @@ export function storeOf(registry: Pick<Registry, "known" | "newest" | "change">)
       return state.subjects("without").flatMap((subject) => state.versions(subject, "without"));
     },
     config: (subject) => Promise.resolve(configOf(subject, registry.known, false)),
+    settingOwners: () => Promise.resolve(registry.known.state.settingOwners),
     mode: (subject) => Promise.resolve(registry.known.state.modeFor(subject)),
     setLevel: (subject, compatibilityLevel) =>
       registry.change((basis) =>

@@ -9,8 +9,11 @@ import type { Registration } from "../../registry/changes/register.ts";
 import type { RegistryConfig, SchemaReference, StoredSchema } from "../../registry/records.ts";
 import {
   contextOf,
+  contextPrefix,
+  GLOBAL_CONTEXT,
   isValidSubject,
   parseSubject,
+  subjectBehind,
   subjectSeenFrom,
   subjectText,
 } from "../../registry/subjects.ts";
@@ -20,12 +23,16 @@ import type { Field } from "./field.ts";
 import { exportedReferences, hasRules, LATEST, readReference, type WantedReference } from "./references.ts";
 import { type NewVersion, type SchemaStore, trialRegistry } from "./schema_store.ts";
 import { fileText, type Sources } from "./secrets.ts";
-import { forEach, isPruned, type Section, type Target } from "./section.ts";
+import { forEach, isPruned, type PlanOptions, type Section, type Target } from "./section.ts";
 import { type Change } from "../change.ts";
 import { type Step, step } from "../plan.ts";
-import { mustBeWritable, WHOLE_REGISTRY as ALL } from "../schemas/change.ts";
+import { OperationError } from "../errors.ts";
+import { mustBeWritable, shownSubject, WHOLE_REGISTRY } from "../schemas/change.ts";
+import { omittedOwners, omittedSettings } from "../schemas/omissions.ts";
 
 const VERSION_KEYS = ["file", "schema", "type", "references"] as const;
+
+type Configs = ReadonlyMap<string | null, RegistryConfig | null>;
 
 interface WantedSubject {
   readonly field: Field;
@@ -61,11 +68,17 @@ function readVersion(
   };
 }
 
-function readSubject(subject: string, field: Field, sources: Sources): WantedSubject {
-  if (!isValidSubject(subject)) throw field.invalid("invalid subject name");
+/** Reads a key of the section. Null is the whole registry. */
+function readName(name: string, field: Field): string | null {
+  if (name === "" || !isValidSubject(name)) throw field.invalid("invalid subject name");
+  return name === WHOLE_REGISTRY ? null : subjectText(parseSubject(name)) || null;
+}
+
+function readSubject(name: string | null, field: Field, sources: Sources): WantedSubject {
+  const subject = name ?? "";
   const { compatibility, versions, ...single } = field.fields(["compatibility", "versions", ...VERSION_KEYS]);
   const isSingle = Object.keys(single).length > 0;
-  if (subject === ALL) field.fields(["compatibility"]);
+  if (name === null) field.fields(["compatibility"]);
   if (isSingle && versions !== undefined) {
     throw field.invalid(
       '"versions" cannot be used together with the fields of a single schema; move those fields into ' +
@@ -84,20 +97,51 @@ function readSubject(subject: string, field: Field, sources: Sources): WantedSub
 }
 
 /**
- * Reads all schema versions from a registry, and these configs:
- * - the global config;
- * - the config of each subject that has a version;
- * - the config of each subject in `more`.
+ * Reads all schema versions from a registry, and the configs of the registry, of the subjects with versions, of the
+ * subjects in `more`, and of their contexts.
  */
-async function contentOf(store: SchemaStore, more: Iterable<string> = []) {
+async function contentOf(store: SchemaStore, more: Iterable<string | null>) {
   const versions = (await store.versions()).toSorted((a, b) =>
     compareTexts(a.subject, b.subject) || a.version - b.version
   );
-  const subjects = new Set([null, ...versions.map(({ subject }) => subject), ...more]);
+  const names = [...versions.map(({ subject }) => subject || null), ...more];
+  const subjects = new Set([null, ...names, ...names.map(scopeOf)]);
   const configs = new Map<string | null, RegistryConfig | null>(
     await forEach(subjects, async (subject) => [subject, await store.config(subject)] as const),
   );
   return { versions, configs };
+}
+
+/** The owner of the settings that a subject inherits first: its context, or null for the whole registry. */
+const scopeOf = (subject: string | null) => contextPrefix(contextOf(subject ?? "")) || null;
+
+/** Returns the subject that `name` is an alias of; null if it is none. */
+function aliasTarget(name: string, configs: Configs): string | null {
+  const target = subjectBehind(name, configs.get(name));
+  return target === name ? null : target;
+}
+
+/**
+ * Moves the entry of each alias to the subject behind it. An entry stays if that subject has an entry too, or if the
+ * alias hides versions of its own, as after a rename. The plan then refuses to change it.
+ */
+function withoutAliases(
+  written: ReadonlyMap<string | null, WantedSubject>,
+  { versions, configs }: Awaited<ReturnType<typeof contentOf>>,
+  { note }: Target,
+): Map<string | null, WantedSubject> {
+  const wanted = new Map<string | null, WantedSubject>();
+  for (const [name, entry] of written) {
+    const subject = name === null ? null : aliasTarget(name, configs);
+    if (subject !== null) {
+      note(`warning: ${entry.field.place}: "${name}" is an alias of subject "${subject}"`);
+    }
+    const stays = subject === null || written.has(subject) || wanted.has(subject) ||
+      versions.some((one) => one.subject === name);
+    if (stays) wanted.set(name, entry);
+    else wanted.set(subject, { ...entry, versions: entry.versions.map((one) => ({ ...one, subject })) });
+  }
+  return wanted;
 }
 
 /** Gives a reference the version number that it has in a registry. */
@@ -109,16 +153,19 @@ class SchemaPlan {
   readonly #store: SchemaStore;
   readonly #trial: ReturnType<typeof trialRegistry>;
   /** For each subject, the versions from the cluster file that have not been tried on the registry copy yet. */
-  readonly #waiting: ReadonlyMap<string, WantedSubject["versions"][number][]>;
+  readonly #waiting: ReadonlyMap<string | null, WantedSubject["versions"][number][]>;
   readonly #existing: ReadonlySet<string>;
+  readonly #configs: Configs;
   /** For each subject, the version numbers that its entries in the file have in the registry copy. */
   readonly #numbers = new Map<string, number[]>();
 
   constructor(
     store: SchemaStore,
-    trial: ReturnType<typeof trialRegistry>,
-    wanted: ReadonlyMap<string, WantedSubject>,
+    { versions, configs }: Awaited<ReturnType<typeof contentOf>>,
+    wanted: ReadonlyMap<string | null, WantedSubject>,
   ) {
+    const trial = trialRegistry(store.parser, versions, configs);
+    this.#configs = configs;
     this.#store = store;
     this.#trial = trial;
     this.#waiting = new Map([...wanted].map(([subject, { versions }]) => [subject, [...versions]]));
@@ -126,13 +173,15 @@ class SchemaPlan {
   }
 
   /** Sets the compatibility level of a subject, or with null returns it to the default. */
-  async setLevel(name: string, level: string | null): Promise<void> {
-    const subject = name === ALL ? null : name;
+  async setLevel(subject: string | null, level: string | null): Promise<void> {
     const before = (await this.#trial.store.config(subject))?.compatibilityLevel;
     if ((before ?? null) === level) return;
     await this.#trial.store.setLevel(subject, level);
     const detail = `compatibility: ${before === undefined ? "" : `${before} -> `}${level ?? "default"}`;
-    await this.#add({ action: "change", name, details: [detail] }, (store) => store.setLevel(subject, level));
+    await this.#add(
+      { action: "change", subject, details: [detail] },
+      (store) => store.setLevel(subject, level),
+    );
   }
 
   /**
@@ -169,7 +218,7 @@ class SchemaPlan {
       if (state.versions(subject).length === count) continue;
       const details = [`new ${schema.schemaType} version`];
       await field.requested(
-        this.#add({ action: count === 0 ? "create" : "change", name: subject, details }, run, {
+        this.#add({ action: count === 0 ? "create" : "change", subject, details }, run, {
           registers: true,
         }),
       );
@@ -213,7 +262,7 @@ class SchemaPlan {
       }
       await store.remove(subject);
       await this.#add(
-        { action: "delete", name: subject, details: [], risk: "data" },
+        { action: "delete", subject, details: [], risk: "data" },
         (store) => store.remove(subject),
       );
     };
@@ -222,12 +271,24 @@ class SchemaPlan {
 
   /** The copy has no modes, because a read-only subject that already matches the file is no error. */
   async #add(
-    change: Omit<Change, "kind">,
+    { subject, ...change }: Omit<Change, "kind" | "name"> & { readonly subject: string | null },
     run: (store: SchemaStore) => Promise<unknown>,
     { registers = false } = {},
   ): Promise<void> {
-    if (change.name !== ALL) mustBeWritable(change.name, await this.#store.mode(change.name), { registers });
-    this.steps.push(step({ ...change, kind: "schema" }, () => run(this.#store)));
+    if (subject !== null) {
+      const target = aliasTarget(subject, this.#configs);
+      if (target !== null) {
+        throw new OperationError(
+          "conflict",
+          `cannot change subject "${subject}": it is an alias of "${target}"; name only that subject`,
+        );
+      }
+      mustBeWritable(subject, await this.#store.mode(subject), { registers });
+    }
+    const { action, ...rest } = change;
+    this.steps.push(
+      step({ action, kind: "schema", name: shownSubject(subject), ...rest }, () => run(this.#store)),
+    );
   }
 }
 
@@ -253,56 +314,114 @@ function exportedVersions(
   }));
 }
 
+/** Plans what `--prune` deletes and resets, and warns of what it has to leave. */
+async function prune(
+  plan: SchemaPlan,
+  { versions, configs, wanted }: Awaited<ReturnType<typeof contentOf>> & {
+    readonly wanted: ReadonlyMap<string | null, WantedSubject>;
+  },
+  options: PlanOptions,
+): Promise<void> {
+  const stays = (subject: string, what: string) =>
+    options.note(`warning: --prune leaves subject "${subject}" ${what}`);
+  const existing = new Set(versions.map(({ subject }) => subject));
+  const behindWanted = new Set([...wanted.keys()].map((name) => name && aliasTarget(name, configs)));
+  const removed = new Set<string>();
+  for (const subject of existing) {
+    if (parseSubject(subject).name !== "" || wanted.has(subject) || !isPruned(options, subject)) continue;
+    stays(shownSubject(subject), "as it is: its name is that of a context");
+  }
+  for (const [subject, config] of configs) {
+    const entry = wanted.get(subject);
+    // Like the level of the registry, that of a context changes only if the file names the context.
+    if (subject === null || (entry === undefined && parseSubject(subject).name === "")) continue;
+    if (entry?.level !== undefined || !isPruned(options, subject)) continue;
+    const { compatibilityLevel: level, ...others } = config ?? {};
+    const target = aliasTarget(subject, configs);
+    if (target !== null) {
+      // A request to delete an alias deletes the subject behind it.
+      if (entry === undefined) stays(subject, `as it is: it is an alias of "${target}"`);
+    } else if (entry !== undefined) {
+      // A reset removes all settings of a subject. With other settings, a registry also reports an inherited level.
+      const inherited = (configs.get(scopeOf(subject)) ?? configs.get(GLOBAL_CONTEXT))?.compatibilityLevel;
+      if (Object.keys(others).length === 0) await plan.setLevel(subject, null);
+      else if (level !== undefined && level !== (inherited ?? "BACKWARD")) {
+        stays(
+          subject,
+          `at compatibility ${level}: a reset would also remove ${Object.keys(others).join(", ")}`,
+        );
+      }
+    } else if (behindWanted.has(subject)) stays(subject, "as it is: the file names an alias of it");
+    else if (existing.has(subject)) removed.add(subject);
+    else if (config !== null) stays(subject, "with its settings: it has no versions");
+  }
+  await plan.remove(removed);
+}
+
 export const schemasSection: Section = {
   read(section, sources) {
-    const wanted = new Map([...section.entries()].map(([name, field]) => {
-      const subject = subjectText(parseSubject(name));
-      return [subject, readSubject(subject, field, sources)];
-    }));
+    const written = new Map<string | null, WantedSubject>();
+    for (const [name, field] of section.entries()) {
+      const subject = readName(name, field);
+      written.set(subject, readSubject(subject, field, sources));
+    }
     return async (options) => {
-      const { schemas, prune } = options;
-      if (wanted.size === 0 && !prune) return [];
-      const store = await section.requested(schemas());
-      const named = [...wanted.keys()].filter((name) => name !== ALL);
-      const { versions, configs } = await section.requested(contentOf(store, named));
-      const plan = new SchemaPlan(store, trialRegistry(store.parser, versions, configs), wanted);
-      for (const [name, { field, level }] of wanted) {
-        if (level !== undefined) await field.requested(plan.setLevel(name, level));
+      if (written.size === 0 && !options.prune) return [];
+      const store = await section.requested(options.schemas());
+      const owners = (await section.requested(store.settingOwners()))?.configs ?? [];
+      const read = (names: Iterable<string | null>) =>
+        section.requested(
+          contentOf(store, [...names, ...owners.filter((one) => options.prune || one === GLOBAL_CONTEXT)]),
+        );
+      const first = await read(written.keys());
+      const wanted = withoutAliases(written, first, options);
+      const content = [...wanted.keys()].every((name) => first.configs.has(name))
+        ? first
+        : await read([...written.keys(), ...wanted.keys()]);
+      const plan = new SchemaPlan(store, content, wanted);
+      for (const [subject, { field, level }] of wanted) {
+        if (level !== undefined) await field.requested(plan.setLevel(subject, level));
       }
+      const named = [...wanted.keys()].filter((name) => name !== null);
       for (const subject of named) await plan.register(subject);
       for (const subject of named) {
-        const { field, level } = wanted.get(subject)!;
-        // A reset removes all settings of a subject, and a file can name only the level.
-        const hasOnlyLevel = Object.keys(configs.get(subject) ?? {}).length === 1;
-        if (level === undefined && hasOnlyLevel && isPruned(options, subject)) {
-          await plan.setLevel(subject, null);
-        }
         const newer = plan.newerVersion(subject);
         if (newer === null) continue;
         options.note(
-          `warning: ${field.place}: the registry has version ${newer}, which is newer than the one in the file; ` +
+          `warning: ${
+            wanted.get(subject)!.field.place
+          }: the registry has version ${newer}, which is newer than the one in the file; ` +
             "apply deletes no version",
         );
       }
-      const others = versions.map(({ subject }) => subject).filter((one) =>
-        isPruned(options, one) && !wanted.has(one)
-      );
-      await section.requested(plan.remove(new Set(others)));
+      await section.requested(prune(plan, { ...content, wanted }, options));
       return plan.steps;
     };
   },
   async export(target) {
-    const { versions, configs } = await contentOf(await target.schemas());
-    const exported = new Map<string, unknown>();
-    const levelOf = (subject: string | null) => configs.get(subject)?.compatibilityLevel;
-    if (levelOf(null) !== "BACKWARD") exported.set(ALL, { compatibility: levelOf(null) });
+    const store = await target.schemas();
+    const owners = await store.settingOwners();
+    const { versions, configs } = await contentOf(store, owners?.configs ?? []);
     const subjects = Map.groupBy(versions, (one) => one.subject);
-    for (const subject of subjects.keys()) {
-      exported.set(subject, {
-        compatibility: levelOf(subject),
-        versions: exportedVersions(subject, subjects, target),
-      });
+    const exported = new Map<string, unknown>();
+    for (const [subject, config] of configs) {
+      const compatibility = config?.compatibilityLevel;
+      omittedSettings(subject, config, ["compatibilityLevel"]).forEach(target.note);
+      if (subject !== null && subjects.has(subject)) {
+        exported.set(shownSubject(subject), {
+          compatibility,
+          versions: exportedVersions(subject, subjects, target),
+        });
+        continue;
+      }
+      // The level of an alias has no effect, and in a file it would mean the subject behind the alias.
+      const isNeeded = subject === null
+        ? compatibility !== "BACKWARD"
+        : aliasTarget(subject, configs) === null;
+      if (isNeeded && compatibility !== undefined) exported.set(shownSubject(subject), { compatibility });
     }
+    if (subjects.has("")) target.note('the subject with the empty name, ":.:", is not exported');
+    omittedOwners(owners).forEach(target.note);
     return exported;
   },
 };

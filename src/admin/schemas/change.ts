@@ -1,10 +1,17 @@
 /** The plans that register a schema, delete versions, and set the compatibility level or the mode of a subject. */
 
 import type { SchemaBody } from "../../registry/schema_finder.ts";
-import { contextOf, parseSubject, subjectSeenFrom, subjectText } from "../../registry/subjects.ts";
+import {
+  contextOf,
+  parseSubject,
+  qualifiedSubject,
+  subjectSeenFrom,
+  subjectText,
+} from "../../registry/subjects.ts";
 import type { Change } from "../change.ts";
 import { OperationError } from "../errors.ts";
 import { type Plan, planOf, type Step, step } from "../plan.ts";
+import { resolveSubject } from "./aliases.ts";
 import { type ExportedSchema, versionsOf } from "./export.ts";
 import {
   codeOf,
@@ -12,8 +19,10 @@ import {
   modeOf,
   type RegistryApi,
   type SchemaEntry,
+  seen,
   settingPath,
   subjectPath,
+  UNKNOWN,
   unlessMissing,
   versionsPath,
 } from "./registry_api.ts";
@@ -22,15 +31,10 @@ import {
 export const WHOLE_REGISTRY = "*";
 /** The registry's error codes for a subject or version that is already soft-deleted. */
 const DELETED_ALREADY: readonly unknown[] = [40404, 40406];
-/** What a plan shows in place of something that the registry does not tell. */
-const UNKNOWN = "unknown";
 
-/** Like `unlessMissing`, with {@link UNKNOWN} for any other error response: reading must not stop a change. */
-function seen<T>(response: Promise<unknown>): Promise<T | undefined | typeof UNKNOWN> {
-  return unlessMissing<T>(response).catch((error) => {
-    if (codeOf(error) !== null) return UNKNOWN;
-    throw error;
-  });
+/** The name of a subject in a plan and in a cluster file. Null is the whole registry. */
+export function shownSubject(subject: string | null): string {
+  return subject === WHOLE_REGISTRY || subject === "" ? qualifiedSubject(subject) : subject ?? WHOLE_REGISTRY;
 }
 
 /** Throws if `mode` is one in which the registry refuses this change of a subject. */
@@ -40,11 +44,33 @@ export function mustBeWritable(subject: string, mode: string | null, { registers
   }
 }
 
-/** Names the subject that a request for versions changes. For an alias, that is the subject behind it. */
-async function targetOf(registry: RegistryApi, subject: string): Promise<Pick<Change, "name" | "warning">> {
-  const own = await seen<{ readonly alias?: string }>(registry.ask("GET", settingPath("config", subject)));
-  if (typeof own !== "object" || !own.alias) return { name: subject };
-  return { name: subjectSeenFrom(contextOf(subject), own.alias), warning: `"${subject}" is an alias of it` };
+/** The fields of a change that name the subject which it changes. */
+function named({ subject, warning }: Target): Pick<Change, "name" | "warning"> {
+  return { name: shownSubject(subject), ...warning !== undefined && { warning } };
+}
+
+type Target = { readonly subject: string | null; readonly warning?: string };
+
+/**
+ * Finds whose setting applies to a name. A removal takes the setting of an alias itself if it has one, because nothing
+ * else could remove that.
+ */
+async function settingTarget(
+  registry: RegistryApi,
+  { setting, subject, removes }: {
+    readonly setting: "config" | "mode";
+    readonly subject: string | null;
+    readonly removes: boolean;
+  },
+): Promise<Target> {
+  if (subject === null) return { subject };
+  const target = await resolveSubject(registry, subject);
+  const isOwn = target.isAlias && removes &&
+    await unlessMissing(registry.ask("GET", settingPath(setting, subject))) !== undefined;
+  // The settings of the default context, `:.:`, are those of the whole registry.
+  if (!isOwn) return { ...target, subject: target.subject || null };
+  const effect = setting === "config" ? "this removes the alias" : "this removes the mode of the alias";
+  return { subject, warning: `it is an alias of "${target.subject}", whose settings stay; ${effect}` };
 }
 
 interface Registration {
@@ -72,21 +98,24 @@ export async function planRegistration(
 ): Promise<Plan<number>> {
   const query = `?normalize=${normalize}`;
   const versions = await seen<number[]>(registry.ask("GET", versionsPath(subject)));
-  const target = await targetOf(registry, subject);
+  const target = await resolveSubject(registry, subject);
   const found = Array.isArray(versions)
-    ? await sameVersion(registry, { subject: target.name, body, query })
+    ? await sameVersion(registry, { subject, body, query }, target.subject)
     : null;
   if (found !== null) return { steps: [], output: () => found.id };
   let id = -1;
   const change: Change = {
-    ...{ action: versions === undefined ? "create" : "change", kind: "schema", ...target },
+    ...{ action: versions === undefined ? "create" : "change", kind: "schema", ...named(target) },
     details: [`new ${body.schemaType} version`],
   };
   const check = async () => {
-    mustBeWritable(target.name, await modeOf(registry, target.name), { registers: true });
+    mustBeWritable(target.subject, await modeOf(registry, target.subject || null), { registers: true });
     const reasons = await incompatibilitiesOf(registry, { subject, body });
     if (reasons === null) return;
-    throw new OperationError("conflict", `subject "${subject}" refuses the schema: ${reasons.join("; ")}`);
+    throw new OperationError(
+      "conflict",
+      `subject "${target.subject}" refuses the schema: ${reasons.join("; ")}`,
+    );
   };
   const run = async () => id = await registerSchema(registry, { subject, body, query });
   return { steps: [{ ...step(change, run, check), ground: versions ?? null }], output: () => id };
@@ -96,15 +125,16 @@ export async function planRegistration(
 async function sameVersion(
   registry: RegistryApi,
   { subject, body, query = "" }: Registration,
+  behind: string,
 ): Promise<SchemaEntry | null> {
   const found = await seen<SchemaEntry>(registry.ask("POST", subjectPath(subject) + query, body));
   // A look-up also searches the subjects of this name in other contexts.
-  if (typeof found !== "object" || found.subject !== subjectText(parseSubject(subject))) return null;
+  if (typeof found !== "object" || found.subject !== behind) return null;
   // A new version inherits the metadata and rules of the latest version and of the config, and may differ by them.
   for (
     const path of [
       `${versionsPath(subject)}/latest`,
-      `${settingPath("config", subject)}?defaultToGlobal=true`,
+      `${settingPath("config", behind || null)}?defaultToGlobal=true`,
     ]
   ) {
     const source = await seen<object>(registry.ask("GET", path));
@@ -126,7 +156,7 @@ export async function planDeletion(
   },
 ): Promise<Plan> {
   const path = version === undefined ? subjectPath(subject) : `${versionsPath(subject)}/${version}`;
-  const target = await targetOf(registry, subject);
+  const target = await resolveSubject(registry, subject);
   const chosen = async (query: string) => {
     const all = await seen<number[]>(registry.ask("GET", versionsPath(subject) + query)) ?? [];
     return all === UNKNOWN ? all : all.filter((one) => version === undefined || one === version);
@@ -135,20 +165,29 @@ export async function planDeletion(
   const stored = permanent ? await chosen("?deleted=true") : [];
   // The registry would refuse only the permanent deletion, after it has made the soft one.
   const mustBeErasable = async () => {
-    if (stored !== UNKNOWN && stored.length > 0) await mustBeUnusedByDeleted(registry, target.name, stored);
+    if (stored !== UNKNOWN && stored.length > 0) {
+      await mustBeUnusedByDeleted(registry, target.subject, stored);
+    }
   };
   const deletion = (versions: number[] | typeof UNKNOWN, how: string, run: () => Promise<unknown>): Step => {
     const numbers = versions === UNKNOWN || versions.length === 0 ? version ?? UNKNOWN : versions.join(" ");
     const details = [`${String(numbers).includes(" ") ? "versions" : "version"} ${numbers}`, how];
-    return step({ action: "delete", kind: "schema", ...target, details, risk: "data" }, run, async () => {
-      if (versions.length === 0) {
-        throw new OperationError("missing", `subject "${subject}" has no version ${version ?? "to delete"}`);
-      }
-      mustBeWritable(target.name, await modeOf(registry, target.name));
-      if (versions === UNKNOWN) return;
-      for (const one of versions) await mustBeUnused(registry, subject, one);
-      if (how === "soft" || live.length === 0) await mustBeErasable();
-    });
+    return step(
+      { action: "delete", kind: "schema", ...named(target), details, risk: "data" },
+      run,
+      async () => {
+        if (versions.length === 0) {
+          throw new OperationError(
+            "missing",
+            `subject "${target.subject}" has no version ${version ?? "to delete"}`,
+          );
+        }
+        mustBeWritable(target.subject, await modeOf(registry, target.subject || null));
+        if (versions === UNKNOWN) return;
+        for (const one of versions) await mustBeUnused(registry, subject, one);
+        if (how === "soft" || live.length === 0) await mustBeErasable();
+      },
+    );
   };
   const soft = deletion(live, "soft", async () => {
     await mustBeErasable();
@@ -196,8 +235,10 @@ async function mustBeUnusedByDeleted(
 /** Plans a new compatibility level. A null `subject` is the whole registry; a null `level` removes the config. */
 export async function planLevel(
   registry: RegistryApi,
-  { subject, level }: { readonly subject: string | null; readonly level: string | null },
+  { subject: name, level }: { readonly subject: string | null; readonly level: string | null },
 ): Promise<Plan> {
+  const target = await settingTarget(registry, { setting: "config", subject: name, removes: level === null });
+  const { subject } = target;
   const path = settingPath("config", subject);
   const own = await seen<Readonly<Record<string, unknown>>>(registry.ask("GET", path));
   if (level === null && own === undefined) return planOf();
@@ -207,7 +248,7 @@ export async function planLevel(
     ...level === null ? Object.keys(others).map((name) => `${name}: default`) : [],
   ];
   return planOf(step(
-    { action: "change", kind: "schema", name: subject ?? WHOLE_REGISTRY, details },
+    { action: "change", kind: "schema", ...named(target), details },
     () => setLevel(registry, subject, level),
     async () => subject !== null && mustBeWritable(subject, await modeOf(registry, subject)),
   ));
@@ -235,7 +276,13 @@ interface ModeChange {
 }
 
 /** Plans a new mode. */
-export async function planMode(registry: RegistryApi, wanted: ModeChange): Promise<Plan> {
+export async function planMode(registry: RegistryApi, given: ModeChange): Promise<Plan> {
+  const target = await settingTarget(registry, {
+    setting: "mode",
+    subject: given.subject,
+    removes: given.mode === null,
+  });
+  const wanted = { ...given, ...target };
   const { subject, mode, force } = wanted;
   const own = await seen<{ readonly mode: string }>(registry.ask("GET", settingPath("mode", subject)));
   if (mode === null && own === undefined) return planOf();
@@ -244,7 +291,7 @@ export async function planMode(registry: RegistryApi, wanted: ModeChange): Promi
     return planOf(modeStep(registry, { ...wanted, before }));
   }
   const has = async (query: string) => {
-    const path = subject === null ? "/subjects" : versionsPath(subject);
+    const path = subject === null ? "/subjects" : versionsPath(given.subject!);
     return (await unlessMissing<unknown[]>(registry.ask("GET", path + query)) ?? []).length > 0;
   };
   const hasLive = await has("");
@@ -264,15 +311,16 @@ export function notEmpty(subject: string | null): OperationError {
 /** `clears` is true if the registry removes soft-deleted versions, as it does when IMPORT begins without force. */
 export function modeStep(
   registry: RegistryApi,
-  { before, clears, ...wanted }: ModeChange & {
+  { before, clears, ...wanted }: ModeChange & Target & {
     readonly before: string | undefined;
     readonly clears?: boolean;
   },
 ): Step {
+  const loss = "IMPORT removes its soft-deleted versions permanently";
   const change: Change = {
-    ...{ action: "change", kind: "schema", name: wanted.subject ?? WHOLE_REGISTRY },
+    ...{ action: "change", kind: "schema", ...named(wanted) },
     details: [`mode: ${before ?? "default"} -> ${wanted.mode ?? "default"}`],
-    ...clears && { risk: "data", warning: "IMPORT removes its soft-deleted versions permanently" },
+    ...clears && { risk: "data", warning: [wanted.warning ?? [], loss].flat().join("; ") },
   };
   return step(change, () => setMode(registry, wanted));
 }

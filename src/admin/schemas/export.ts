@@ -4,11 +4,13 @@
  */
 
 import { contextOf, contextPrefix, DEFAULT_CONTEXT } from "../../registry/subjects.ts";
+import { omittedOwners, omittedSettings } from "./omissions.ts";
 import {
   levelOf,
   type RegistryApi,
   type SchemaEntry,
   schemasOf,
+  settingOwnersOf,
   settingPath,
   unlessMissing,
 } from "./registry_api.ts";
@@ -32,6 +34,7 @@ export interface ExportedSchema extends SchemaEntry {
 
 interface Config {
   readonly compatibilityLevel?: string;
+  readonly alias?: string;
 }
 
 /** Returns the versions of the subjects that start with `prefix`, sorted by id. */
@@ -42,11 +45,28 @@ export async function exportSchemas(registry: RegistryApi, prefix: string): Prom
     const defaultLevel = await levelOf(registry, context === DEFAULT_CONTEXT ? null : contextPrefix(context));
     const maxId = await maxIdOf(registry, inContext[0]!);
     for (const [subject, ofSubject] of Map.groupBy(inContext, ({ subject }) => subject)) {
-      const config = await unlessMissing<Config>(registry.ask("GET", settingPath("config", subject)));
+      const config = await unlessMissing<Config>(registry.ask("GET", settingPath("config", subject || null)));
       for (const one of ofSubject) exported.push({ ...one, config, defaultLevel, maxId });
     }
   }
   return exported.sort((a, b) => a.id - b.id);
+}
+
+/** Names the settings that `exported`, the export for `prefix`, lacks. Its lines have only those of their versions. */
+export async function omissionsOf(
+  registry: RegistryApi,
+  { prefix, exported }: { readonly prefix: string; readonly exported: readonly ExportedSchema[] },
+): Promise<string[]> {
+  const owners = await settingOwnersOf(registry);
+  const isWanted = (name: string | null) => (name ?? "").startsWith(prefix);
+  const subjects = new Set<string | null>(exported.map(({ subject }) => subject));
+  const contexts = new Set(exported.map(({ subject }) => contextPrefix(contextOf(subject)) || null));
+  const notes = omittedOwners(owners && { ...owners, modes: owners.modes.filter(isWanted) });
+  for (const name of owners?.configs.filter((one) => isWanted(one) && !subjects.has(one)) ?? []) {
+    const config = await unlessMissing<Config>(registry.ask("GET", settingPath("config", name)));
+    notes.push(...omittedSettings(name, config, contexts.has(name) ? ["compatibilityLevel"] : []));
+  }
+  return notes;
 }
 
 /**

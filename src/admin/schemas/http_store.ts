@@ -7,7 +7,15 @@ import type { ParsedSchemas } from "../../registry/parsed.ts";
 import type { RegistryConfig, StoredSchema } from "../../registry/records.ts";
 import type { SchemaStore } from "../cluster_file/schema_store.ts";
 import { registerSchema, setLevel } from "./change.ts";
-import { codeOf, modeOf, type RegistryApi, schemasOf, settingPath, subjectPath } from "./registry_api.ts";
+import {
+  codeOf,
+  modeOf,
+  type RegistryApi,
+  schemasOf,
+  settingOwnersOf,
+  settingPath,
+  subjectPath,
+} from "./registry_api.ts";
 
 /** The registry's error codes which mean that a subject has no config of its own. */
 const NO_CONFIG: readonly unknown[] = [40401, 40408];
@@ -29,6 +37,7 @@ export function httpStore(registry: RegistryApi, parser: ParsedSchemas): SchemaS
         throw error;
       }
     },
+    settingOwners: () => settingOwnersOf(registry),
     mode: (subject) => modeOf(registry, subject),
     setLevel: (subject, level) => setLevel(registry, subject, level),
     register: ({ subject, ...body }) => registerSchema(registry, { subject, body }),

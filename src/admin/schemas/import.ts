@@ -12,7 +12,8 @@ import {
 import type { Change } from "../change.ts";
 import { OperationError } from "../errors.ts";
 import { type Plan, type Step, step } from "../plan.ts";
-import { modeStep, notEmpty, setLevel, setMode, WHOLE_REGISTRY } from "./change.ts";
+import { resolveSubject } from "./aliases.ts";
+import { modeStep, notEmpty, setLevel, setMode, shownSubject, WHOLE_REGISTRY } from "./change.ts";
 import { type ExportedSchema, maxIdOf, versionsOf } from "./export.ts";
 import {
   codeOf,
@@ -61,8 +62,11 @@ export async function planImport(
   const globalLevel = existing.length === 0 ? exportedLevel : undefined;
   const global = globalLevel === undefined ? [] : await globalLevelSteps(registry, globalLevel);
   const configs: Step[] = [];
-  for (const wanted of bySubject.values()) {
-    configs.push(...await configSteps(registry, wanted.at(-1)!, global.length > 0 ? globalLevel : undefined));
+  const configured: string[] = [];
+  for (const [subject, wanted] of bySubject) {
+    const steps = await configSteps(registry, wanted.at(-1)!, global.length > 0 ? globalLevel : undefined);
+    configs.push(...steps);
+    if (steps.length > 0) configured.push(subject);
   }
   const reservations: Step[] = [];
   for (const [context, inContext] of Map.groupBy(entries, ({ subject }) => contextOf(subject))) {
@@ -71,7 +75,15 @@ export async function planImport(
   }
   const [opening, closing]: [Step[], Step[]] = [[], []];
   const changed = [...missing, ...deleted].map(({ subject }) => subject);
-  for (const subject of new Set([...changed, ...configs.map(({ changes }) => changes[0]!.name)])) {
+  for (const subject of new Set(changed)) {
+    const target = await resolveSubject(registry, subject);
+    if (!target.isAlias) continue;
+    throw new OperationError(
+      "conflict",
+      `cannot import subject "${subject}": it is an alias of "${target.subject}"`,
+    );
+  }
+  for (const subject of new Set([...changed, ...configured])) {
     const [open, close] = await modeSteps(registry, subject, {
       versions: before.get(subject) ?? [],
       force: resumed.has(subject),
@@ -81,14 +93,15 @@ export async function planImport(
   }
   return {
     output: ([first]) => global.length > 0 && first!.error === null ? globalLevel! : null,
-    // Configs follow the schemas, because a config such as `normalize` would change the schema texts.
+    // Configs are last: `normalize` would change the schema texts, `alias` would send a deletion to another subject,
+    // and the deletion of a subject's last version removes its config.
     steps: [
       global,
       opening,
       versionSteps(registry, missing, existing),
-      configs,
       reservations,
       deleted.map((entry) => deletionStep(registry, entry)),
+      configs,
       closing,
     ].flat(),
   };
@@ -161,7 +174,7 @@ function versionStep(
     ...{
       action: "create",
       kind: "schema",
-      name: subject,
+      name: shownSubject(subject),
       details: [`version ${entry.version}`, `id ${entry.id}`],
     },
     ...note,
@@ -177,7 +190,12 @@ function versionStep(
 
 function deletionStep(registry: RegistryApi, { subject, version }: ExportedSchema): Step {
   return step(
-    { action: "delete", kind: "schema", name: subject, details: [`version ${version}`, "soft"] },
+    {
+      action: "delete",
+      kind: "schema",
+      name: shownSubject(subject),
+      details: [`version ${version}`, "soft"],
+    },
     () => unlessMissing(registry.ask("DELETE", `${versionsPath(subject)}/${version}`)),
   );
 }
@@ -217,7 +235,7 @@ async function configSteps(
     : printExact(config) === printExact(await unlessMissing(registry.ask("GET", path)) ?? null);
   if (isThere) return [];
   const details = [`compatibility: ${compatibility}`, ...Object.keys(others)];
-  return [step({ action: "change", kind: "schema", name: subject, details }, async () => {
+  return [step({ action: "change", kind: "schema", name: shownSubject(subject), details }, async () => {
     if (!await inherits()) await registry.ask("PUT", path, { compatibility, ...others });
   })];
 }
@@ -252,7 +270,12 @@ async function reservationSteps(
     }
   };
   return [optionalStep(
-    { action: "change", kind: "schema", name: subject, details: [`reserves the ids up to ${id}`] },
+    {
+      action: "change",
+      kind: "schema",
+      name: shownSubject(subject),
+      details: [`reserves the ids up to ${id}`],
+    },
     `cannot reserve the schema ids up to ${id}, which the source registry has used; new schemas may reuse them`,
     reserve,
   )];

@@ -1,6 +1,8 @@
 /** The paths of Confluent's REST API for schema registries, and the requests that only read. */
 
 import { isFields } from "../../core/text/exact_json.ts";
+import { urlPath } from "../../core/text/url_path.ts";
+import { subjectSegment } from "../../registry/subjects.ts";
 
 /** A schema registry over HTTP: Sluice's, or any other with Confluent's routes. */
 export interface RegistryApi {
@@ -19,12 +21,12 @@ export interface SchemaEntry {
   readonly references?: readonly { readonly subject: string; readonly version: number }[];
 }
 
-export const subjectPath = (subject: string): string => `/subjects/${encodeURIComponent(subject)}`;
+export const subjectPath = (subject: string): string => urlPath("subjects", subjectSegment(subject));
 export const versionsPath = (subject: string): string => `${subjectPath(subject)}/versions`;
 
 /** The path of a subject's config or mode; for null, that of the whole registry. */
 export function settingPath(setting: "config" | "mode", subject: string | null): string {
-  return subject === null ? `/${setting}` : `/${setting}/${encodeURIComponent(subject)}`;
+  return subject === null ? urlPath(setting) : urlPath(setting, subjectSegment(subject));
 }
 
 /** The code of a registry's error response, such as 40401; null for any other error. It begins with the HTTP status. */
@@ -40,6 +42,29 @@ export async function unlessMissing<T>(response: Promise<unknown>): Promise<T | 
     if (String(codeOf(error)).startsWith("404")) return undefined;
     throw error;
   }
+}
+
+/** What a plan shows in place of something that the registry does not tell. */
+export const UNKNOWN = "unknown";
+
+/** Like `unlessMissing`, with {@link UNKNOWN} for any other error response: reading must not stop a change. */
+export function seen<T>(response: Promise<unknown>): Promise<T | undefined | typeof UNKNOWN> {
+  return unlessMissing<T>(response).catch((error) => {
+    if (codeOf(error) !== null) return UNKNOWN;
+    throw error;
+  });
+}
+
+/** The subjects and contexts with a config of their own, and those with a mode. Null is the whole registry. */
+export interface SettingOwners {
+  readonly configs: readonly (string | null)[];
+  readonly modes: readonly (string | null)[];
+}
+
+/** Returns null if the registry cannot list them. Only Sluice's has this route. */
+export async function settingOwnersOf(registry: RegistryApi): Promise<SettingOwners | null> {
+  const found = await seen<SettingOwners>(registry.ask("GET", "/v1/metadata/settings"));
+  return found !== UNKNOWN && Array.isArray(found?.configs) && Array.isArray(found.modes) ? found : null;
 }
 
 /** Fetches the schemas of the subjects that start with `prefix`, sorted by subject and version. */

@@ -1,5 +1,6 @@
 /** `sluice schema delete`. */
 
+import { changesIn } from "../../admin/plan.ts";
 import { planDeletion } from "../../admin/schemas/change.ts";
 import { defineCommand } from "../command.ts";
 import { tell } from "../context.ts";
@@ -28,7 +29,7 @@ export const deleteCommand = defineCommand({
   ],
   async run(options, context) {
     const plan = await planDeletion(await openRegistry(options, context), options);
-    const show = () => tell(context, `deleted ${options.subject}`);
+    const show = () => tell(context, `deleted ${changesIn(plan)[0]!.name}`);
     return await runPlan(plan, { cluster: null, context, dryRun: options.dryRun, show });
   },
 });

@@ -8,7 +8,7 @@ import { CommandError } from "../exit.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
-import { bodyOf, schemaFlags } from "../shared/schemas/schemas.ts";
+import { bodyOf, schemaFlags, subjectToRead } from "../shared/schemas/schemas.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
 
 export const registerCommand = defineCommand({
@@ -49,8 +49,9 @@ export const checkCommand = defineCommand({
   ]],
   async run(options, context) {
     const body = await bodyOf(options, context);
-    const { subject } = options;
-    const reasons = await incompatibilitiesOf(await openRegistry(options, context), { subject, body });
+    const registry = await openRegistry(options, context);
+    const subject = await subjectToRead(registry, options.subject, context);
+    const reasons = await incompatibilitiesOf(registry, { subject: options.subject, body });
     if (reasons === null) return await tell(context, `the schema is compatible with ${subject}`);
     throw new CommandError([`the schema is not compatible with ${subject}`, ...reasons]);
   },

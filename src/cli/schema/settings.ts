@@ -3,7 +3,7 @@
  * registry.
  */
 
-import type { Plan } from "../../admin/plan.ts";
+import { changesIn, type Plan } from "../../admin/plan.ts";
 import { planLevel, planMode } from "../../admin/schemas/change.ts";
 import { type RegistryApi, settingPath } from "../../admin/schemas/registry_api.ts";
 import { COMPATIBILITY_LEVELS } from "../../config/table/schema_registry.ts";
@@ -15,6 +15,7 @@ import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { argument, choice, message, option, optional, string, toggle } from "../shared/values/options.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
 import { openRegistry, registryFlags, type RegistryOptions } from "../shared/schemas/registry.ts";
+import { subjectToRead } from "../shared/schemas/schemas.ts";
 
 const subject = optional(argument(string({ metavar: "SUBJECT" })));
 const unset = toggle(
@@ -101,10 +102,13 @@ async function showOrChange(
   if (dryRun && !changes) throw new UsageError("--dry-run requires --to or --unset");
   const registry = await openRegistry(options, context);
   if (changes) {
-    const show = () => tell(context, `changed ${subject ?? "the registry"}`);
-    return await runPlan(await plan(registry, subject ?? null), { cluster: null, context, dryRun, show });
+    const planned = await plan(registry, subject ?? null);
+    const name = subject === undefined ? "the registry" : changesIn(planned)[0]?.name ?? subject;
+    const show = () => tell(context, `changed ${name}`);
+    return await runPlan(planned, { cluster: null, context, dryRun, show });
   }
-  const path = `${settingPath(route, subject ?? null)}?defaultToGlobal=true`;
+  const owner = subject === undefined ? null : await subjectToRead(registry, subject, context);
+  const path = `${settingPath(route, owner)}?defaultToGlobal=true`;
   const found = await registry.ask("GET", path) as Record<string, string>;
   await (context.isJson ? printJson(context, found) : print(context, `${found[field]}\n`));
   return ExitCode.DONE;

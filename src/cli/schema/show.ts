@@ -8,7 +8,7 @@ import { print } from "../context.ts";
 import { argument, integer, message, option, optional, string } from "../shared/values/options.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
 import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
-import { versionFlag } from "../shared/schemas/schemas.ts";
+import { subjectToRead, versionFlag } from "../shared/schemas/schemas.ts";
 
 export const showCommand = defineCommand({
   options: {
@@ -30,6 +30,7 @@ export const showCommand = defineCommand({
       throw new UsageError("pass either a subject (with an optional version) or --id");
     }
     const registry = await openRegistry(options, context);
+    if (subject !== undefined) await subjectToRead(registry, subject, context);
     const path = subject === undefined
       ? `/schemas/ids/${id}`
       : `${versionsPath(subject)}/${version ?? "latest"}`;

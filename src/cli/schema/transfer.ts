@@ -1,10 +1,10 @@
 /** `sluice schema export` and `sluice schema import`: the schemas of a registry as lines of JSON. */
 
-import { type ExportedSchema, exportSchemas } from "../../admin/schemas/export.ts";
+import { type ExportedSchema, exportSchemas, omissionsOf } from "../../admin/schemas/export.ts";
 import { planImport } from "../../admin/schemas/import.ts";
 import { isFields, printExact } from "../../core/text/exact_json.ts";
 import { defineCommand } from "../command.ts";
-import { print, sayLine, tell } from "../context.ts";
+import { print, sayLine, tell, warn } from "../context.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { fileFlag, readImport } from "../shared/terminal/input.ts";
 import { argument, message, optional, string } from "../shared/values/options.ts";
@@ -25,7 +25,9 @@ export const exportCommand = defineCommand({
   ],
   async run(options, context) {
     const registry = await openRegistry(options, context);
-    const found = await exportSchemas(registry, options.prefix ?? "");
+    const prefix = options.prefix ?? "";
+    const found = await exportSchemas(registry, prefix);
+    await warn(context, await omissionsOf(registry, { prefix, exported: found }));
     await print(context, found.map((one) => `${printExact(one)}\n`).join(""));
   },
 });

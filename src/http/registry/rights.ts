@@ -39,6 +39,6 @@ export function demandChange(sender: Sender, subject: string | null): void {
 }
 
 /** Returns whether `subject` stands for a whole context or the whole registry, rather than for a single subject. */
-function isShared(subject: string | null): boolean {
+export function isShared(subject: string | null): boolean {
   return subject === null || parseSubject(subject).name === "";
 }

@@ -1,11 +1,13 @@
 /** The flags with which the schema commands name a subject, a version and the file of a schema. */
 
+import { resolveSubject } from "../../../admin/schemas/aliases.ts";
+import type { RegistryApi } from "../../../admin/schemas/registry_api.ts";
 import { messageOf, UsageError } from "../../../core/errors.ts";
 import { savedText } from "../../../core/text/text_file.ts";
 import type { SchemaBody } from "../../../registry/schema_finder.ts";
 import { SCHEMA_TYPES, schemaTypeOfFile } from "../../../schemas/schema.ts";
 import type { ValuesOf } from "../../command.ts";
-import type { CliContext } from "../../context.ts";
+import { type CliContext, warn } from "../../context.ts";
 import { readAll } from "../terminal/input.ts";
 import {
   argument,
@@ -37,6 +39,18 @@ function parseReference(text: string): Reference {
 }
 
 export const subject = argument(string({ metavar: "SUBJECT" }));
+
+/** Returns the subject that a command reads for `name`, and warns if that is the subject behind an alias. */
+export async function subjectToRead(
+  registry: RegistryApi,
+  name: string,
+  context: CliContext,
+): Promise<string> {
+  const { subject, isAlias, warning } = await resolveSubject(registry, name);
+  if (!isAlias) return name;
+  await warn(context, [`schema ${subject}: ${warning}`]);
+  return subject;
+}
 
 /** Declares the flag --version. `fallback` describes the default version in the help text. */
 export function versionFlag(fallback: string) {

@@ -80,7 +80,7 @@ function topicSchemas(
     },
     newest: async (subject) =>
       await mayRead()
-        ? found(topic.state.version(subject, "latest"))
+        ? found(topic.state.version(topic.state.behind(subject), "latest"))
         : await (await overHttp()).newest(subject),
     register: async (subject, body) => await (await overHttp()).register(subject, body),
     close: () => cluster.close(),
@@ -135,7 +135,7 @@ async function addReferences(
 ): Promise<void> {
   for (const { subject, version } of references) {
     if (state.version(subject, version) !== undefined) continue;
-    const path = `/subjects/${encodeURIComponent(subject)}/versions/${version}?deleted=true`;
+    const path = `${versionsPath(subject)}/${version}?deleted=true`;
     const found = await registry.ask("GET", path) as SchemaEntry;
     const schema = textOf(found);
     const value = {

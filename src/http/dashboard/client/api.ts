@@ -1,5 +1,7 @@
 /** Requests to the node that serves the page. */
 
+import { messageOf } from "../../../core/errors.ts";
+import { urlPath } from "../../../core/text/url_path.ts";
 import { parseExact, printExact } from "../../../core/text/exact_json.ts";
 import { type Infer } from "../../../admin/schema.ts";
 import { type problemSchema } from "../../../admin/problem_schema.ts";
@@ -19,13 +21,28 @@ export class ApiError extends Error {
   }
 }
 
-/** Builds a path from segments, escaping each one. {@link here} turns the path into a URL for the browser. */
+/** Encloses the reason why a path is invalid. An escaped name cannot contain it. */
+const INVALID = "\0";
+
+/**
+ * Builds a path from segments. {@link here} turns the path into a URL for the browser. Screens build paths while they
+ * render, so a name that no path can contain fails only there.
+ */
 export function path(...segments: readonly (string | number)[]): string {
-  return segments.map((segment) => `/${encodeURIComponent(segment)}`).join("");
+  try {
+    return urlPath(...segments);
+  } catch (error) {
+    return `/${INVALID}${messageOf(error)}${INVALID}`;
+  }
 }
 
-/** Turns a path of this node into a URL relative to the page, because a proxy may have added a prefix to all paths. */
+/**
+ * Turns a path of this node into a URL relative to the page, because a proxy may have added a prefix to all paths.
+ * Throws {@link ApiError} for a path with an invalid name.
+ */
 export function here(address: string): string {
+  const [, reason] = address.split(INVALID);
+  if (reason !== undefined) throw new ApiError(`${reason}; use the command line for this name`, 400);
   return `.${address}`;
 }
 
@@ -52,8 +69,9 @@ export async function request<T>(
 }
 
 async function send(method: string, address: string, body: unknown, signal?: AbortSignal): Promise<Response> {
+  const url = here(address);
   try {
-    return await fetch(here(address), {
+    return await fetch(url, {
       method,
       headers: {
         accept: "application/json",

@@ -36,6 +36,7 @@ const table: readonly (readonly [string, Answer])[] = [
   ["DELETE /contexts/{context}", schemas.removeContext],
   ["GET /v1/metadata/id", getServerId],
   ["GET /v1/metadata/version", getServerVersion],
+  ["GET /v1/metadata/settings", settings.listOwners],
   [`POST /compatibility${VERSIONS}`, settings.testCompatibility],
   [`POST /compatibility${VERSIONS}/{version}`, settings.testCompatibility],
   ...["", "/{subject}"].flatMap((scope) =>

@@ -24,11 +24,19 @@ import {
 } from "../request.ts";
 import { metadataIn, ruleSetIn } from "../contract.ts";
 import { flagIn, textIn } from "../fields.ts";
-import { demandChange, demandSight } from "../rights.ts";
+import { demandChange, demandSight, isShared, maySee, maySeeShared } from "../rights.ts";
 
 /** Returns the subject or context in the request's path; null if the request is for the global settings. */
 function scopeOf(request: RegistryRequest, subjectOf = subjectIn): string | null {
   return request.params["subject"] === undefined ? null : subjectOf(request) || null;
+}
+
+/** Lists who has settings. Confluent's routes cannot, so an export would miss those of subjects without versions. */
+export async function listOwners({ registry, sender }: RegistryRequest): Promise<object> {
+  const { configs, modes } = (await registry.newest()).state.settingOwners;
+  const isSeen = (subject: string | null) =>
+    isShared(subject) ? maySeeShared(sender) : maySee(sender, subject!);
+  return { configs: configs.filter(isSeen), modes: modes.filter(isSeen) };
 }
 
 export async function getConfig(request: RegistryRequest): Promise<RegistryConfig> {

@@ -4,6 +4,7 @@
 import { useSignal } from "@preact/signals";
 import { diffLines } from "diff";
 import { visible, visibleLines } from "../../../../core/text/visible.ts";
+import { subjectBehind, subjectSegment } from "../../../../registry/subjects.ts";
 import { path } from "../api.ts";
 import { Empty, Loaded, Note, PageHead, Panel } from "../parts/basics.tsx";
 import { ChangeDialog, DialogButton } from "../parts/dialog.tsx";
@@ -56,7 +57,7 @@ function RegisterDialog(
   const schema = useSignal(latest === undefined ? "" : linesOf(latest));
 
   const body = { schema: schema.value, schemaType: schemaType.value, references: latest?.references ?? [] };
-  const address = path("subjects", subject.value, "versions");
+  const address = path("subjects", subjectSegment(subject.value), "versions");
   return (
     <ChangeDialog
       title="Register a schema"
@@ -149,7 +150,7 @@ function CompatibilityDialog(
   const chosen = useSignal(level);
   const change = {
     method: "PUT",
-    address: path("config", subject),
+    address: path("config", subjectSegment(subject)),
     body: { compatibility: chosen.value },
   } as const;
   return (
@@ -172,14 +173,18 @@ function CompatibilityDialog(
 }
 
 export function Subject({ subject }: { subject: string }) {
-  const versions = useAnswer<readonly number[]>(path("subjects", subject, "versions"));
-  const config = useAnswer<{ readonly compatibilityLevel?: string }>(
-    `${path("config", subject)}?defaultToGlobal=true`,
+  const versions = useAnswer<readonly number[]>(path("subjects", subjectSegment(subject), "versions"));
+  const configOf = (name: string) => `${path("config", subjectSegment(name))}?defaultToGlobal=true`;
+  const own = useAnswer<{ readonly compatibilityLevel?: string; readonly alias?: string }>(configOf(subject));
+  const real = subjectBehind(subject, own.answer);
+  const behind = useAnswer<{ readonly compatibilityLevel?: string }>(
+    real === subject ? null : configOf(real),
   );
+  const config = real === subject ? own : behind;
   const [chosen, compared] = [useAddress("version"), useAddress("compare")];
   const numbers = versions.answer?.map(String) ?? [];
   const useVersion = (version: string | undefined) =>
-    useAnswer<Version>(version ? path("subjects", subject, "versions", version) : null);
+    useAnswer<Version>(version ? path("subjects", subjectSegment(subject), "versions", version) : null);
   const { answer: latest } = useVersion(numbers.at(-1));
   const shown = useVersion(chosen.value || numbers.at(-1));
   const other = useVersion(compared.value);
@@ -190,7 +195,7 @@ export function Subject({ subject }: { subject: string }) {
       <PageHead
         title={subject}
         crumb={{ label: "Schemas", href: "#/schemas" }}
-        lead={level && `Compatibility: ${level}`}
+        lead={level && `${real === subject ? "" : `An alias of ${visible(real)}. `}Compatibility: ${level}`}
       >
         {level && (
           <DialogButton label="Change compatibility">

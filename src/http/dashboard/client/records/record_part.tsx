@@ -2,6 +2,7 @@
 /** The key or the value of a record; with a schema, also the decoded form. */
 
 import { visible } from "../../../../core/text/visible.ts";
+import { subjectSegment } from "../../../../registry/subjects.ts";
 import { path } from "../api.ts";
 import { Note } from "../parts/basics.tsx";
 import { ValueView } from "../parts/json_view.tsx";
@@ -42,7 +43,7 @@ function SchemaView(
 ) {
   const address = subject === undefined || version === undefined
     ? path("schemas", "ids", id)
-    : `${path("subjects", subject, "versions", version)}?deleted=true`;
+    : `${path("subjects", subjectSegment(subject), "versions", version)}?deleted=true`;
   const { answer, problem } = useAnswer<{ readonly schema: string }>(address);
   return (
     <div>
