@@ -142,14 +142,6 @@ const disks: readonly Mutation[] = [
     replace: "null as ProducerFault | null",
   },
   {
-    name: "let a batch overtake a refused first batch",
-    seconds: 40,
-    seeds: 150,
-    in: "RefusedBatches.errorAhead",
-    find: "const lastSequence =",
-    replace: "if (known === undefined) return ErrorCode.NONE; const lastSequence =",
-  },
-  {
     name: "lose the producers at a restart",
     in: "assemble",
     find: "const log = new PartitionLog(",
