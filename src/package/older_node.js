@@ -5,9 +5,12 @@ import { spareZstd } from "./older_zstd.js";
 globalThis[Symbol.for("sluice.spareZstd")] = spareZstd;
 
 Promise.withResolvers ??= function () {
-  const parts = {};
-  parts.promise = new this((resolve, reject) => Object.assign(parts, { resolve, reject }));
-  return parts;
+  let resolve, reject;
+  const promise = new this((onValue, onError) => {
+    resolve = onValue;
+    reject = onError;
+  });
+  return { promise, resolve, reject };
 };
 
 Map.groupBy ??= function (items, keyOf) {
