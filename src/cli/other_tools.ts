@@ -1,6 +1,7 @@
 /** Translates words that people know from Kafka's tools, kcat and rpk into the form that our commands accept. */
 
 import { entryOf } from "../core/collections/tables.ts";
+import type { Syntax } from "./shared/parser_docs.ts";
 
 /**
  * The options of other tools that differ from a Sluice option only in their name. Each of these options takes one
@@ -49,47 +50,53 @@ export function commandLike(word: string): string | null {
   return Object.hasOwn(COMMANDS, name) ? COMMANDS[name]! : null;
 }
 
-/** The options with which other tools name a topic. Sluice takes topics as positional arguments instead. */
-const BARE = new Set(["--topic", "--topics", "-t"]);
+/** The options with which other tools name a topic. Most commands take topics as positional arguments instead. */
+const TOPIC_OPTIONS = new Set(["--topic", "--topics", "-t"]);
+
+/** Splits `--name=value`. Any other word has no value. */
+export function splitOption(word: string): readonly [name: string, value?: string] {
+  const at = word.startsWith("--") ? word.indexOf("=") : -1;
+  return at < 0 ? [word] : [word.slice(0, at), word.slice(at + 1)];
+}
 
 /**
- * Translates a command line that uses another tool's options. Returns null if it has no such option.
- *
- * Call this only after normal parsing has failed, because some of these options also exist in Sluice.
+ * Translates a command line that uses another tool's options. Returns null if it has no such option, or one without
+ * its value. The command's own options and their values stay as they are, even if they are invalid.
  */
-export function translated(words: readonly string[]): string[] | null {
+export function translated(words: readonly string[], syntax: Syntax): string[] | null {
   const found: string[] = [];
   const lineForm = new Map<string, string>();
-  let isChanged = false;
-  const rest = words.flatMap((word) => {
-    // Splits a value that is attached to `-o`, as in `-o-10` and `-ojson`.
-    if (/^-o./.test(word)) {
-      isChanged = true;
-      return ["-o", word.slice(2)];
-    }
-    const at = word.startsWith("--") ? word.indexOf("=") : -1;
-    return at < 0 ? [word] : [word.slice(0, at), word.slice(at + 1)];
-  });
+  const rest = [...words];
   // kafka-server-start takes its config file as the first argument, without an option name.
-  if (rest[0]?.endsWith(".properties")) {
-    found.push("--config", rest.shift()!);
-    isChanged = true;
+  if (syntax.arguments.length === 0 && /^(?!-).*\.properties$/.test(rest[0] ?? "")) found.push("--config");
+  while (rest.length > 0 && rest[0] !== "--") {
+    const word = rest.shift()!;
+    const [given, attached] = splitOption(word);
+    const isTopic = TOPIC_OPTIONS.has(given);
+    const name = isTopic ? "--topic" : entryOf(RENAMED, given) ?? given;
+    if (syntax.options.has(given)) {
+      const hasValue = attached === undefined && syntax.options.get(given) !== undefined;
+      found.push(word, ...hasValue ? rest.splice(0, 1) : []);
+    } else if (word === "--from-beginning") found.push("--from", "start");
+    // As in `-o-10` and `-ojson`.
+    else if (/^-o./.test(word)) found.push("-o", word.slice(2));
+    else if (name === given && !isTopic && name !== "-X") found.push(word);
+    else {
+      const value = attached ?? rest.shift();
+      if (value === undefined) return null;
+      if (isTopic && !syntax.options.has(name) && syntax.arguments.includes("TOPIC")) {
+        const topics = value.split(",");
+        if (topics.some((topic) => topic === "" || topic.startsWith("-"))) return null;
+        found.push(...topics);
+      } else if (name === "-X") {
+        const [key = "", text = ""] = value.split(/=(.*)/s);
+        if (CONSOLE.has(key)) lineForm.set(key, text);
+        else found.push(...property(value));
+      } else found.push(name, value);
+    }
   }
-  for (let at = 0; at < rest.length; at++) {
-    const word = rest[at]!;
-    if (word === "--") return isChanged ? [...found, ...keysInLines(lineForm), ...rest.slice(at)] : null;
-    const name = entryOf(RENAMED, word) ?? word;
-    if (word === "--from-beginning") found.push("--from", "start");
-    else if (BARE.has(word)) found.push(...(rest[++at] ?? "").split(","));
-    else if (name === "-X") {
-      const text = rest[++at] ?? "";
-      const [key = "", value = ""] = text.split(/=(.*)/s);
-      if (CONSOLE.has(key)) lineForm.set(key, value);
-      else found.push(...property(text));
-    } else found.push(name);
-    isChanged ||= name !== word || word === "--from-beginning" || BARE.has(word) || name === "-X";
-  }
-  return isChanged ? [...found, ...keysInLines(lineForm)] : null;
+  const line = [...found, ...keysInLines(lineForm), ...rest];
+  return line.length === words.length && line.every((word, at) => word === words[at]) ? null : line;
 }
 
 /**

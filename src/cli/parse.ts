@@ -4,7 +4,8 @@ import { formatMessage } from "@optique/core/message";
 import { parseSync } from "@optique/core/parser";
 import { UsageError } from "../core/errors.ts";
 import type { Command } from "./command.ts";
-import { translated } from "./other_tools.ts";
+import { splitOption, translated } from "./other_tools.ts";
+import { type Syntax, syntaxOf } from "./shared/parser_docs.ts";
 
 /** Whether help is requested; words after `--` do not count. */
 export function wantsHelp(words: readonly string[]): boolean {
@@ -15,10 +16,39 @@ export function wantsHelp(words: readonly string[]): boolean {
 
 /** Parses the options of a command. Throws {@link UsageError} if they are invalid. */
 export function parseOptions(command: Command, words: readonly string[]): unknown {
-  const result = parseSync(command.parser as never, words);
+  const syntax = syntaxOf(command);
+  const parse = (given: readonly string[]) => {
+    mustHaveValues(given, syntax);
+    return parseSync(command.parser as never, given);
+  };
+  const result = parse(words);
   if (result.success) return result.value;
-  const others = translated(words);
-  const again = others === null ? null : parseSync(command.parser as never, others);
+  const others = translated(words, syntax);
+  const again = others === null ? null : parse(others);
   if (again?.success) return again.value;
   throw new UsageError(formatMessage(result.error, { quotes: true, colors: false }).replace(/\n+/g, " "));
+}
+
+/** The placeholders of values that may be any text. */
+const FREE_TEXT: ReadonlySet<string> = new Set(["TEXT", "TEMPLATE"]);
+
+/**
+ * Refuses what an unset shell variable leaves of an option. Without quotes, the option would take the next one as its
+ * value, such as --dry-run. With quotes its value is empty, which must not select a default in a change.
+ */
+function mustHaveValues(words: readonly string[], { options }: Syntax): void {
+  for (let at = 0; at < words.length && words[at] !== "--"; at++) {
+    const [name, attached] = splitOption(words[at]!);
+    const metavar = options.get(name);
+    if (metavar === undefined) continue;
+    const value = attached ?? words[++at];
+    if (value === undefined || FREE_TEXT.has(metavar)) continue;
+    if (attached === undefined && (value === "--" || options.has(splitOption(value)[0]))) {
+      throw new UsageError(`missing value of ${name}; expected ${metavar}, but got ${value}`);
+    }
+    // Clients without an id have the empty one.
+    if (value === "" && options.has("--dry-run") && name !== "--client-id") {
+      throw new UsageError(`empty value of ${name}; expected ${metavar}`);
+    }
+  }
 }

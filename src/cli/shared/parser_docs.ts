@@ -1,4 +1,4 @@
-/** The options and arguments of a command's parser, for help pages and completions. */
+/** The options and arguments of a command's parser, for parsing, help pages and completions. */
 
 import { formatMessage, type Message } from "@optique/core/message";
 import { getDocPageSync } from "@optique/core/parser";
@@ -58,6 +58,29 @@ export function docsOf(command: Command): CommandDocs {
     choices: argumentChoices.get(one.metavar) ?? [],
   }));
   return { arguments: found, sections: sections.filter((one) => one.options.length > 0) };
+}
+
+/** The words that a command accepts. */
+export interface Syntax {
+  /** Each name of an option, with the placeholder of its value; undefined if it takes none. */
+  readonly options: ReadonlyMap<string, string | undefined>;
+  /** The placeholders of the positional arguments. */
+  readonly arguments: readonly string[];
+}
+
+/** Unlike {@link docsOf}, this includes hidden options. */
+export function syntaxOf({ parser: { usage } }: Command): Syntax {
+  return { options: new Map(optionsIn(usage)), arguments: argumentsIn(usage).map(({ metavar }) => metavar) };
+}
+
+function optionsIn(usage: Usage): (readonly [name: string, metavar: string | undefined])[] {
+  return usage.flatMap((term) =>
+    term.type === "option"
+      ? term.names.map((name) => [name, term.metavar] as const)
+      : "terms" in term
+      ? optionsIn(term.terms.flat())
+      : []
+  );
 }
 
 /** Collects the positional arguments from a parser's usage tree, at any depth. */

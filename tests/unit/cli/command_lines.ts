@@ -1,5 +1,14 @@
 /** Reads the commands of Sluice in lines that people type into a shell. */
 
+import type { Group, Leaf } from "../../../src/cli/command_tree.ts";
+
+/** Every command below a group, with the words that select it. */
+export function leavesOf(group: Group, path: readonly string[] = []): [string[], Leaf][] {
+  return group.commands.flatMap((one): [string[], Leaf][] =>
+    "commands" in one ? leavesOf(one, [...path, one.name]) : [[[...path, one.name], one]]
+  );
+}
+
 /** The words of each command of ours in a line for a shell. */
 export function sluiceCommandsIn(line: string): string[][] {
   const commands: string[][] = [];

@@ -2,15 +2,20 @@
 
 import assert from "node:assert/strict";
 import { catalog } from "../../../src/cli/catalog.ts";
-import { type Group, type Leaf, route } from "../../../src/cli/command_tree.ts";
+import { type Leaf, route } from "../../../src/cli/command_tree.ts";
 import { translated } from "../../../src/cli/other_tools.ts";
+import { syntaxOf } from "../../../src/cli/shared/parser_docs.ts";
 import { VERSION } from "../../../src/core/version.ts";
 import { MemoryNetwork } from "../../../src/platform/network/memory_network.ts";
-import { sluiceCommandsIn } from "./command_lines.ts";
+import { leavesOf, sluiceCommandsIn } from "./command_lines.ts";
 import { runProgram } from "./fake_process.ts";
 
 const run = (line: string, environment: Record<string, string> = {}) =>
   runProgram({ args: line === "" ? [] : line.split(" "), environment });
+
+const syntaxOfCommand = async (name: string) =>
+  syntaxOf(await (route([name], catalog).target as Leaf).load());
+const [BROKER, CONSUME] = [await syntaxOfCommand("broker"), await syntaxOfCommand("consume")];
 
 Deno.test("--version prints the version and nothing else", async () => {
   assert.deepEqual(await run("--version"), { code: 0, stdout: `sluice ${VERSION}\n`, stderr: "" });
@@ -51,7 +56,7 @@ Deno.test("commands of Kafka's tools are refused with the one that does the same
 
 Deno.test("a broker takes its file and its configs as kafka-server-start does", async () => {
   assert.deepEqual(
-    translated(["server.properties", "--override", "log.dirs=d"]),
+    translated(["server.properties", "--override", "log.dirs=d"], BROKER),
     ["--config", "server.properties", "--set", "log.dirs=d"],
   );
   const wrong = await run("broker --override log.segment.byte=1");
@@ -60,12 +65,16 @@ Deno.test("a broker takes its file and its configs as kafka-server-start does", 
 
 Deno.test("lines have keys where Kafka's console tools are told so", () => {
   const separator = ["--property", "key.separator=:"];
-  const words = (first: string) => translated(["t", "--property", first, ...separator]);
+  const words = (first: string) => translated(["t", "--property", first, ...separator], CONSUME);
   assert.deepEqual(words("parse.key=true"), ["t", "--key-separator", ":"]);
   assert.deepEqual(words("print.key=true"), ["t", "--format", "%k:%v"]);
   assert.deepEqual(words("parse.key=false"), ["t"]);
-  assert.deepEqual(translated(["t", "--reader-property", "parse.key=true"]), ["t", "--key-separator", "\\t"]);
-  assert.deepEqual(translated(["t", "--property", "linger.ms=5"]), ["t", "--set", "linger.ms=5"]);
+  assert.deepEqual(translated(["t", "--reader-property", "parse.key=true"], CONSUME), [
+    "t",
+    "--key-separator",
+    "\\t",
+  ]);
+  assert.deepEqual(translated(["t", "--property", "linger.ms=5"], CONSUME), ["t", "--set", "linger.ms=5"]);
 });
 
 Deno.test("options that do not exist are refused, with the nearest one", async () => {
@@ -172,12 +181,6 @@ Deno.test("addresses that are wrong in the environment are named with their vari
   assert.equal(code, 2);
   assert.match(stderr, /SLUICE_BOOTSTRAP: invalid address "a:b:c"/);
 });
-
-function leavesOf(group: Group, path: readonly string[] = []): [string[], Leaf][] {
-  return group.commands.flatMap((one): [string[], Leaf][] =>
-    "commands" in one ? leavesOf(one, [...path, one.name]) : [[[...path, one.name], one]]
-  );
-}
 
 Deno.test("every command has a help page of at most 80 columns with a usage line and examples", async () => {
   for (const [path] of leavesOf(catalog)) {
