@@ -937,6 +937,8 @@ complete -c sluice -n '__sluice_in acl add' -s o -l output -x -a 'table json' -d
 complete -c sluice -n '__sluice_in acl add' -l heads -d 'Print table headers in a pipe'
 complete -c sluice -n '__sluice_in acl add' -s h -l help -d 'Show help for the command'
 complete -c sluice -n '__sluice_in acl add' -f
+complete -c sluice -n '__sluice_in acl remove' -l deny -d 'Remove only deny ACLs'
+complete -c sluice -n '__sluice_in acl remove' -l allow -d 'Remove only allow ACLs'
 complete -c sluice -n '__sluice_in acl remove' -l host -x -d 'Only for clients at this address'
 complete -c sluice -n '__sluice_in acl remove' -l dry-run -d 'Only show what would change'
 complete -c sluice -n '__sluice_in acl remove' -l context -x -a '(__sluice_names context)' -d 'Use a saved context for this command'

@@ -3,7 +3,7 @@
  * that plan. Previews and the log of changes show the same value.
  */
 
-import { createHash } from "node:crypto";
+import { pbkdf2Sync } from "node:crypto";
 import type { Cluster } from "../client/cluster.ts";
 import { BrokerError } from "../client/errors.ts";
 import { UsageError } from "../core/errors.ts";
@@ -37,7 +37,10 @@ export interface Step {
   readonly needs?: (index: number) => readonly Need[];
   /** What a preview cannot find out about this step. */
   readonly caveat?: string | undefined;
-  /** Facts that the step depends on although its changes do not show them, such as the id of a topic. */
+  /**
+   * All that the step writes or depends on although its changes do not show it, such as a password or the id of a topic.
+   * It goes only into the id of the plan.
+   */
   readonly ground?: unknown;
   /** Whether the plan continues when one of these changes is refused. */
   readonly isIndependent?: boolean;
@@ -134,17 +137,18 @@ export function changesIn({ steps }: Pick<Plan<unknown>, "steps">): Change[] {
   return steps.flatMap(({ changes }) => changes);
 }
 
-/** Identifies a plan by what it shows and what it depends on. Sizes do not count, because they keep changing. */
+/** The ground may have a password, so a guess at an id must cost as much as a guess at a SCRAM credential. */
+const ID_ITERATIONS = 4_096;
+
+/** Identifies a plan by its changes and its ground. Sizes do not count, because they keep changing. */
 export function idOf(plan: Plan<unknown>): string {
-  return createHash("sha256").update(
-    printExact(
-      plan.steps.map(({ changes, ground = null }) => [
-        changes.map(({ sizeBytes: _, ...change }) => change),
-        ground,
-      ]),
-    ),
-  ).digest("hex")
-    .slice(0, 24);
+  const text = printExact(
+    plan.steps.map(({ changes, ground = null }) => [
+      changes.map(({ sizeBytes: _, ...change }) => change),
+      ground,
+    ]),
+  );
+  return pbkdf2Sync(text, "sluice plan", ID_ITERATIONS, 12, "sha256").toString("hex");
 }
 
 /**

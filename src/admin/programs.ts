@@ -202,7 +202,8 @@ export async function planDeployment(
       },
   };
   const run = async () => version = await storePrograms(cluster, deployment(name, text, flags));
-  return { steps: [needing([TopicRight.WRITE, PROGRAMS_TOPIC], step(change, run))], output: () => version };
+  const storing = { ...step(change, run), ground: [text, flags] };
+  return { steps: [needing([TopicRight.WRITE, PROGRAMS_TOPIC], storing)], output: () => version };
 }
 
 /** Names the flags that differ. The values of `--set` stay out, because they may be secrets. */

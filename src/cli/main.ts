@@ -34,12 +34,22 @@ async function runLeaf(leaf: Leaf, { rest }: Route, context: CliContext): Promis
     await (await import("./help/print_help.ts")).printHelp(leaf, context);
     return ExitCode.DONE;
   }
-  const options = parseOptions(command, rest) as { readonly heads?: boolean; readonly output?: string };
+  const options = parseOptions(command, rest) as {
+    readonly heads?: boolean;
+    readonly output?: string;
+    readonly dryRun?: boolean;
+  };
   const isJson = options.output === "json";
   const report: JsonReport = { plans: [], isPrinted: false };
   const printing = { hasHeads: options.heads === true, isJson, ...isJson && { report } };
   try {
     return await command.run(options as never, { ...context, ...printing }) ?? ExitCode.DONE;
+  } catch (error) {
+    // A change that fails while it is planned has changed nothing. Its error has its items, if any are known.
+    if (isJson && options.dryRun === false && report.plans.length === 0 && !(error instanceof UsageError)) {
+      report.plans.push((error as { readonly changes?: JsonReport["plans"][number] }).changes ?? []);
+    }
+    throw error;
   } finally {
     if (report.plans.length > 0 && !report.isPrinted) {
       await (await import("./shared/terminal/output.ts")).printJson(context, report.plans.flat());

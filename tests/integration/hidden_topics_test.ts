@@ -1,4 +1,4 @@
-/** An export or a reset of all topics says that it may be incomplete whenever ACLs hide topics from its user, and only then. */
+/** A command that covers all topics says that it may be incomplete whenever ACLs hide topics from its user, and only then. */
 
 import assert from "node:assert/strict";
 import { bootstrapOf, sharedBroker } from "../harness/broker.ts";
@@ -13,8 +13,8 @@ const shared = sharedBroker({
   },
 });
 
-async function done(line: string) {
-  const result = await runCommand([...line.split(" "), "-b", bootstrapOf(shared.address)]);
+async function done(line: string, input = "") {
+  const result = await runCommand([...line.split(" "), "-b", bootstrapOf(shared.address)], { input });
   assert.equal(result.code, 0, `${line}: ${result.stderr}`);
   return result;
 }
@@ -23,6 +23,13 @@ const exportsWarn = (expected: boolean, why: string) =>
   eventually(async () => {
     for (const line of ["export --only topics", "group export g", "group reset g --all-topics --to end"]) {
       assert.equal(/may be incomplete/.test((await done(line)).stderr), expected, `${line}: ${why}`);
+    }
+    const { stderr } = await done("apply - --prune --plan", "topics: { open: {} }");
+    assert.equal(/may be incomplete/.test(stderr), expected, `apply: ${why}`);
+    for (const line of ["group list -o json", "group describe g -o json"]) {
+      const { stdout, stderr } = await done(line);
+      assert.equal(JSON.parse(stdout)[0].isLagComplete, !expected, `${line}: ${why}`);
+      assert.equal(/authorized to see/.test(stderr), expected, `${line}: ${why}`);
     }
   });
 

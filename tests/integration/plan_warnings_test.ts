@@ -31,7 +31,7 @@ Deno.test("a config change without effect says so, and claims no loss", async ()
   await warns("topic create configured", null);
   await warns(
     "topic alter configured -d no.such.key",
-    "topic configured: unknown config no.such.key; nothing is reset",
+    "topic configured: unknown config no.such.key; its reset has no effect",
   );
   await warns("topic alter configured -d segment.ms", null);
 });
@@ -53,7 +53,7 @@ Deno.test("group clone fails where its dry run fails", async () => {
   await warns("group import", null, offsetLine("original", 1));
   // The space at the end gives an empty name, as an unset shell variable does.
   const dryRun = await sluice("group clone original --dry-run --to ");
-  assert.equal(dryRun.code, 1);
+  assert.equal(dryRun.code, 2);
   assert.deepEqual(await sluice("group clone original --to "), dryRun);
 });
 

@@ -317,7 +317,7 @@ export const removeAcls = changeOperation({
       ];
     };
     return {
-      steps: [needing([ClusterRight.ALTER], { changes: matching.map(changeOf), run })],
+      steps: [needing([ClusterRight.ALTER], { changes: matching.map(changeOf), run, ground: filters })],
       output(results) {
         if (results.length === 0) throw new OperationError("missing", "no ACL matches");
         return sortedRules(

@@ -3,6 +3,7 @@
 import * as client from "../../client/admin/access/quotas.ts";
 import { parseSize } from "../../config/units.ts";
 import { UsageError } from "../../core/errors.ts";
+import { QUOTA_KEYS } from "../../security/quota/entities.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
 import { changeOperation, operation } from "../operation.ts";
 import { OperationError } from "../errors.ts";
@@ -171,13 +172,18 @@ export const removeQuota = changeOperation({
   needs: [ClusterRight.ALTER_CONFIGS],
   input: {
     ...entity,
-    names: optional(list(string(), { description: "The limits to remove; by default all." })),
+    names: optional(list(string(), { description: "The limits to remove; by default all.", minItems: 1 })),
   },
-  async plan(cluster, { names = [], ...given }) {
+  async plan(cluster, { names, ...given }) {
     const input = await resolvedEntity(cluster, given);
     const now = await limitsOf(cluster, input);
-    const removed = Object.keys(now ?? {}).filter((name) => names.length === 0 || names.includes(name));
+    const stored = Object.keys(now ?? {});
+    const removed = stored.filter((name) => names?.includes(name) ?? true);
     if (removed.length === 0) throw new OperationError("missing", "there is no such quota");
+    const stray = names?.find((name) => !stored.includes(name) && !QUOTA_KEYS.includes(name));
+    if (stray !== undefined) {
+      throw new UsageError(`unknown quota "${stray}"; expected ${QUOTA_KEYS.join(", ")}`);
+    }
     return planOf(quotaStep(cluster, input, { now, limits: new Map(removed.map((name) => [name, null])) }));
   },
 });

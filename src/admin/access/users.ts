@@ -63,15 +63,10 @@ export function passwordStep(
   const change: Change = details === undefined
     ? { action: "create", kind: "user", name: user, details: [] }
     : { action: "change", kind: "user", name: user, details, risk: "access" };
-  return needing(
-    [ClusterRight.ALTER],
-    step(
-      change,
-      SCRAM_MECHANISMS.map((mechanism) => () =>
-        client.setCredential(cluster, user, { mechanism, password, iterations })
-      ),
-    ),
+  const requests = SCRAM_MECHANISMS.map((mechanism) => () =>
+    client.setCredential(cluster, user, { mechanism, password, iterations })
   );
+  return needing([ClusterRight.ALTER], { ...step(change, requests), ground: [password, iterations] });
 }
 
 /** The step that deletes a user's password for every mechanism. */

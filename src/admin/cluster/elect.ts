@@ -88,6 +88,7 @@ export const electLeaders = changeOperation({
         check,
         needs: () => [[ClusterRight.ALTER]],
         isIndependent: true,
+        ground: [type, partitions],
       }],
       async output() {
         if (elected.length > 0) await listTopics(cluster, [...new Set(elected.map(({ topic }) => topic))]);

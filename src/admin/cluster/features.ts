@@ -32,17 +32,17 @@ export const upgradeFeatures = changeOperation({
   input: {
     levels: optional(list(string({ maxLength: 255 }), {
       description: "`FEATURE=LEVEL`, or `FEATURE` for its highest level. By default all but `kraft.version`.",
+      minItems: 1,
       maxItems: 100,
     })),
     dryRun: withDefault(boolean({ description: "Only check the changes." }), false),
   },
   output: list(struct({ name: string(), from: integer(), to: integer() })),
   isDryRun: ({ dryRun }) => dryRun,
-  async plan(cluster, { levels = [] }) {
+  async plan(cluster, { levels }) {
     const features = await client.describeFeatures(cluster);
-    const wanted = levels.length > 0
-      ? levels
-      : features.filter((one) => one.name !== KRAFT_VERSION && one.supportedLevel > one.level).map((
+    const wanted = levels ??
+      features.filter((one) => one.name !== KRAFT_VERSION && one.supportedLevel > one.level).map((
         { name },
       ) => name);
     const raised = wanted.map((text) => namedChange(text, features)).filter(({ from, to }) => from !== to);

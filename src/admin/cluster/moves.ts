@@ -176,6 +176,7 @@ export function throttleStep(name: string, bytesPerSecond: number, send: () => P
   };
   return {
     changes: [change],
+    ground: bytesPerSecond,
     needs: () => [[ClusterRight.ALTER_CONFIGS]],
     async run() {
       const outcomes = await send();

@@ -11,6 +11,7 @@ import { Document, isScalar, visit } from "yaml";
 import { NotServedError } from "../../client/errors.ts";
 import { savedText } from "../../core/text/text_file.ts";
 import type { Disk } from "../../platform/disk.ts";
+import { mayMissTopics } from "../access/hidden_topics.ts";
 import { aclsSection } from "./acls.ts";
 import { configsSection } from "./configs.ts";
 import { Field } from "./field.ts";
@@ -69,6 +70,15 @@ export function readClusterFile(
     fields[name] ? sections[name].read(fields[name], sources) : []
   );
   return async (options) => {
+    const filtered = (["topics", "schemas"] as const).filter((name) => fields[name]);
+    if (options.prune && filtered.length > 0 && await mayMissTopics(options.cluster)) {
+      options.note(
+        `warning: --prune may be incomplete: it covers only the ${
+          filtered.join(" and ")
+        } that this user is ` +
+          "authorized to see",
+      );
+    }
     let steps: Step[] = [];
     const soFar = () => ({ ...options, defaults: defaultsStep(steps)?.configs ?? [] });
     for (const plan of planners) steps = steps.concat(await plan(soFar()));

@@ -99,7 +99,7 @@ export async function configStep(
       `cannot ${options.action ?? "set the configs of"} ${resourceText(resource)}`,
       await alterConfigs(cluster, resource, sent, { validateOnly }),
     );
-  return { ...step(change, () => send(false), () => send(true)), ground: topic?.topicId };
+  return { ...step(change, () => send(false), () => send(true)), ground: [topic?.topicId, sent] };
 }
 
 /** The configs of a topic that decide which records it keeps, and that it will inherit after these changes. */
@@ -153,7 +153,7 @@ function whyFutile(
     return value === null ? null : `${name} is a config of topics, and has no effect on brokers`;
   }
   const isAbsent = now !== null && !now.some((one) => one.name === name) && listed === undefined;
-  return value === null && isAbsent ? `unknown config ${name}; nothing is reset` : null;
+  return value === null && isAbsent ? `unknown config ${name}; its reset has no effect` : null;
 }
 
 /** Formats the old and the new value of a config, unless they are secrets. */

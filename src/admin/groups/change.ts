@@ -219,7 +219,10 @@ export function commitSteps(
   return batch(changes, run, {
     check,
     needs: (index) => [[GroupRight.READ, group], [TopicRight.READ, offsets[index]!.topic]],
-    ground: offsets.map(({ topic }) => cluster.known(topic)?.topicId ?? null),
+    ground: [
+      type === SHARE_PROTOCOL,
+      offsets.map(({ topic, metadata }) => [cluster.known(topic)?.topicId, metadata]),
+    ],
   });
 }
 

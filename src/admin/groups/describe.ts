@@ -204,7 +204,9 @@ export const describeGroup = operation({
     protocol: string({ description: "The assignor in use." }),
     coordinator: integer({ description: "The broker that coordinates it." }),
     lag: integer({ description: "The sum over all partitions." }),
-    isLagComplete: boolean({ description: "False if `lag` leaves out partitions that are unavailable." }),
+    isLagComplete: boolean({
+      description: "False if `lag` leaves out partitions that are unavailable or hidden from the user.",
+    }),
     members: list(member),
     partitions: list(groupPartition),
     topology: nullable(
@@ -232,7 +234,7 @@ export const describeGroup = operation({
     return {
       ...facts,
       lag: totalLag(lags) ?? 0,
-      isLagComplete: isLagComplete(lags),
+      isLagComplete: isLagComplete(lags) && committed.every(isVisible),
       members: members.map((one) => memberOf(one, isVisible)),
       partitions: partitions.map((one, index) => ({ ...one, ...lagsMs && { lagMs: lagsMs[index] } })),
     };

@@ -140,6 +140,7 @@ export const redriveGroup = changeOperation({
           changes: [{ ...changeSoFar(trial.progress), ...warning !== "" && { warning } }],
           run: () => send(cluster, real, { ...range, end: next }),
           needs: () => [[GroupRight.READ, redriveGroupOf(group)], ...writes],
+          ground: [group, skipUnsendable],
         });
       }
       if (obstacle === null) continue;

@@ -85,7 +85,11 @@ export async function planCreation(
     return { action: "create", kind: "topic", name, details, ...text !== "" && { warning: text } };
   });
   return {
-    steps: batch(changes, () => send(false), { check: () => send(true), isIndependent: true }),
+    steps: batch(changes, () => send(false), {
+      check: () => send(true),
+      isIndependent: true,
+      ground: configs,
+    }),
     output: () => accepted,
   };
 }

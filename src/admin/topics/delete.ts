@@ -22,7 +22,7 @@ import {
   topicNames,
 } from "../fields.ts";
 import { changeOperation } from "../operation.ts";
-import { batch, errorsByName, type Plan, planOf } from "../plan.ts";
+import { batch, errorsByName, mustBeDone, type Plan, planOf, type Result } from "../plan.ts";
 import { integer, list, optional, string, struct } from "../schema.ts";
 import { force, guardOwnState } from "./own_state.ts";
 import { partitionsOf } from "./partitions.ts";
@@ -139,10 +139,15 @@ export const trimTopic = changeOperation({
         return null;
       }, (error: Error) => error);
     // Checked here, because a broker would refuse this partition and trim the others.
-    const beyond = limits.find(({ offset, endOffset }) => offset > endOffset);
+    const at = limits.findIndex(({ offset, endOffset }) => offset > endOffset);
+    const beyond = limits[at];
     if (beyond !== undefined) {
       const reason = `offset ${beyond.offset} is beyond its end, ${beyond.endOffset}`;
-      throw new BrokerError(`cannot trim ${keyOf(beyond)}`, ErrorCode.OFFSET_OUT_OF_RANGE, reason);
+      const error = new BrokerError(`cannot trim ${keyOf(beyond)}`, ErrorCode.OFFSET_OUT_OF_RANGE, reason);
+      const results = changes.map((change, index): Result =>
+        index === at ? { change, error, outcome: "refused" } : { change, error: null, outcome: "skipped" }
+      );
+      mustBeDone(results);
     }
     const check = async () => {
       const policy = await topicConfigValue(cluster, topic, "cleanup.policy") ?? "";

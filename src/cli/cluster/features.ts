@@ -36,7 +36,7 @@ export const upgradeCommand = defineCommand({
     ["sluice cluster upgrade kraft.version=1", "Enable adding and removing controllers"],
   ],
   run: (options, context) =>
-    runChange(upgradeFeatures, { levels: options.levels }, {
+    runChange(upgradeFeatures, { levels: options.levels.length > 0 ? options.levels : undefined }, {
       ...{ options, context, showsDryRun: true },
       async show(changes) {
         await printResult(context, changes, {

@@ -62,6 +62,11 @@ export const reassignCommand = defineCommand({
     const planned = readPlan(options, context);
     const directories = planned.flatMap((one) => one.directories);
     const wanted = [...options.partitions, ...planned];
+    if (options.cancel && options.file !== undefined && wanted.length === 0) {
+      throw new UsageError(
+        `${options.file} names no partition; to cancel all moves, pass --cancel without a file`,
+      );
+    }
     if (options.cancel || wanted.length === 0) {
       if (!options.cancel && !options.wait) {
         throw new UsageError("missing option; pass --partition, --file, --cancel or --wait");

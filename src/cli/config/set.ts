@@ -1,5 +1,7 @@
 /** `sluice config set`. */
 
+import { baseName } from "../../config/listeners/listener_prefix.ts";
+import { definitionIn } from "../../config/table.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags } from "../shared/connection/connect.ts";
@@ -27,13 +29,28 @@ export const setCommand = defineCommand({
     ["sluice config set retention.ms --topic orders", "Reset to the default"],
   ],
   async run(options, context) {
-    const { alter, table } = chosenResource(options);
+    const { alter, describe, table } = chosenResource(options);
     const changes = options.changes.map((text) =>
       text.includes("=") ? parseConfig(text, table) : [configName(text, table), null] as const
     );
     if (new Set(changes.map(([name]) => name)).size < changes.length) {
       throw new UsageError("the same config is specified more than once; specify each config only once");
     }
-    return await runChange(alter, { ...options, configs: Object.fromEntries(changes) }, { options, context });
+    const unknown = changes.flatMap(([name, value]) =>
+      value === null && definitionIn(table, baseName(name)) === undefined ? [name] : []
+    );
+    return await runChange(alter, async (cluster) => {
+      // Such a word is probably the value of the word before it, which would be reset or set to a part of its value.
+      if (unknown.length > 0 && changes.length > 1) {
+        const { configs } = await describe.run(cluster, options);
+        const stray = unknown.find((word) => !configs.some(({ name }) => name === word));
+        if (stray !== undefined) {
+          throw new UsageError(
+            `unknown config "${stray}"; expected CONFIG=VALUE in one word, or a config to reset`,
+          );
+        }
+      }
+      return { ...options, configs: Object.fromEntries(changes) };
+    }, { options, context });
   },
 });

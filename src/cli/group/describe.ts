@@ -7,7 +7,9 @@ import { BrokerError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
-import { type CliContext, complain, print } from "../context.ts";
+import { type CliContext, complain, print, warn } from "../context.ts";
+import { mayMissTopics } from "../../admin/access/hidden_topics.ts";
+import type { Running } from "../shared/change.ts";
 import { printJson, printTable, tableOf } from "../shared/terminal/output.ts";
 import { styleFor } from "../shared/terminal/style.ts";
 import { groupNames, shortMemberId, shortPartitions } from "../shared/group_names.ts";
@@ -31,7 +33,7 @@ export const describeCommand = defineCommand({
   async run(options, context) {
     const groups: Described[] = [];
     const missing: string[] = [];
-    await withCluster(options, context, async (cluster) => {
+    const shown = await withCluster(options, context, async (cluster) => {
       for (const group of new Set(options.names)) {
         try {
           groups.push(await describeGroup.run(cluster, { group, times: options.times }));
@@ -40,8 +42,9 @@ export const describeCommand = defineCommand({
           missing.push(`cannot describe group "${group}": there is no such group`);
         }
       }
+      return await withHiddenLag(groups, { cluster, context });
     });
-    if (context.isJson) await printJson(context, groups);
+    if (context.isJson) await printJson(context, shown);
     else {
       for (const [index, group] of groups.entries()) {
         if (index > 0 && context.process.stdout.isTerminal) await print(context, "\n");
@@ -52,6 +55,18 @@ export const describeCommand = defineCommand({
     return await complain(context, ...missing);
   },
 });
+
+/** Marks each lag as incomplete, with a warning, if the brokers may have left out the offsets of hidden topics. */
+export async function withHiddenLag<Group extends Pick<Described, "isLagComplete">>(
+  groups: readonly Group[],
+  { cluster, context }: Running,
+): Promise<readonly Group[]> {
+  if (groups.length === 0 || !await mayMissTopics(cluster)) return groups;
+  await warn(context, [
+    "the lag may be higher than shown: it covers only the topics that this user is authorized to see",
+  ]);
+  return groups.map((one) => ({ ...one, isLagComplete: false }));
+}
 
 /** Says on standard error which total lags leave out partitions. The exit code does not change. */
 export async function warnOfIncompleteLag(

@@ -3,7 +3,7 @@
 import { isLagComplete, totalLag } from "../../core/lag.ts";
 import { defineCommand } from "../command.ts";
 import { complain, sayLine } from "../context.ts";
-import { warnOfIncompleteLag } from "./describe.ts";
+import { warnOfIncompleteLag, withHiddenLag } from "./describe.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { choice, message, multiple, option } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
@@ -48,7 +48,7 @@ export const listCommand = defineCommand({
         const lags = partitions?.map(({ lag }) => lag);
         return { ...group, lag: totalLag(lags ?? []), isLagComplete: isLagComplete(lags) };
       });
-      await printResult(context, groups, {
+      await printResult(context, await withHiddenLag(groups, { cluster, context }), {
         GROUP: (one) => one.groupId,
         STATE: (one) => one.state,
         PROTOCOL: (one) => one.protocolType || "none",

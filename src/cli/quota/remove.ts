@@ -17,7 +17,7 @@ export const removeCommand = defineCommand({
     ["sluice quota remove --for alice producer_byte_rate", "One limit of a user"],
   ],
   async run(options, context) {
-    const input = { ...neededEntity(options), names: options.names };
+    const input = { ...neededEntity(options), names: options.names.length > 0 ? options.names : undefined };
     return await runChange(removeQuota, input, { options, context });
   },
 });

@@ -99,6 +99,9 @@ async function showOrChange(
 ): Promise<number> {
   const changes = unset || to !== undefined;
   if (unset && to !== undefined) throw new UsageError("--to and --unset cannot be used together");
+  if (changes && subject === "") {
+    throw new UsageError("empty subject; to change the whole registry, name no subject");
+  }
   if (dryRun && !changes) throw new UsageError("--dry-run requires --to or --unset");
   const registry = await openRegistry(options, context);
   if (changes) {

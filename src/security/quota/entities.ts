@@ -14,6 +14,8 @@ const clientKeys: Readonly<Record<string, "whole" | "any">> = {
   controller_mutation_rate: "any",
 };
 const ipKeys: typeof clientKeys = { connection_creation_rate: "whole" };
+/** The keys of all quotas. */
+export const QUOTA_KEYS: readonly string[] = Object.keys({ ...clientKeys, ...ipKeys });
 const INT_MAX = 2147483647;
 const LONG_MAX = 9223372036854775807;
 
