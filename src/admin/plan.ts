@@ -44,7 +44,7 @@ export interface Step {
   readonly ground?: unknown;
   /** Whether the plan continues when one of these changes is refused. */
   readonly isIndependent?: boolean;
-  /** Whether a run asks `check` before its first step, so that a refusal leaves no item changed in part. */
+  /** Whether `check` is asked before the first step, so that a refusal leaves no item changed in part. */
   readonly isCheckedFirst?: boolean;
   /** An earlier step with a temporary change. If that may have been made, this step runs even after a failure. */
   readonly undoes?: Step;
@@ -160,8 +160,10 @@ export async function carryOut(
   { steps }: Pick<Plan<unknown>, "steps">,
   { isPreview = false } = {},
 ): Promise<Result[]> {
-  for (const checked of isPreview ? [] : steps.filter(({ isCheckedFirst }) => isCheckedFirst)) {
-    const answers = await carryOut(cluster, { steps: [checked] }, { isPreview: true });
+  for (const checked of steps.filter(({ isCheckedFirst }) => isCheckedFirst)) {
+    const answers = await carryOut(cluster, { steps: [{ ...checked, isCheckedFirst: false }] }, {
+      isPreview: true,
+    });
     const refusals = new Map(answers.flatMap((one) => one.error === null ? [] : [[one.change, one]]));
     if (refusals.size === 0) continue;
     return changesIn({ steps }).map((change) =>

@@ -107,14 +107,12 @@ Deno.test("an imported or cloned offset outside its partition gets a warning, an
   assert.equal(JSON.parse((await sluice("group export farther")).stdout).offset, 4);
 });
 
-Deno.test("the dry run of a change that is refused in part shows the part that a run makes", async () => {
+Deno.test("the dry run of an item with a refused part plans no other part, because a run makes none", async () => {
   await sluice("topic create full -p 3");
-  const outcomes = async (flag: string) =>
-    (await sluice(`topic alter full -p 3 -c retention.ms=1h${flag}`)).stderr.match(
-      /^\w+(?=: change topic)/gm,
-    );
-  assert.deepEqual(await outcomes(" --dry-run"), ["planned", "refused"]);
-  assert.deepEqual(await outcomes(""), ["done", "refused"]);
+  const line = "topic alter full -p 3 -c retention.ms=1h";
+  const dryRun = await sluice(`${line} --dry-run`);
+  assert.equal(dryRun.code, 1);
+  assert.deepEqual(await sluice(line), dryRun);
 });
 
 Deno.test("a file changes the defaults that delete records after the topics, and the others before", async () => {
