@@ -32,6 +32,9 @@ export function parseOptions(command: Command, words: readonly string[]): unknow
 /** The placeholders of values that may be any text. */
 const FREE_TEXT: ReadonlySet<string> = new Set(["TEXT", "TEMPLATE"]);
 
+/** Clients without an id have the empty one, and an empty path means no file of client configs. */
+const MAY_BE_EMPTY: ReadonlySet<string> = new Set(["--client-id", "-c", "--config", "--command-config"]);
+
 /**
  * Refuses what an unset shell variable leaves of an option. Without quotes, the option would take the next one as its
  * value, such as --dry-run. With quotes its value is empty, which must not select a default in a change.
@@ -46,8 +49,7 @@ function mustHaveValues(words: readonly string[], { options }: Syntax): void {
     if (attached === undefined && (value === "--" || options.has(splitOption(value)[0]))) {
       throw new UsageError(`missing value of ${name}; expected ${metavar}, but got ${value}`);
     }
-    // Clients without an id have the empty one.
-    if (value === "" && options.has("--dry-run") && name !== "--client-id") {
+    if (value === "" && options.has("--dry-run") && !MAY_BE_EMPTY.has(name)) {
       throw new UsageError(`empty value of ${name}; expected ${metavar}`);
     }
   }

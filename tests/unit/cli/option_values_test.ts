@@ -48,7 +48,7 @@ Deno.test("no option takes a missing value, and no bad value becomes an argument
           refuses(name, changes ? "--dry-run" : name);
           refuses(name, "--");
         }
-        if (changes && name !== "--client-id") {
+        if (changes && !["--client-id", "--config", "--command-config"].includes(name)) {
           refuses(name, "");
           refuses(`${name}=`);
         }
