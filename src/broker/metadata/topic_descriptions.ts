@@ -12,8 +12,8 @@ import type { MetadataCache } from "./metadata_cache.ts";
 export type TopicDescription = MetadataResponse["topics"][number];
 type PartitionDescription = TopicDescription["partitions"][number];
 
-/** The first version whose clients can handle offline replicas (KIP-112). */
-const FIRST_OFFLINE_VERSION = 5;
+/** As in Kafka, only version 0 omits offline replicas: its clients expect an address for each replica. */
+const FIRST_OFFLINE_VERSION = 1;
 
 export class TopicDescriptions {
   readonly #metadata: MetadataCache;

@@ -42,7 +42,7 @@ Deno.test("replicas go offline and come back with their broker, although the top
   assert.deepEqual(offline(), []);
 });
 
-Deno.test("offline replicas are hidden up to version 4, and only there (KIP-112)", () => {
+Deno.test("offline replicas are hidden only in version 0, as in Kafka", () => {
   const { descriptions, fence } = twoBrokers();
   const topic = topicLedBy(1);
   fence(2);
@@ -50,6 +50,6 @@ Deno.test("offline replicas are hidden up to version 4, and only there (KIP-112)
     const { replicaNodes, isrNodes } = descriptions.of(topic, version).partitions[0]!;
     return [replicaNodes, isrNodes];
   };
-  assert.deepEqual(shown(4), [[1], [1]]);
-  assert.deepEqual(shown(5), [[1, 2], [1, 2]]);
+  assert.deepEqual(shown(0), [[1], [1]]);
+  for (const version of [1, 4, 5]) assert.deepEqual(shown(version), [[1, 2], [1, 2]]);
 });
