@@ -21,6 +21,7 @@ import {
 import {
   CLEAN_SHUTDOWN_MARKER,
   CLEANER_CHECKPOINT,
+  EPOCHS_CHECKPOINT,
   HIGH_WATERMARK_CHECKPOINT,
   LOG_START_OFFSET_CHECKPOINT,
   NAMESAKE_MARKER,
@@ -28,6 +29,7 @@ import {
   RUNNING_MARKER,
 } from "./files/file_names.ts";
 import { DiskLatency } from "./files/disk_latency.ts";
+import type { EpochEntry } from "./files/leader_epoch_cache.ts";
 import type { LogEvent } from "./log_context.ts";
 import type { PartitionLog } from "./partition_log.ts";
 import { join } from "./files/paths.ts";
@@ -35,7 +37,7 @@ import { join } from "./files/paths.ts";
 /** The offsets that the checkpoint files store for one log. */
 export type SavedOffsets = Pick<
   PartitionLog,
-  "recoveryPoint" | "logStartOffset" | "highWatermark" | "firstDirtyOffset"
+  "recoveryPoint" | "logStartOffset" | "highWatermark" | "firstDirtyOffset" | "committedEpochs"
 >;
 
 /** The checkpoint files of a directory, and the offset that each file stores per log. */
@@ -44,6 +46,8 @@ const checkpoints = {
   logStartOffsets: { file: LOG_START_OFFSET_CHECKPOINT, offset: "logStartOffset" },
   highWatermarks: { file: HIGH_WATERMARK_CHECKPOINT, offset: "highWatermark" },
   cleanerOffsets: { file: CLEANER_CHECKPOINT, offset: "firstDirtyOffset" },
+  /** Has an entry `LOG-EPOCH` with the start offset of each epoch. */
+  epochs: { file: EPOCHS_CHECKPOINT, offset: "committedEpochs" },
 } as const satisfies Record<string, { readonly file: string; readonly offset: keyof SavedOffsets }>;
 
 export type CheckpointKind = keyof typeof checkpoints;
@@ -137,7 +141,8 @@ export class LogDirectory {
     const path = join(this.path, checkpoints[kind].file);
     try {
       const offsets = readOffsetCheckpoint(this.#disk, path);
-      for (const name of offsets.keys()) this.#named.add(name);
+      if (kind === "epochs") this.#written.set(kind, offsets);
+      else for (const name of offsets.keys()) this.#named.add(name);
       if (!this.#disk.exists(path)) this.unread.add(kind);
       else if (kind === "logStartOffsets") {
         // An earlier release may have removed segments and died before its first checkpoint, but it wrote the marker.
@@ -159,6 +164,17 @@ export class LogDirectory {
     }
   }
 
+  /** The saved {@link PartitionLog.committedEpochs}, by log name. */
+  readEpochs(report: (event: LogEvent) => void): Map<string, EpochEntry[]> {
+    const epochs = new Map<string, EpochEntry[]>();
+    for (const [key, startOffset] of this.readCheckpoint("epochs", report)) {
+      const dash = key.lastIndexOf("-");
+      const name = key.slice(0, dash);
+      epochs.set(name, [...epochs.get(name) ?? [], { epoch: Number(key.slice(dash + 1)), startOffset }]);
+    }
+    return epochs;
+  }
+
   get isAdopted(): boolean {
     return this.#isAdopted;
   }
@@ -175,8 +191,16 @@ export class LogDirectory {
    * Writes a checkpoint file if its content has changed. Resolves when the offsets that were current at the time of the
    * call are on disk. Calls that are waiting for the next write share that write. Throws DiskError.
    */
-  writeCheckpoint(kind: CheckpointKind): Promise<void> {
-    return this.#writes.get(kind)!.run();
+  async writeCheckpoint(kind: CheckpointKind): Promise<void> {
+    // A high watermark shows that records are lost, and the epochs show which records they were.
+    if (kind === "highWatermarks") await this.writeCheckpoint("epochs");
+    await this.#writes.get(kind)!.run();
+    if (kind !== "logStartOffsets") return;
+    // The start of a log whose directory is lost counts only if the high watermarks name that log.
+    const named = this.#written.get("highWatermarks");
+    if ([...this.#written.get(kind)?.keys() ?? []].some((name) => named?.has(name) !== true)) {
+      await this.writeCheckpoint("highWatermarks");
+    }
   }
 
   async #writeCheckpoint(kind: CheckpointKind): Promise<void> {
@@ -201,7 +225,7 @@ export class LogDirectory {
     for (const [name, offset] of this.#offsets(kind)) {
       if (written?.get(name) !== offset) isChanged = true;
       offsets.set(name, offset);
-      this.#named.add(name);
+      if (kind !== "epochs") this.#named.add(name);
       yield;
     }
     return isChanged || written?.size !== offsets.size ? offsets : null;
@@ -212,6 +236,7 @@ export class LogDirectory {
    * replacement, the new log is yielded later in the same iteration.
    */
   *#offsets(kind: CheckpointKind): Generator<readonly [name: string, offset: number]> {
+    if (kind === "epochs") return yield* this.#epochStarts();
     const { offset } = checkpoints[kind];
     // As in Kafka, the checkpoint files of log start offsets and of cleaner offsets omit logs whose offset is 0.
     const isNamed = (value: number) =>
@@ -222,6 +247,14 @@ export class LogDirectory {
     for (const [name, log] of this.logs) {
       if (kind === "cleanerOffsets" && !log.config.cleanupCompact) continue;
       if (isNamed(log[offset])) yield [name, log[offset]];
+    }
+  }
+
+  *#epochStarts(): Generator<readonly [name: string, offset: number]> {
+    for (const logs of [this.vanished, this.unopened, this.logs]) {
+      for (const [name, { committedEpochs }] of logs) {
+        for (const { epoch, startOffset } of committedEpochs) yield [`${name}-${epoch}`, startOffset];
+      }
     }
   }
 

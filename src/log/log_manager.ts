@@ -262,6 +262,7 @@ export class LogManager {
     if (vanished !== undefined) {
       for (const each of this.directories) each.vanished.delete(name);
       log.reportDamage("its directory is missing");
+      log.integrity.formerEpochs = vanished.committedEpochs;
       log.expectEnd(endOf(vanished));
       void scheduler.forLog(log, () => log.saveInventory());
     }

@@ -52,6 +52,9 @@ import { readLog } from "./read/log_reader.ts";
 import { LogTail, type RecentRecords } from "./read/tail_cache.ts";
 import type { Segment } from "./segments/segment.ts";
 
+/** Bounds the size of the checkpoint file that holds {@link PartitionLog.committedEpochs} for all logs. */
+const MAX_COMMITTED_EPOCHS = 16;
+
 export class PartitionLog {
   readonly context: LogContext;
   readonly directory: string;
@@ -124,6 +127,19 @@ export class PartitionLog {
   }
   get epochs(): KnownEpochs {
     return this.#parts.epochs;
+  }
+  /**
+   * The last leader epochs that have committed records, including records that are missing at the end. They are saved
+   * outside the log's directory, so that they outlast it. Epoch 0 is omitted, because no record can be older.
+   */
+  get committedEpochs(): readonly EpochEntry[] {
+    const { formerEpochs, expectedEnd } = this.integrity;
+    const [entries, end] = this.isShort
+      ? [formerEpochs, expectedEnd]
+      : [this.epochs.entries, this.highWatermark];
+    return entries.filter(({ epoch, startOffset }) => epoch > 0 && startOffset < end).slice(
+      -MAX_COMMITTED_EPOCHS,
+    );
   }
   get producers(): KnownProducers {
     return this.#parts.producers;
@@ -504,6 +520,7 @@ export class PartitionLog {
     this.highWatermark = log.highWatermark;
     this.raiseLogStartOffset(log.logStartOffset);
     this.integrity.expectedEnd = log.integrity.expectedEnd;
+    this.integrity.formerEpochs = log.integrity.formerEpochs;
     this.integrity.isEndProven = log.integrity.isEndProven;
     this.takePlaceOf(log);
   }

@@ -13,7 +13,7 @@ import { BatchView } from "../../src/records/batch.ts";
 import { emptyBatchOf } from "../../src/records/batch_builder.ts";
 import { batch } from "../harness/batches.ts";
 import { unlikeTables } from "../simulator/checks/table_likeness.ts";
-import { place } from "../simulator/disk/copies.ts";
+import { fileOf, place } from "../simulator/disk/copies.ts";
 import type { Directory } from "../simulator/disk/directory.ts";
 import { FileContent } from "../simulator/disk/file_content.ts";
 import { segmentFiles } from "../simulator/disk/segment_files.ts";
@@ -934,3 +934,122 @@ Deno.test("a controller whose snapshots are all gone gets the metadata from the 
   await staged.preferLeaders();
   assert(staged.node(1).image!.topics.byName.has("t0"));
 });
+
+/** Broker 1 is down with uncommitted records at the offsets 4 and 5. Broker 2 leads, and has committed others there. */
+async function withDivergedTail(committed: number) {
+  const staged = await twoReplicas({}, { lines: 100_000 });
+  await fill(staged, 4);
+  await staged.wait(1000);
+  const links = staged.world.fabric.linksBetween("10.0.0.1", "10.0.0.2");
+  for (const link of links) link.cut = true;
+  for (const key of ["a", "b"]) {
+    const records = batch([{ key, value: "uncommitted", timestamp: 1 }]);
+    assert.equal(staged.replica(1, "t")!.append(records).error, null);
+  }
+  await staged.wait(10);
+  staged.node(1).crash("process");
+  assert.equal(segmentFiles(logOf(staged.backUp(1)))[0]!.batches.length, 6);
+  await fill(staged, committed);
+  for (const link of links) link.cut = false;
+  const { machine } = staged.node(2);
+  machine.wasDamaged = true;
+  return { staged, root: machine.medium.root };
+}
+
+const EPOCHS = "leader-epoch-checkpoint";
+const EPOCH_FILES: Record<string, (text: string) => string> = {
+  "a start that is one too late": (text) => text.replace(" 4\n", " 5\n"),
+  "a start that is two too late": (text) => text.replace(" 4\n", " 6\n"),
+  "a start that is too early": (text) => text.replace(" 4\n", " 0\n"),
+  "an epoch that is too low": (text) => text.replace(/\d+ 4\n/, "0 4\n"),
+  "an older copy": () => "0\n1\n0 0\n",
+  "no entries": () => "0\n0\n",
+};
+
+for (const [what, change] of Object.entries(EPOCH_FILES)) {
+  for (const committed of [1, 4]) {
+    Deno.test(`a replica drops its tail although the leader's epoch file has ${what} (${committed} new)`, async () => {
+      const { staged, root } = await withDivergedTail(committed);
+      await staged.stop(2);
+      const text = new TextDecoder().decode((logOf(root).get(EPOCHS) as FileContent).view());
+      assert.notEqual(change(text), text);
+      place(logOf(root), EPOCHS, fileOf(new TextEncoder().encode(change(text)), 0));
+      await staged.start(2);
+      await fill(staged, 2);
+      await staged.start();
+      await staged.preferLeaders();
+      assert.deepEqual([...(await staged.read("t")).values()], Array(6 + committed).fill("fill=x"));
+    });
+  }
+}
+
+const LOST_ENDS = {
+  "last records": (root: Directory) => {
+    const { content, batches } = segmentFiles(logOf(root))[0]!;
+    content.truncate(batches[3]!.endPosition);
+  },
+  "segment": (root: Directory) => place(logOf(root), segmentFiles(logOf(root))[0]!.name, null),
+  "directory": (root: Directory) => place(root.get("data") as Directory, "t-0", null),
+};
+
+for (const [what, lose] of Object.entries(LOST_ENDS)) {
+  for (const when of ["stopped", "stopped twice", "killed", "running"]) {
+    Deno.test(`a leader that loses its ${what} (${when}) names the loss, and copies no uncommitted tail`, async () => {
+      const { staged, root } = await withDivergedTail(2);
+      await staged.wait(6000);
+      if (when === "killed") staged.node(2).crash("process");
+      else if (when !== "running") await staged.stop(2);
+      lose(root);
+      await staged.start(2);
+      await staged.wait(15_000);
+      if (when === "stopped twice") await staged.stop(2);
+      await staged.start();
+      if (when === "running") await staged.wait(50_000);
+      await staged.preferLeaders();
+      assert.deepEqual([...(await staged.read("t")).values()], Array(4).fill("fill=x"));
+      assert.deepEqual(reportedMissing(staged.replica(2, "t")!), [{ from: 4, to: 6, isLost: true }]);
+      assert.doesNotMatch(staged.transcript.lines().join("\n"), /are restored/);
+    });
+  }
+}
+
+for (const waitMs of [0, 6000]) {
+  for (const start of [3, 5]) {
+    Deno.test(`a trim at ${start} outlasts a kill and the loss of the directory (after ${waitMs} ms)`, async () => {
+      const staged = await twoReplicas({});
+      await staged.wait(waitMs);
+      await fill(staged, 5);
+      await staged.stop(1);
+      await trim(staged, start);
+      const node = staged.node(2);
+      node.crash("process");
+      node.machine.wasDamaged = true;
+      LOST_ENDS.directory(node.machine.medium.root);
+      await staged.start();
+      await staged.preferLeaders();
+      assert.deepEqual([...(await staged.read("t")).keys()], [3, 4].filter((offset) => offset >= start));
+    });
+  }
+}
+
+for (const isCopied of [true, false]) {
+  Deno.test(`a removed directory is awaited only if no replica has its records (${isCopied})`, async () => {
+    const staged = await twoReplicas({}, { lines: 100_000 });
+    await fill(staged, 3);
+    await staged.stop(2);
+    if (!isCopied) await fill(staged, 1);
+    const { machine } = staged.node(1);
+    const log = logOf(machine.medium.root);
+    machine.wasDamaged = true;
+    LOST_ENDS.directory(machine.medium.root);
+    await staged.reach(() => staged.replica(1, "t")!.log.offline !== null);
+    await staged.wait(5000);
+    assert.match(staged.transcript.lines().join("\n"), /waiting for the missing directory/);
+    await staged.start();
+    await staged.wait(10_000);
+    assert.equal(hasLog(staged, 1), isCopied);
+    if (!isCopied) place(machine.medium.root.get("data") as Directory, "t-0", log);
+    await staged.preferLeaders();
+    assert.equal((await staged.read("t")).size, isCopied ? 3 : 4);
+  });
+}

@@ -24,7 +24,7 @@ import type { Partition } from "../replica/partition.ts";
 import { findCopy } from "./copy_source.ts";
 import { mayReviveKeys, soundnessInSync } from "./deleted_keys.ts";
 import { checkEnd } from "./end_check.ts";
-import type { OtherReplicas } from "./other_replicas.ts";
+import { commonEnd, historyOf, type OtherReplicas } from "./other_replicas.ts";
 import { takeOver } from "./take_over.ts";
 
 export interface DamagedReplicasParts extends Pick<Platform, "clock" | "timers"> {
@@ -50,7 +50,7 @@ const FIRST_PAUSE_MS = 20;
 const MAX_PAUSE_MS = 2_000;
 /** The delay between two attempts to reopen an offline log, in milliseconds. */
 const REOPEN_MS = 2_000;
-/** How long to wait for a log's missing directory to reappear. After this time, the log is recreated empty. */
+/** How long to wait for a log's missing directory to reappear, if no other replica has all its records. */
 const ABSENT_MS = 60_000;
 /**
  * How many repairs, and how many end checks, may run at the same time.
@@ -74,6 +74,8 @@ interface Care {
    */
   offlineSinceMs: number | null;
   triedMs: number;
+  /** Whether the wait for the log's missing directory was logged. */
+  awaitsDirectory: boolean;
   /** The last logged failure. */
   failure: string | null;
   /** The offset at which the log was emptied to be copied again; -1 if it was not. */
@@ -131,6 +133,7 @@ export class DamagedReplicas {
       wake() {},
       offlineSinceMs: null,
       triedMs: -Infinity,
+      awaitsDirectory: false,
       failure: null,
       emptiedAt: -1,
       mayRevive: false,
@@ -297,14 +300,36 @@ export class DamagedReplicas {
     const sinceMs = care.offlineSinceMs ??= nowMs;
     if (nowMs - Math.max(sinceMs, care.triedMs) < REOPEN_MS) return;
     care.triedMs = nowMs;
-    if (nowMs - sinceMs < ABSENT_MS && !log.context.disk.exists(log.directory)) return;
+    const waitMs = Math.round(sinceMs + ABSENT_MS - nowMs);
+    if (waitMs > 0 && !log.context.disk.exists(log.directory) && !await this.#hasWholeCopy(partition)) {
+      if (!care.awaitsDirectory) {
+        logger.warn(
+          "waiting for the missing directory of a log; put it back, or start a replica that has its records",
+          { log: log.name, directory: log.directory, waitMs },
+        );
+      }
+      care.awaitsDirectory = true;
+      return;
+    }
     await partition.role.pause(async () => {
       const next = await logs.reopen(log);
       if (next === null) return;
       partition.useLog(next);
       care.offlineSinceMs = null;
+      care.awaitsDirectory = false;
       logger.info("reopened a log that was offline", { log: log.name });
     });
+  }
+
+  /** Whether another replica responds that has every record of this one. */
+  async #hasWholeCopy(partition: Partition): Promise<boolean> {
+    const { others } = this.#parts;
+    const own = historyOf(partition);
+    const probe = { offset: own.logEndOffset, maxBytes: 0 };
+    const answers = await Promise.all(others.of(partition).map((id) => others.ask(partition, id, probe)));
+    return answers.some((one) =>
+      one !== null && !one.lacksRecords && commonEnd(own, one) >= own.logEndOffset
+    );
   }
 }
 
@@ -323,7 +348,7 @@ function leaveToStore(log: PartitionLog): void {
 /** Called when a log that had lost records at its end has received them again. */
 function endShortage({ integrity, context, name }: PartitionLog): void {
   integrity.expectedEnd = 0;
-  if (integrity.isLossAccepted || integrity.needsRepair) return;
+  if (integrity.isLossAccepted || integrity.needsRepair || integrity.ranges.some(isReported)) return;
   context.report({
     kind: "repaired",
     log: name,

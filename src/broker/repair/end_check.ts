@@ -10,6 +10,7 @@ import type { NodeId } from "../../core/ids.ts";
 import { rangeText } from "../../log/damage/integrity.ts";
 import { BatchView } from "../../records/batch.ts";
 import type { Partition } from "../replica/partition.ts";
+import { withinFormerHistory } from "./former_history.ts";
 import {
   commonEnd,
   historyOf,
@@ -56,7 +57,7 @@ export async function copyEnds(
   const probe = { offset: partition.log.logEndOffset, maxBytes: 0 };
   const answers = (await Promise.all(ids.map((id) => others.ask(partition, id, probe)))).filter((one) =>
     one !== null
-  );
+  ).map((one) => withinFormerHistory(partition.log, one));
   answers.sort((a, b) => lastEpochOf(b) - lastEpochOf(a) || b.logEndOffset - a.logEndOffset);
   const compared: NodeId[] = [];
   for (const answer of answers) {
@@ -147,6 +148,7 @@ async function takeEnd(
   for (let answer: ReplicaAnswer | null = first; log.logEndOffset < answer.logEndOffset;) {
     const offset: number = Math.max(log.logEndOffset, answer.logStartOffset);
     answer = await others.ask(partition, first.id, { offset, maxBytes: REPAIR_BYTES });
+    answer &&= withinFormerHistory(log, answer);
     if (answer === null || !isWanted() || continuationOf(partition, answer) !== log.logEndOffset) {
       return false;
     }

@@ -483,7 +483,12 @@ export class Partition {
    */
   get #point(): LeaderPoint {
     const nowMs = this.#context.clock.monotonicMs();
-    return { highWatermark: this.highWatermark, endOffset: this.log.logEndOffset, nowMs };
+    return {
+      logStartOffset: this.log.logStartOffset,
+      highWatermark: this.highWatermark,
+      endOffset: this.log.logEndOffset,
+      nowMs,
+    };
   }
 
   #effectiveMinIsr(): number {

@@ -41,6 +41,8 @@ export interface IsrMember {
 
 /** The leader's offsets and monotonic time, in milliseconds, at the moment when it checks its followers. */
 export interface LeaderPoint {
+  /** 0 by default. */
+  readonly logStartOffset?: number;
   readonly highWatermark: number;
   readonly endOffset: number;
   readonly nowMs: number;
@@ -234,9 +236,14 @@ export class LeaderState {
    * Having all committed records is not enough. The high watermark does not advance while the ISR is smaller than
    * min.insync.replicas (KIP-966), so even a slow follower can reach it. A slow follower would then join and leave the
    * ISR again and again.
+   *
+   * It must also have deleted what the leader has deleted. Otherwise it could be elected, and serve those records again.
    */
-  #mayJoin(follower: FollowerProgress, { highWatermark, endOffset, nowMs }: LeaderPoint): boolean {
-    return follower.endOffset >= Math.max(highWatermark, this.epochStartOffset) &&
+  #mayJoin(follower: FollowerProgress, at: LeaderPoint): boolean {
+    const { logStartOffset = 0, highWatermark, endOffset, nowMs } = at;
+    // A fetch before version 5 does not tell the follower's start.
+    const keepsDeleted = follower.logStartOffset >= 0 && follower.logStartOffset < logStartOffset;
+    return follower.endOffset >= Math.max(highWatermark, this.epochStartOffset) && !keepsDeleted &&
       this.#isJoining(follower, endOffset, nowMs);
   }
 

@@ -74,8 +74,8 @@ export class LogIntegrity implements SavedDamage {
    */
   isEndProven = true;
   /**
-   * If the log has lost its newest records, the entries that the leader epoch checkpoint had when the log was opened.
-   * They may include the epochs of the lost records. Otherwise empty.
+   * If the log has lost its newest records, the leader epochs that it had before, as far as they are known. They tell
+   * the lost records from others at the same offsets.
    */
   formerEpochs: readonly EpochEntry[] = [];
   /** True if an operator has accepted that the currently missing records may be lost permanently. */

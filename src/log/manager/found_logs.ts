@@ -55,6 +55,7 @@ const NO_OFFSETS: SavedOffsets = {
   logStartOffset: 0,
   highWatermark: 0,
   firstDirtyOffset: 0,
+  committedEpochs: [],
 };
 
 export class LogSearch {
@@ -103,7 +104,8 @@ export class LogSearch {
       const highWatermark = lastEnd === "unknown"
         ? Math.min(saved.highWatermark, saved.recoveryPoint)
         : saved.highWatermark;
-      if (endOf({ ...saved, highWatermark }) > saved.logStartOffset) {
+      // A start offset counts by itself: the saved end may be older, and deleted records must not be copied back.
+      if (endOf({ ...saved, highWatermark }) > 0 || saved.logStartOffset > 0) {
         directory.vanished.set(name, { ...saved, highWatermark });
       }
     }
@@ -112,13 +114,14 @@ export class LogSearch {
     return closedEpoch ?? killedEpoch ?? -1;
   }
 
-  /** Reads the four checkpoint files, and returns lookups for the entries of a log. */
+  /** Reads the checkpoint files, and returns lookups for the entries of a log. */
   #readCheckpoints(directory: LogDirectory) {
     const { report } = this.#context;
     const recoveryPoints = directory.readCheckpoint("recoveryPoints", report);
     const logStartOffsets = directory.readCheckpoint("logStartOffsets", report);
     const highWatermarks = directory.readCheckpoint("highWatermarks", report);
     const cleanerOffsets = directory.readCheckpoint("cleanerOffsets", report);
+    const epochs = directory.readEpochs(report);
     return {
       // Takes the log names from the high watermark checkpoint, because it is the most often updated checkpoint file.
       names: new Set(highWatermarks.keys()),
@@ -128,6 +131,7 @@ export class LogSearch {
         logStartOffset: logStartOffsets.get(name) ?? 0,
         highWatermark: highWatermarks.get(name) ?? 0,
         firstDirtyOffset: cleanerOffsets.get(name) ?? 0,
+        committedEpochs: epochs.get(name) ?? [],
       }),
     };
   }

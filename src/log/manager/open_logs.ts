@@ -131,6 +131,9 @@ export class OpenLogs {
     });
     try {
       next.expectEnd(Math.max(log.logEndOffset, log.integrity.expectedEnd));
+      if (next.isShort) {
+        next.integrity.formerEpochs = log.isShort ? log.integrity.formerEpochs : log.epochs.entries;
+      }
       if (next.topicId === null && topicId !== null) await next.saveTopicId(topicId);
       await next.saveInventory();
       if (!isCurrent()) return null;

@@ -15,7 +15,7 @@ import {
   OFFSET_INDEX_SUFFIX,
   PARTITION_METADATA,
 } from "../files/file_names.ts";
-import { LeaderEpochCache } from "../files/leader_epoch_cache.ts";
+import { type EpochEntry, LeaderEpochCache } from "../files/leader_epoch_cache.ts";
 import type { LogConfig } from "../log_config.ts";
 import type { LogContext } from "../log_context.ts";
 import type { LoadedLog } from "../log_parts.ts";
@@ -25,6 +25,7 @@ import { decodePartitionMetadata } from "../files/partition_metadata.ts";
 import { baseName, join } from "../files/paths.ts";
 import { ProducerState } from "../producers/producer_state.ts";
 import type { Segment } from "../segments/segment.ts";
+import { verifyEpochs } from "./epoch_check.ts";
 import { completeEpochs } from "./epoch_replay.ts";
 import { FoundSegments } from "./found_segments.ts";
 import { correctLastOffset } from "./last_offset.ts";
@@ -64,6 +65,8 @@ export interface OpenLogOptions {
   readonly isAdopted?: boolean;
   /** The high watermark from the file `replication-offset-checkpoint`; 0 if the file has no entry for this log. */
   readonly highWatermark: number;
+  /** The entries from the file `.sluice_epochs`; none by default. See {@link PartitionLog.committedEpochs}. */
+  readonly committedEpochs?: readonly EpochEntry[];
   /**
    * The first uncompacted offset, from the file `cleaner-offset-checkpoint`; 0 if the file has no entry for this log.
    */
@@ -133,7 +136,16 @@ function* openFound(context: LogContext, found: FoundSegments, saved: OpenLogOpt
     log.reportDamage(opened.suspects[0]!.reason);
     log.readsPastGaps = true;
   }
-  if (log.isShort) log.integrity.formerEpochs = savedEpochs;
+  if (log.isShort) {
+    // As in a recovery, entries behind the recovery point do not count: they may have been replaced since.
+    const durableTo = Math.max(recoveryPoint, findings.settledOffset);
+    const durable = savedEpochs.filter(({ startOffset }) => startOffset < durableTo);
+    const former = new LeaderEpochCache(durable);
+    for (const { epoch, startOffset } of saved.committedEpochs ?? []) {
+      if (epoch > former.latestEpoch) former.assign(epoch, startOffset);
+    }
+    log.integrity.formerEpochs = former.entries;
+  }
   // The inventory file lists the log's segments and their known damage. The file is saved now if it already exists, or
   // if the log is damaged. For all other logs it is created later in the background, because thousands of writes would
   // slow down startup.
@@ -225,6 +237,11 @@ function* assemble(
   // then complete. If that file does not cover the start of the log, the first batches have an old format without
   // epochs.
   if (known === null || !opened.intact) yield* completeEpochs(epochs, list, { logStartOffset, logEndOffset });
+  const checked = { disk: context.disk, segments: list, logStartOffset, logEndOffset };
+  if (yield* verifyEpochs(epochs, { ...checked, highWatermark: options.highWatermark })) {
+    const message = `corrected ${LEADER_EPOCH_CHECKPOINT} in ${directory}, which contradicted the batches`;
+    context.report({ kind: "rebuilt", log: baseName(directory), message });
+  }
   const recoveryPoint = opened.isDurable
     ? logEndOffset
     : Math.min(Math.max(options.recoveryPoint, list.at(-1)!.baseOffset), logEndOffset);

@@ -27,6 +27,8 @@ export interface ScanOptions {
    * `wholeBatch` false. Cannot be combined with `checkCrc`.
    */
   readonly headersOnly?: boolean;
+  /** The size of a read; 1 MiB by default. Of a larger batch, `onBatch` gets only the header. */
+  readonly windowBytes?: number;
   /**
    * Called for every valid batch with its position in the file; returning false ends the scan. The view is valid only
    * during the call. For a batch larger than 1 MiB, the view holds only the header (`wholeBatch` is false).
@@ -115,10 +117,11 @@ class Scan {
   }
 
   *#scanFrom(from: number): Steps<ScanResult> {
-    const { to, onBatch, checkCrc, headersOnly } = this.#options;
+    const { to, onBatch, checkCrc, headersOnly, windowBytes } = this.#options;
     const reader = new SegmentReader(this.#file, {
       from,
       to,
+      windowBytes,
       checks: checkCrc === true ? "checksum" : "frame",
       maxWholeBytes: headersOnly === true ? LARGE_BATCH_BYTES : undefined,
     });

@@ -9,6 +9,7 @@
 
 import { assert } from "../../core/assert.ts";
 import { partitionPoint } from "../../core/collections/lists.ts";
+import type { Disk } from "../../platform/disk.ts";
 
 /** The size of an entry in the file. */
 export const OFFSET_INDEX_ENTRY_BYTES = 8;
@@ -125,6 +126,25 @@ export class OffsetIndex {
     index.#entries = entries;
     index.#count = count;
     return index;
+  }
+}
+
+/**
+ * Like {@link OffsetIndex.positionFor}, but searches an index file without loading it. `relativeOffset` counts from the
+ * segment's base offset. Returns 0 if the file is missing. Throws DiskError.
+ */
+export function positionInIndexFile(disk: Disk, path: string, relativeOffset: number): number {
+  if (!disk.exists(path)) return 0;
+  const file = disk.open(path);
+  try {
+    const bytes = new Uint8Array(OFFSET_INDEX_ENTRY_BYTES);
+    const view = new DataView(bytes.buffer);
+    const read = (entry: number) => (file.readNow(bytes, entry * bytes.length), view);
+    const count = Math.floor(file.size / bytes.length);
+    const after = partitionPoint(count, (entry) => read(entry).getUint32(0) <= relativeOffset);
+    return after === 0 ? 0 : read(after - 1).getUint32(4);
+  } finally {
+    file.close();
   }
 }
 

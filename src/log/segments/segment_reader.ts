@@ -31,7 +31,7 @@ export interface SegmentReaderOptions {
   /** What a valid batch has: only a valid length and magic, also its checksum, or also valid offset fields. */
   readonly checks: "frame" | "checksum" | "all";
   /** The size of a read; 1 MiB by default. */
-  readonly windowBytes?: number;
+  readonly windowBytes?: number | undefined;
   /** Of a larger batch, only the header is held. Its checksum is computed piece by piece. Default: `windowBytes`. */
   readonly maxWholeBytes?: number | undefined;
   /**

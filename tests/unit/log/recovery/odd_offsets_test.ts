@@ -228,3 +228,21 @@ Deno.test("a read is refused where records may be missing, unless there is no ot
   log.readsPastGaps = true;
   assert.deepEqual([await kindAt(2), await readOffsets(log)], ["records", [0, 4]]);
 });
+
+for (
+  const [what, batches, checkpoint, highWatermark, expected] of [
+    ["a late start is corrected", [3, 3, 4, 4], "2\n3 0\n4 3", 4, "3@0 4@2"],
+    ["a missing epoch is added", [3, 4, 4, 6], "2\n3 0\n6 3", 4, "3@0 4@1 6@3"],
+    ["a wrong epoch is corrected", [3, 3, 4, 4], "2\n3 0\n6 2", 4, "3@0 4@2"],
+    ["a flipped epoch of a batch changes nothing", [3, 67, 4, 4], "2\n3 0\n4 2", 4, "3@0 4@2"],
+    ["a flipped epoch of the last batch changes nothing", [3, 3, 3, 67], "1\n3 0", 4, "3@0"],
+    ["an uncommitted last batch begins no epoch", [3, 3, 3, 7], "1\n3 0", 3, "3@0"],
+  ] as const
+) {
+  Deno.test(`leader epochs are verified against the batches: ${what}`, async () => {
+    const disk = diskWith({ 0: batches.map((epoch, offset) => [offset, offset, epoch]), 4: [] });
+    writeEpochs(disk, `0\n${checkpoint}\n`);
+    const { log } = await openTinyLog(disk, { recoveryPoint: 4, highWatermark });
+    assert.equal(log.epochs.entries.map((one) => `${one.epoch}@${one.startOffset}`).join(" "), expected);
+  });
+}

@@ -1,0 +1,39 @@
+/**
+ * Keeps a log that has lost its last records from taking others in their place. A replica that was away may have
+ * uncommitted records of an older epoch at the same offsets.
+ */
+
+import { LeaderEpochCache } from "../../log/files/leader_epoch_cache.ts";
+import type { PartitionLog } from "../../log/partition_log.ts";
+import { BatchCursor } from "../../records/batch.ts";
+import { lastEpochOf, type ReplicaAnswer } from "./other_replicas.ts";
+
+/** Cuts another replica's response at the offset where its log diverges from the records that `log` has lost. */
+export function withinFormerHistory(log: PartitionLog, answer: ReplicaAnswer): ReplicaAnswer {
+  const end = divergenceFromFormer(log, answer);
+  if (end >= answer.logEndOffset) return answer;
+  const cursor = new BatchCursor(answer.batches);
+  let bytes = 0;
+  while (cursor.next() && cursor.nextOffset <= end) bytes = cursor.nextAt;
+  return {
+    ...answer,
+    logEndOffset: end > answer.logStartOffset ? end : 0,
+    highWatermark: Math.min(answer.highWatermark, end),
+    missingTo: bytes === 0 && answer.batches.length > 0 ? end : Math.min(answer.missingTo, end),
+    batches: answer.batches.subarray(0, bytes),
+  };
+}
+
+/** The first offset at which the epochs differ; Infinity if there is none, or if the other replica's log is newer. */
+function divergenceFromFormer({ isShort, integrity }: PartitionLog, other: ReplicaAnswer): number {
+  const former = { epochs: integrity.formerEpochs, logEndOffset: integrity.expectedEnd };
+  if (!isShort || lastEpochOf(other) >= lastEpochOf(former)) return Infinity;
+  const [ours, theirs] = [new LeaderEpochCache(former.epochs), new LeaderEpochCache(other.epochs)];
+  const differs = (offset: number) => {
+    const [own, their] = [ours.epochAt(offset), theirs.epochAt(offset)];
+    return own >= 0 && their >= 0 && own !== their;
+  };
+  return Math.min(
+    ...[...former.epochs, ...other.epochs].map(({ startOffset }) => startOffset).filter(differs),
+  );
+}
