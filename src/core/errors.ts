@@ -17,10 +17,12 @@ export function asError(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(messageOf(thrown));
 }
 
-/** The text of anything that was thrown. */
+/** The text of anything that was thrown. An error without a message gives that of its parts, or else its name. */
 export function messageOf(error: unknown): string {
   try {
-    return String(error instanceof Error ? error.message : error);
+    if (!(error instanceof Error)) return String(error);
+    const parts = error instanceof AggregateError && error.message === "" ? error.errors.map(messageOf) : [];
+    return String(error.message) || parts.join("; ") || String(error.name);
   } catch {
     // An object may have no `toString`, or one that throws.
     return "an object that cannot be converted to text";

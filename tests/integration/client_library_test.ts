@@ -204,6 +204,70 @@ Deno.test("client: a job may close its worker and its client", async () => {
   assert.deepEqual(values, [1, 2]);
 });
 
+Deno.test("client: jobs may close each other's workers", async () => {
+  await using kafka = await clientAt(target());
+  const topics = ["mutual-a", "mutual-b", "mutual-c"];
+  for (const topic of topics) await kafka.send(topic, recordsOf([1]));
+  let [begun, ended] = [0, 0];
+  const workers: Worker[] = topics.map((topic) =>
+    kafka.work(topic, {}, async () => {
+      begun++;
+      await until(() => begun === topics.length, "a job in each worker");
+      await Promise.all(workers.map((worker) => worker.close()));
+      ended++;
+    })
+  );
+  await until(() => ended === topics.length, "the end of all jobs");
+  await Promise.all(workers.map(({ done }) => done));
+});
+
+Deno.test("client: a job that closes another worker waits for that worker's job", async () => {
+  await using kafka = await clientAt(target());
+  for (const topic of ["closer", "closed-by-job"]) await kafka.send(topic, recordsOf([1]));
+  const events: string[] = [];
+  const other = kafka.work("closed-by-job", {}, async () => {
+    events.push("begun");
+    await until(() => events.includes("closing"), "the call of close");
+    events.push("ended");
+  });
+  kafka.work("closer", {}, async () => {
+    await until(() => events.includes("begun"), "the other job");
+    events.push("closing");
+    await other.close();
+    events.push("closed");
+  });
+  await until(() => events.length === 4, "both jobs");
+  assert.deepEqual(events, ["begun", "closing", "ended", "closed"]);
+});
+
+Deno.test("client: a job's error without a message still gives a reason", async () => {
+  await using kafka = await clientAt(target());
+  await kafka.send("wordless", recordsOf([1, 2]));
+  const errors = [new AggregateError([new Error("refused 1"), new Error("refused 2")]), new RangeError()];
+  kafka.work<number>("wordless", {}, ({ value }) => Promise.reject(errors[value - 1]));
+  await until(() => kafka.warnings.length >= 2, "two warnings");
+  const reasons = kafka.warnings.slice(0, 2).map((text) => text.split(": ").at(-1));
+  assert.deepEqual(reasons, ["refused 1; refused 2", "RangeError"]);
+});
+
+Deno.test("client: a worker that closes gives back a retry that waits for its earlier run", async () => {
+  await using kafka = await clientAt(target());
+  await kafka.send("given-back", recordsOf([1]));
+  const counts: number[] = [];
+  const worker = kafka.work("given-back", { timeout: "3s" }, ({ deliveryCount }) => {
+    counts.push(deliveryCount);
+    return new Promise(() => {});
+  });
+  await until(() => kafka.warnings.length > 0, "the timeout");
+  // The retry is due after a back-off of 1 s.
+  await sleep(1_500);
+  await worker.close();
+  assert.deepEqual(counts, [1]);
+  kafka.work("given-back", {}, ({ deliveryCount }) => counts.push(deliveryCount));
+  await until(() => counts.length === 2, "the retry");
+  assert.deepEqual(counts, [1, 2]);
+});
+
 Deno.test("client: a job that reaches its timeout is aborted and delivered again", async () => {
   await using kafka = await clientAt(target());
   await kafka.send("hanging", recordsOf([1, 2]));

@@ -9,7 +9,7 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { BatchBuilder } from "../../records/batch_builder.ts";
 import { partitionsOf } from "../topics/partitions.ts";
 
-export type Compression = "none" | "gzip";
+export type Compression = "none" | "gzip" | "zstd";
 
 /** More than a batch's header takes. */
 const BATCH_BYTES = 200;
@@ -70,14 +70,19 @@ export class Destination {
       return `it has no key, and topic "${topic}" is compacted`;
     }
     if (this.#fitsUncompressed(record)) return null;
-    const length = batchBytes(record, "gzip");
+    const length = batchBytes(record, this.compressionOf(record));
     if (length <= this.#maxBytes) return null;
     return `it takes ${length} bytes, and topic "${topic}" has max.message.bytes=${this.#maxBytes}`;
   }
 
-  /** A job may fit into its topic only with compression, or only without, because random bytes grow by it. */
+  /**
+   * A job may fit into its topic only with compression, or only without, because random bytes grow by it. It may also
+   * fit only with zstd, which finds repetitions that are far apart.
+   */
   compressionOf(record: ProducerRecord): Compression {
-    return this.#maxBytes < Infinity && this.#fitsUncompressed(record) ? "none" : "gzip";
+    if (this.#maxBytes === Infinity) return "gzip";
+    if (this.#fitsUncompressed(record)) return "none";
+    return batchBytes(record, "gzip") <= this.#maxBytes ? "gzip" : "zstd";
   }
 
   /** Whether the topic may refuse a record for a reason that only its broker knows. */

@@ -231,6 +231,7 @@ async function send(cluster: Cluster, redrive: Redrive, range: LetterRange): Pro
   const producers = {
     none: new Producer(cluster, PRODUCER),
     gzip: new Producer(cluster, { ...PRODUCER, compression: "gzip" }),
+    zstd: new Producer(cluster, { ...PRODUCER, compression: "zstd" }),
   };
   const error = await redrive.run(range, producers).then(() => null, (error: Error) => error);
   for (const producer of Object.values(producers)) producer.abort();

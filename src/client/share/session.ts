@@ -301,7 +301,10 @@ export class ShareSession {
 
   #checkAcknowledged(place: SharePlace, errorCode: number, errorMessage: string | null): void {
     if (errorCode === ErrorCode.NONE) return;
-    const { message: reason } = new BrokerError(keyOf(place), errorCode, errorMessage);
+    // A broker that has just started or lost the partition calls it unknown, which would mislead.
+    const reason = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+      ? `${keyOf(place)}: the broker no longer has their locks, as after a change of leader`
+      : new BrokerError(keyOf(place), errorCode, errorMessage).message;
     this.#cluster.options.logger.warn("failed to acknowledge records, which may be delivered again", {
       reason,
     });

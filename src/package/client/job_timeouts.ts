@@ -11,18 +11,34 @@ export class JobTimeouts {
   readonly #timeoutMs: number;
   /** The ends of the handlers that have timed out and still run, by record. */
   readonly #overdue = new Map<string, Promise<unknown>>();
+  /** Each ends the wait of a retry. */
+  readonly #onStop = new Set<() => void>();
+  #isStopped = false;
 
   constructor(platform: Pick<ClusterOptions, "timers" | "logger">, timeoutMs: number) {
     this.#platform = platform;
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Runs the handler of a job. At the timeout, aborts the job's signal and rejects. */
-  async run(delivery: Delivery, lock: JobLock, handle: () => unknown): Promise<void> {
+  /** From now on, no retry waits for an earlier run, or starts beside it. */
+  stop(): void {
+    this.#isStopped = true;
+    for (const onStop of this.#onStop) onStop();
+  }
+
+  /**
+   * Runs the handler of a job. At the timeout, aborts the job's signal and rejects. Resolves with false if the job has
+   * not begun, because of {@link stop}.
+   */
+  async run(delivery: Delivery, lock: JobLock, handle: () => unknown): Promise<boolean> {
     const job = `${keyOf(delivery)} at offset ${delivery.offset}`;
     const earlier = this.#overdue.get(job);
     if (earlier !== undefined) {
-      const hasEnded = await this.#endsInTime(earlier);
+      const { promise: stopped, resolve: onStop } = Promise.withResolvers<void>();
+      this.#onStop.add(onStop);
+      const hasEnded = !this.#isStopped && await this.#endsInTime(Promise.race([earlier, stopped]));
+      this.#onStop.delete(onStop);
+      if (this.#isStopped) return false;
       lock.signal.throwIfAborted();
       if (!hasEnded) {
         this.#platform.logger.warn("a job starts beside its earlier run", {
@@ -31,7 +47,7 @@ export class JobTimeouts {
       }
     }
     const running = Promise.resolve(handle());
-    if (await this.#endsInTime(running)) return;
+    if (await this.#endsInTime(running)) return true;
     // The timeout is the job's failure, whatever the handler throws later.
     const ended = Promise.allSettled([running]).then(() => {
       if (this.#overdue.get(job) === ended) this.#overdue.delete(job);

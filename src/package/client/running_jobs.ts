@@ -1,11 +1,13 @@
 /**
- * Detects when a job calls `close` on its own worker or client. That call must not wait for the job, or it would
- * deadlock.
+ * Detects when a job calls a `close` that waits for this job: that of its own worker or client, or that of a worker whose
+ * job is closing this one's. Such a call must not wait, or it would deadlock.
  */
 
 import { AsyncLocalStorage } from "node:async_hooks";
 
 const scopes = new AsyncLocalStorage<JobScope | null>();
+/** The running jobs that wait for a `close`, and the objects that they close. */
+const closing = new Map<JobScope, Set<object>>();
 let running = 0;
 
 /** The time from the start of a job until {@link end}. */
@@ -25,14 +27,28 @@ export class JobScope {
 
   end(): void {
     this.waiting = [];
+    closing.delete(this);
     // Before version 24, Node runs a hook for every promise, timer and write while a storage is enabled.
     if (--running === 0) scopes.disable();
   }
 }
 
-/** Calls `close` and waits for it, unless the caller is a running job of `owner`. */
+/** Calls `close` and waits for it, unless `owner` waits for the job that calls. */
 export function closeOwner(owner: object, close: () => Promise<void>): Promise<void> {
-  if (!scopes.getStore()?.waiting.includes(owner)) return close();
-  void scopes.run(null, close);
-  return Promise.resolve();
+  const caller = scopes.getStore();
+  if (!caller || caller.waiting.length === 0) return close();
+  if (waitsFor(owner, caller)) {
+    void scopes.run(null, close);
+    return Promise.resolve();
+  }
+  closing.set(caller, (closing.get(caller) ?? new Set<object>()).add(owner));
+  return close();
+}
+
+/** The waits have no cycle, because a call that would close one does not wait. */
+function waitsFor(owner: object, job: JobScope): boolean {
+  return job.waiting.includes(owner) ||
+    [...closing].some(([other, closed]) =>
+      other.waiting.includes(owner) && [...closed].some((next) => waitsFor(next, job))
+    );
 }

@@ -5,6 +5,7 @@ import { Cluster, type ClusterOptions } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { type Delivery, MAX_RETRY_AFTER_MS, type Outcome } from "../../client/share/deliveries.ts";
+import type { Deferral } from "../../client/share/job_slots.ts";
 import { type JobLock, MAX_PARALLEL, ShareWorker } from "../../client/share/worker.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { checkOptions, checkValue } from "../../core/input/options.ts";
@@ -55,7 +56,11 @@ export function startWorker<V, K>(
     ...{ serdes, timeouts, member, handle: parts.handle, logger: parts.cluster.logger },
     owners: [member, parts.open],
   };
-  const stopListening = onAbort(options.signal, () => member.stop());
+  const stop = () => {
+    member.stop();
+    timeouts?.stop();
+  };
+  const stopListening = onAbort(options.signal, stop);
   const ended = member.run().finally(() => {
     stopListening();
     cluster.close();
@@ -63,7 +68,7 @@ export function startWorker<V, K>(
   });
   const close = () =>
     closeOwner(member, () => {
-      member.stop();
+      stop();
       // Ignores the error here, because the worker's `done` promise reports it.
       return ended.catch(() => {});
     });
@@ -95,7 +100,7 @@ async function runJob<V, K>(
   delivery: Delivery,
   lock: JobLock,
   runner: JobRunner<V, K>,
-): Promise<Outcome> {
+): Promise<Outcome | Deferral> {
   const { serdes, timeouts, logger, handle } = runner;
   try {
     const loading = schemasFor(serdes, delivery, delivery);
@@ -123,9 +128,8 @@ async function runJob<V, K>(
     const { deliveryCount } = delivery;
     const record = decodeRecord<V, K>(serdes, delivery, delivery);
     const job = Object.assign(new LockedJob(lock), record, { deliveryCount, reject, retryIn });
-    await (timeouts === null
-      ? scope.run(handle, job)
-      : timeouts.run(delivery, lock, () => scope.run(handle, job)));
+    if (timeouts === null) await scope.run(handle, job);
+    else if (!await timeouts.run(delivery, lock, () => scope.run(handle, job))) return { type: "defer" };
   } catch (error) {
     if (outcome === null || outcome.type === "release" && outcome.reason === NO_RETRY_REASON) {
       outcome = { ...outcome, type: "release", reason: messageOf(error) };
