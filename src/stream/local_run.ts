@@ -5,7 +5,7 @@ import { GlobalTables } from "./task/global_tables.ts";
 import { copyOfRecord, type SinkRecord, type SourceRecord } from "./records.ts";
 import { type Failure, type LateRecord, type RecordProblem, Task } from "./task/task.ts";
 import { OUT_OF_ORDER } from "./task/record_problems.ts";
-import { dependsOnMerge, Flow } from "./graph/flow.ts";
+import { Flow } from "./graph/flow.ts";
 import { LocalTime } from "./local_time.ts";
 import { readersOf, type Topology } from "./graph/topology.ts";
 
@@ -50,7 +50,7 @@ export class LocalRun {
     this.#globals = new GlobalTables(topology);
     this.#globalTopics = new Set(topology.globalTables.map(({ topic }) => topic));
     const flow = new Flow(topology);
-    this.#merged = topology.subtopologies.filter(dependsOnMerge)
+    this.#merged = topology.subtopologies.filter((one) => flow.dependsOnMerge(one))
       .map(({ sources }) => sources.flatMap((topic) => [topic, ...flow.ancestorsOf(topic)]));
     const host = {
       send: (topic: string, record: SinkRecord) => this.#written(topic, record),

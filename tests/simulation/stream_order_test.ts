@@ -10,6 +10,7 @@ import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
 import {
   globalTable,
   type KStream,
+  session,
   store,
   stream,
   table,
@@ -418,6 +419,12 @@ for (const [partitions, isTold] of [[1, false], [3, true]] as const) {
     await lab.run(async () => {
       await lab.createTopics(["a", "mid", "out"], 3);
       await lab.createTopics(["b"], partitions);
+      await lab.produce("b", [{
+        key: encodeUtf8("row"),
+        value: encodeUtf8('"k"'),
+        timestamp: OLD_MS,
+        headers: [],
+      }]);
       lab.start({ topology });
       await lab.untilDone(topology, 1_000);
     });
@@ -439,3 +446,101 @@ test(
     assert.deepEqual(await results(), [1]);
   },
 );
+
+const regrouped = () => stream<number>("a").selectKey((at) => `g${at}`).repartition();
+
+for (const [times, stepMs] of [["increase", 1], ["are equal", 0], ["go back", -1]] as const) {
+  const input = rows(10, (at) => ["k", at, OLD_MS + at * stepMs]);
+  test(
+    `a fold behind two repartition topics keeps its order or is told, if the times of a partition ${times}`,
+    () => regrouped().groupBy(() => "all").reduce((last, at) => at === last + 1 ? at : -1).to("out"),
+    async ({ lab, produce, start, results }) => {
+      await produce("a", input);
+      start();
+      const found = await results();
+      if (stepMs > 0) assert.deepEqual([found, lab.warnings], [[...Array(10).keys()], []]);
+      else assert.match(lab.warnings.join(), /^the results of reduce .* times that do not increase/);
+    },
+  );
+  test(
+    `a look-up and a count behind two repartition topics are not told, if the times of a partition ${times}`,
+    () => regrouped().selectKey(() => "all").leftJoin(table("b"), () => 1).groupByKey().count().to("out"),
+    async ({ lab, produce, start, results }) => {
+      await produce("a", input);
+      start();
+      assert.deepEqual([(await results()).length, lab.warnings], [10, []]);
+    },
+  );
+}
+
+for (const [topic, warnings] of [["a", /^a record arrived after newer records/], ["b", /^$/]] as const) {
+  test(
+    `after a restart, an old record is told unless its own partition has the newer one: topic ${topic}`,
+    () => stream("a").leftJoin(table("b"), () => 1).to("out"),
+    async ({ lab, produce, start, results }) => {
+      await produce("b", [["k", 1, OLD_MS + HOUR_MS]]);
+      const { kill } = start();
+      await results();
+      kill();
+      await produce(topic, [["k", 1, OLD_MS]]);
+      start();
+      await results();
+      assert.match(lab.warnings.join(), warnings);
+    },
+  );
+}
+
+for (
+  const [operator, declare] of Object.entries<(all: KStream<string, string>) => unknown>({
+    "a fold": (all) => all.groupBy(() => "all").reduce((text, one) => text + one),
+    "a join": (all) => all.selectKey(() => "all").leftJoin(table("mid"), () => 1),
+    "a table": (all) => all.toTable(),
+  })
+) {
+  test(
+    `a record that arrives behind a merged topic is told, if they reach ${operator}`,
+    () => declare(stream<string>("a").merge(stream("b"))),
+    async ({ lab, produce, start, results }) => {
+      start();
+      await produce("a", [["k", "new", OLD_MS + HOUR_MS]]);
+      await results();
+      await produce("b", [["k", "old", OLD_MS]]);
+      await results();
+      assert.match(lab.warnings.join(), /^a record arrived after newer records/);
+    },
+  );
+}
+
+for (const [deletedMs, warnings] of [[HOUR_MS, /global table that is newer/], [-1, /^$/]] as const) {
+  test(
+    `a deleted row of a global table is told if its record is older: deleted after ${deletedMs} ms`,
+    () => stream("a").join(globalTable("b"), (_, key) => key, () => 1).to("out"),
+    async ({ lab, produce, start, results }) => {
+      await produce("a", [["k", 1, OLD_MS], ["other", 1, OLD_MS]]);
+      await produce("b", [["k", 1, OLD_MS - 2], ["k", null, OLD_MS + deletedMs]]);
+      start();
+      assert.deepEqual(await results(), []);
+      assert.match(lab.warnings.join(), warnings);
+    },
+  );
+}
+
+for (
+  const [operator, declare] of Object.entries({
+    "a left join": () => stream("a").leftJoin(stream("b"), () => 1, { within: "1m" }),
+    "onClose": () => stream("a").groupByKey().window("1m", { emit: "onClose" }).count(),
+    "sessions": () => stream("a").groupByKey().windowedBy(session("1m", { emit: "onClose" })).count(),
+    "suppress": () => stream("a").groupBy((_, key) => key).window("1m").count().suppress(untilWindowCloses()),
+  })
+) {
+  test(`a quiet partition is told when it keeps overdue results of ${operator}`, declare, async (app) => {
+    const { lab, produce, start } = app;
+    await produce("a", [["k", 1, OLD_MS], ...rows(9, (at) => [`k${at}`, 1, OLD_MS + 1])]);
+    start();
+    await lab.sleep(15_000);
+    assert.deepEqual(lab.warnings, []);
+    await produce("a", [["k", 1, OLD_MS + HOUR_MS]]);
+    await lab.sleep(15_000);
+    assert.match(lab.warnings.join("\n"), /^a quiet partition holds back results .*--idle-timeout[^\n]*$/);
+  });
+}

@@ -99,7 +99,12 @@ export class KStream<K, V> {
 
   /** Replaces each record. A later aggregate or join sends the records through a repartition topic. */
   map<K2, V2>(mapper: (value: V, key: K) => readonly [K2, V2]): KStream<K2, V2> {
-    return this.#then({ kind: "map", roles: ["rekey"], code: mapper, make: mapping(mapper) }, "key", "value");
+    const habits = new Habits(this[parts].program.habits);
+    return this.#then(
+      { kind: "map", roles: ["rename"], habits, code: mapper, make: mapping(mapper, habits) },
+      "key",
+      "value",
+    );
   }
 
   /** Replaces each value. Keys stay, so a later aggregate or join needs no repartition topic. */
@@ -150,8 +155,15 @@ export class KStream<K, V> {
 
   /** Replaces each record with any number of records. */
   flatMap<K2, V2>(mapper: (value: V, key: K) => Iterable<readonly [K2, V2]>): KStream<K2, V2> {
+    const habits = new Habits(this[parts].program.habits);
     return this.#then(
-      { kind: "flatMap", roles: ["expand", "rekey"], code: mapper, make: flatMapping(mapper) },
+      {
+        kind: "flatMap",
+        roles: ["expand", "rename"],
+        habits,
+        code: mapper,
+        make: flatMapping(mapper, habits),
+      },
       "key",
       "value",
     );
@@ -169,8 +181,9 @@ export class KStream<K, V> {
 
   /** Replaces each key. A later aggregate or join sends the records through a repartition topic. */
   selectKey<K2>(mapper: (value: V, key: K) => K2): KStream<K2, V> {
+    const habits = new Habits(this[parts].program.habits);
     return this.#then(
-      { kind: "selectKey", roles: ["rekey"], code: mapper, make: selectingKeys(mapper) },
+      { kind: "selectKey", roles: ["rename"], habits, code: mapper, make: selectingKeys(mapper, habits) },
       "key",
     );
   }
@@ -409,7 +422,10 @@ export class KStream<K, V> {
    * - "content": it may modify the key or value object in place.
    */
   #then<K2, V2>(
-    operator: Pick<Node, "make" | "roles" | "waits"> & { readonly kind: string; readonly code: unknown },
+    operator: Pick<Node, "make" | "roles" | "waits" | "habits"> & {
+      readonly kind: string;
+      readonly code: unknown;
+    },
     ...changed: ("key" | "value" | "content")[]
   ): KStream<K2, V2> {
     const { kind, code } = operator;

@@ -1,7 +1,8 @@
-/** Validates the options of stream operators at run time, because programs run without a type check. */
+/** Validates the options and arguments of stream operators at run time, because programs run without a type check. */
 
 import { checkFields } from "../../core/input/options.ts";
 import { ANY, type Rule } from "../../core/input/rules.ts";
+import { noteMistake } from "../graph/mistakes.ts";
 
 export const SERDE_OPTIONS = ["key", "value"] as const;
 export const STORE_OPTIONS = [...SERDE_OPTIONS, "store"] as const;
@@ -32,6 +33,14 @@ export function checked<T>(operator: string, options: T, known: readonly string[
     (name, value, expected) => `option ${name} has the type ${typeof value}; expected ${expected}`,
   );
   return options;
+}
+
+/** Warns if a call has more than `most` arguments. It is not refused, because such a program may be running. */
+export function checkArguments(operator: string, given: ArrayLike<unknown>, most: number): void {
+  const extra = Array.from(given).findLastIndex((one) => one !== undefined) + 1 - most;
+  if (extra <= 0) return;
+  const ignored = extra === 1 ? "the last argument is" : `the last ${extra} arguments are`;
+  noteMistake(`${operator}: ${ignored} ignored; "sluice help stream-reference" says where each option goes`);
 }
 
 function ruleOf(name: string): Rule {

@@ -7,7 +7,7 @@ import type { Header } from "../records.ts";
 import type { TableStore } from "../steps/tables.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import { type TimeStore, timeStore } from "../stores/time_store.ts";
-import { checked, HISTORY_OPTIONS, STORE_OPTIONS } from "./options.ts";
+import { checkArguments, checked, HISTORY_OPTIONS, STORE_OPTIONS } from "./options.ts";
 import {
   type AnyOptions,
   chosenSerdes,
@@ -88,6 +88,7 @@ export interface WindowStoreOf<K, V> extends StoreOf<K, V> {
 export function windowStore<V, K = string>(
   options: StoreOptions<K, V> & { readonly retention: Duration },
 ): WindowStoreOf<K, V> {
+  checkArguments("windowStore", arguments, 1);
   msOf(checked("windowStore", options, [...STORE_OPTIONS, "retention"]).retention, "retention", 1);
   return options;
 }
@@ -98,6 +99,7 @@ export function store<V, K = string>(
 ): VersionedStoreOf<K, V>;
 export function store<V, K = string>(options?: StoreOptions<K, V>): StoreOf<K, V>;
 export function store<V, K = string>(options: HistoryOptions<K, V> = {}): StoreOf<K, V> {
+  checkArguments("store", arguments, 1);
   return checked("store", options, HISTORY_OPTIONS);
 }
 

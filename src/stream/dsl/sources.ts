@@ -4,14 +4,16 @@ import { types } from "node:util";
 import { UsageError } from "../../core/errors.ts";
 import type { TopicName } from "../graph/node.ts";
 import { currentProgram, type Program } from "../graph/program.ts";
+import { Habits } from "../graph/proof/habits.ts";
 import { serdeAt } from "../serdes/schemas.ts";
 import { type AnySerde, innerOf, type NamedTypes, type SerdeName, serdeOf } from "../serdes/serde.ts";
 import { checkedTopic, extracting, reading, type ReadingOptions } from "../steps/topics.ts";
 import { keyValueStore } from "../stores/key_value_store.ts";
+import { NEWER_GLOBAL_ROW, TOLERANCE_MS } from "../task/record_problems.ts";
 import { GlobalKTable } from "./global_ktable.ts";
 import { KStream } from "./kstream.ts";
 import { KTable } from "./ktable.ts";
-import { checked, HISTORY_OPTIONS, SERDE_OPTIONS, STORE_OPTIONS } from "./options.ts";
+import { checkArguments, checked, HISTORY_OPTIONS, SERDE_OPTIONS, STORE_OPTIONS } from "./options.ts";
 import {
   type AnyOptions,
   type HistoryOptions,
@@ -65,6 +67,7 @@ function read(topic: string | RegExp, options: SourceOptions): StreamParts {
     node: program.add([], {
       roles: ["pass"],
       source: name,
+      habits: new Habits(program.habits),
       serdes,
       make: reading({ ...serdes, timestampOf }),
       ...timestampOf && { timeOf: extracting(serdes, timestampOf) },
@@ -91,6 +94,7 @@ export function stream<V, K = string>(
   options?: SerdeOptions<K, V> & TimestampOptions<K, V>,
 ): KStream<K, V>;
 export function stream(topics: Topics, options: object = {}): KStream<unknown, unknown> {
+  checkArguments("stream", arguments, 2);
   checked("stream", options, [...SERDE_OPTIONS, "timestamp"]);
   if (!Array.isArray(topics)) return new KStream(read(topics as string | RegExp, options));
   const [first, ...others] = [...new Set<string>(topics)].map((topic) => read(checkedTopic(topic), options));
@@ -115,6 +119,7 @@ export function table<V, K = string>(
   options?: HistoryOptions<K, V> & TimestampOptions<K, V>,
 ): KTable<K, V>;
 export function table(topic: string, options: SourceOptions = {}): KTable<unknown, unknown> {
+  checkArguments("table", arguments, 2);
   const made = read(checkedTopic(topic), checked("table", options, [...HISTORY_OPTIONS, "timestamp"]));
   const { store, history } = options;
   // The store encodes its rows with a serde's `inner` serde, if there is one. In that case the bytes in the store may
@@ -145,6 +150,7 @@ export function globalTable(
   topic: string,
   options: AnyOptions = {},
 ): GlobalKTable<unknown, unknown> {
+  checkArguments("globalTable", arguments, 2);
   const program = currentProgram();
   const serdes = serdesFor(program, topic, checked("globalTable", options, STORE_OPTIONS));
   const spec = keyValueStore<unknown, unknown>({
@@ -158,8 +164,13 @@ export function globalTable(
     view: () => ({
       stores: [],
       open: (task) => {
-        const rows = task.global(spec.name);
-        return (key) => rows.get(key);
+        const { rows, removals } = task.global(spec.name);
+        return (key, asOfMs = Infinity) => {
+          const row = rows.get(key);
+          const changedMs = row?.timestamp ?? removals.timeOf(key);
+          if (changedMs > asOfMs + TOLERANCE_MS) task.warn(NEWER_GLOBAL_ROW);
+          return row;
+        };
       },
     }),
   });

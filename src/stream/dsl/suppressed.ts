@@ -2,7 +2,7 @@
 
 import { UsageError } from "../../core/errors.ts";
 import type { Suppressed } from "../steps/suppress.ts";
-import { checked } from "./options.ts";
+import { checkArguments, checked } from "./options.ts";
 import { type Duration, msOf } from "./groups/windows.ts";
 
 /** Limits for the buffer of suppressed changes. An omitted limit means unlimited. */
@@ -15,6 +15,7 @@ export interface BufferOptions {
 export function untilWindowCloses(
   options: BufferOptions = {},
 ): (closesAfterMs: number | undefined) => Suppressed {
+  checkArguments("untilWindowCloses", arguments, 1);
   return (closesAfterMs) => {
     if (closesAfterMs === undefined) {
       throw new UsageError(
@@ -30,6 +31,7 @@ export function untilWindowCloses(
  * are passed on early.
  */
 export function untilTimeLimit(limit: Duration, options: BufferOptions = {}): Suppressed {
+  checkArguments("untilTimeLimit", arguments, 2);
   return { until: "timeLimit", ms: msOf(limit, "suppress"), ...limits(options), emitsEarly: true };
 }
 

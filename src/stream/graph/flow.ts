@@ -26,15 +26,7 @@ export function mayFailPartly({ nodes }: Subtopology): boolean {
 }
 
 /** Whether an operator combines records with code of the program, whose result may depend on their order. */
-const isFold = ({ stores, kind = "" }: Node): boolean =>
-  stores.length > 0 && /^(reduce|aggregate|process)/.test(kind);
-
-/** Whether the results of a subtopology depend on how the records of its topics are merged. */
-export function dependsOnMerge({ nodes }: Subtopology): boolean {
-  const reached = nodes.filter(({ source }) => source !== undefined).map((source) => nodesFrom([source]));
-  const folds = (node: Node) => isFold(node) && reached.filter((all) => all.includes(node)).length > 1;
-  return nodes.some((node) => node.looksUp || folds(node));
-}
+const isFold = ({ roles }: Node): boolean => roles.includes("fold") || roles.includes("foldInTime");
 
 export class Flow {
   readonly #topology: Topology;
@@ -81,6 +73,19 @@ export class Flow {
       const topic = sink && topicOf(this.#topology.applicationId, sink);
       return topic !== undefined && this.#topics.includes(topic) ? this.nodesOf(topic) : children;
     })];
+  }
+
+  /** Whether results depend on how a subtopology merges its topics: its own, or those behind a topic that it writes. */
+  dependsOnMerge({ sources, nodes }: Subtopology): boolean {
+    const reached = sources.map((topic) => this.behind(this.nodesOf(topic)));
+    const merged = this.behind(
+      nodes.filter(({ roles, source }) => roles.includes("merge") || source?.pattern),
+    );
+    const combines = (node: Node) => isFold(node) || (node.roles.includes("table") && merged.includes(node));
+    return nodes.some(({ looksUp }) => looksUp) ||
+      this.behind(nodes).some((node) =>
+        (node.looksUp || combines(node)) && reached.filter((all) => all.includes(node)).length > 1
+      );
   }
 
   /** The topics whose records are written to `topic` next. */

@@ -75,6 +75,10 @@ export class OrderPlan {
     return this.#inputs.get(topic)?.isOrdered ?? false;
   }
 
+  dependsOnMerge(subtopology: Subtopology): boolean {
+    return this.#flow.dependsOnMerge(subtopology);
+  }
+
   /** The topics that the tasks read which write `topic`. */
   sourcesOfWriters(topic: string): readonly string[] {
     return this.#flow.before(topic).flatMap((one) => this.#flow.readerOf(one).sources);

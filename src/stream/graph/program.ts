@@ -1,6 +1,7 @@
 /** Collects the streams, tables and operators that a user's stream program declares. */
 
 import { UsageError } from "../../core/errors.ts";
+import { takeMistakes } from "./mistakes.ts";
 import type { Node, TopicName } from "./node.ts";
 import type { ProgramSchemas } from "../serdes/schemas.ts";
 import type { HabitWatch } from "./proof/habits.ts";
@@ -16,6 +17,8 @@ export class Program {
   readonly habits: HabitWatch = { onNew() {} };
   /** The generated names, each paired with its base name (the name without the number). */
   readonly families: (readonly [name: string, family: string])[] = [];
+  /** Warnings about how the program has called its operators. */
+  readonly mistakes: string[] = [];
   readonly #counts = new Map<string, number>();
 
   /** Adds an operator after `parents`. */
@@ -87,6 +90,7 @@ export async function declared(declare: () => unknown): Promise<Program> {
     module = await declare();
   } finally {
     shared[place] = undefined;
+    program.mistakes.push(...takeMistakes());
   }
   if (typeof module !== "object" || module === null) return program;
   if (program.nodes.length === 0) return known.get(module) ?? program;

@@ -99,6 +99,7 @@ export function topologyOf(program: Program, applicationId: string): Topology {
     globalTables: program.globals,
     schemas: program.schemas,
     habits: program.habits,
+    mistakes: program.mistakes,
     families: [...program.families].sort(([one], [other]) => other.length - one.length),
     keyForm: new KeyForm((text) => program.schemas.warn(text)),
   };

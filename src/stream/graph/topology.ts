@@ -21,6 +21,8 @@ export interface Topology {
   readonly schemas: ProgramSchemas;
   /** Tells the code that runs the program when a function shows a new habit. */
   readonly habits: HabitWatch;
+  /** Warnings about how the program has called its operators. */
+  readonly mistakes: readonly string[];
   /** How the application serializes keys that are objects. It is configured before the first task starts. */
   readonly keyForm: KeyForm;
   /**

@@ -90,7 +90,7 @@ export class RunningTask {
     this.inputs = inputs;
     this.#clock = clock;
     this.#busy = busy;
-    this.merge = new Merge(task, inputs, plan);
+    this.merge = new Merge(task, inputs, plan, local.state.marks);
     this.#hasOneSource = hasOneSource === true;
     const isPlain = inputs.length === 1 && !(inputs[0] instanceof SortedInput) && !local.state.isTimeHeld;
     this.#plainLane = isPlain ? this.merge.lanes[0]! : null;

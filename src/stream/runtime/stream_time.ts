@@ -17,6 +17,7 @@ import { findOffsets, LATEST } from "../../client/offsets.ts";
 import { markIn } from "../task/marks.ts";
 import { internalTopics, type Subtopology } from "../graph/topology.ts";
 import { isBehind, positionsIn, type ProgressParts } from "./order/progress.ts";
+import { QuietPartitions } from "./quiet_partitions.ts";
 import type { RunningTask } from "./running_task.ts";
 import { delayBefore, getsDelayed, heldSubtopologies, upstreamOf, usesTime } from "../graph/upstream.ts";
 
@@ -83,6 +84,8 @@ export class StreamTime {
   readonly #held: ReadonlySet<Subtopology>;
   readonly #delayed: ReadonlySet<Subtopology>;
   readonly #internal: ReadonlySet<string>;
+  /** Null if an idle timeout lets quiet partitions emit their results. */
+  readonly #quiet: QuietPartitions | null;
   readonly #followed = new WeakMap<RunningTask, Followed>();
   /** For each subtopology, recent samples of the largest timestamp of its upstream tasks, oldest first. */
   readonly #latest = new Map<Subtopology, { readonly atMs: number; readonly ms: number }[]>();
@@ -92,17 +95,19 @@ export class StreamTime {
     this.#held = heldSubtopologies(parts.topology);
     this.#delayed = new Set([...this.#held].filter((one) => getsDelayed(parts.topology, one)));
     this.#internal = internalTopics(parts.topology);
+    this.#quiet = parts.idleTimeoutMs === null ? new QuietPartitions(parts) : null;
   }
 
-  /** Whether {@link look} must be called, because the stream time of some task depends on its result. */
+  /** Whether {@link look} must be called, because the stream time of some task or a warning depends on it. */
   get isNeeded(): boolean {
-    const { idleTimeoutMs, topology } = this.#parts;
-    return this.#held.size > 0 || (idleTimeoutMs !== null && topology.subtopologies.some(usesTime));
+    const { topology } = this.#parts;
+    return this.#held.size > 0 || (this.#quiet?.isNeeded ?? topology.subtopologies.some(usesTime));
   }
 
   /** Queries the cluster for the progress of tasks. It changes no task, so it may run at any time. */
   async look(tasks: readonly RunningTask[]): Promise<void> {
     const { cluster, idleTimeoutMs, topology } = this.#parts;
+    await this.#quiet?.look(tasks);
     for (const [subtopology, own] of Map.groupBy(tasks, (one) => one.subtopology)) {
       const isHeld = this.#held.has(subtopology);
       if (!isHeld && (idleTimeoutMs === null || !usesTime(subtopology))) continue;
@@ -125,6 +130,7 @@ export class StreamTime {
 
   /** Advances a task's stream time, using the progress that {@link look} has fetched from the cluster. */
   apply(running: RunningTask): void {
+    this.#quiet?.check(running);
     const followed = this.#followed.get(running);
     if (followed === undefined) return;
     const { waiting, quiet, clockMs } = followed;

@@ -3,7 +3,7 @@
 import { decodeUtf8 } from "../../core/bytes/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
 import { SCHEMA_TYPES } from "../../schemas/schema.ts";
-import { checked } from "../dsl/options.ts";
+import { checkArguments, checked } from "../dsl/options.ts";
 import type { KeyForm } from "./key_form.ts";
 import type { Header, SourceRecord } from "../records.ts";
 import { bytesInQuotes, bytesOfText, isTextInQuotes, roomFor, textOfBytes } from "./small_bytes.ts";
@@ -196,6 +196,7 @@ export const plainSerde: Serde<unknown> = {
 
 /** Returns a serde that uses schemas from the schema registry to write and read keys or values. */
 export function schema<T = unknown>(choice: SchemaChoice = {}): Serde<T> {
+  checkArguments("schema", arguments, 1);
   const { typed = false, reader } = checked("schema", choice, ["subject", "message", "typed", "reader"]);
   if (typeof typed !== "boolean") {
     throw new UsageError(`schema: invalid typed ${typed}; expected true or false`);

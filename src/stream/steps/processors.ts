@@ -53,11 +53,17 @@ function windowStateStore(
 }
 
 /** Wraps a store in the API that processors use. Writes get the timestamp of the current record. */
-function stateStore(rows: ReturnType<TableStore["open"]>, time: () => number): AnyStateStore {
+function stateStore(
+  rows: ReturnType<TableStore["open"]>,
+  { now, late }: { now(): number; late(): void },
+): AnyStateStore {
+  const put = (key: unknown, value: unknown) => {
+    if (rows.put(key, value, now()) === "expired") late();
+  };
   const common: VersionedStateStore<unknown, unknown> = {
     get: (key, asOfMs) => rows.get(key, asOfMs)?.value ?? null,
-    put: (key, value) => void rows.put(key, value, time()),
-    delete: (key) => void rows.put(key, null, time()),
+    put,
+    delete: (key) => put(key, null),
   };
   if (rows instanceof VersionedStore) return common;
   const values = function* (from: unknown, to: unknown): Generator<[unknown, unknown]> {
@@ -94,9 +100,9 @@ class TaskContext {
         const late = () => task.late(spec.name, task.streamTimeMs);
         const store = rows instanceof TimeStore
           ? windowStateStore(rows, { now, late })
-          : stateStore(rows, now);
+          : stateStore(rows, { now, late });
         const methods = Object.entries(store).map(([method, act]) => {
-          const watched = this.#watched(method, act, rows instanceof TimeStore ? spec.retentionMs : null);
+          const watched = this.#watched(method, act, spec.historyMs ?? spec.retentionMs);
           return [method, method === "put" || method === "delete" ? this.#checked(watched) : watched];
         });
         return [name, Object.fromEntries(methods) as AnyStateStore];
@@ -111,7 +117,9 @@ class TaskContext {
     return (first, second, third) => {
       if (isScan) this.#habits.note("otherRows");
       else this.#habits.noteKey("otherRows", first, this.current.key);
-      if (mayMiss && Number(isScan ? first : second) < this.#task.streamTimeMs - retentionMs) {
+      // Behind a repartition topic, stream time lags behind the record.
+      const nowMs = Math.max(this.#task.streamTimeMs, this.current.timestamp);
+      if (mayMiss && Number(isScan ? first : second) < nowMs - retentionMs) {
         this.#habits.note("streamTime");
       }
       return act(first, second, third);

@@ -46,6 +46,7 @@ export const suppressing = ({ store }: SuppressState, options: Suppressed): Make
   const releaseDue = observed.onAdvance = () => {
     for (const [key, row] of held.between(0, observed.ms - options.ms)) release(key, row);
   };
+  observed.holdsAt = (ms) => held.hasBetween(0, ms - options.ms);
   const isFull = () => held.size > options.maxRecords || held.usedBytes > options.maxBytes;
 
   return changeStep((key, change, timestamp) => {

@@ -136,6 +136,12 @@ export class TimeStore<K, V> implements Store {
     }
   }
 
+  /** Whether any key has a row with a time from `from` to `to`, both inclusive. */
+  hasBetween(from: number, to: number): boolean {
+    const [first] = this.#places(Math.max(from, this.#firstHeld), to);
+    return first !== undefined;
+  }
+
   /** Sets a row, or removes it if `value` is null. Returns false if the row is too old for the store. */
   put(key: K, row: { time: number; second?: number; value: V | null; timestamp: number }): boolean {
     const { time, second = 0, value, timestamp } = row;

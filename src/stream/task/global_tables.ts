@@ -3,15 +3,19 @@
 import { UsageError } from "../../core/errors.ts";
 import type { SourceRecord } from "../records.ts";
 import { missingFor } from "../serdes/serde.ts";
-import type { KeyValueStore } from "../stores/key_value_store.ts";
 import { StateMemory } from "../stores/rows/memory.ts";
+import { Removals } from "./removals.ts";
+import type { GlobalRows } from "./task_parts.ts";
 import { TaskState } from "./task_state.ts";
 import type { GlobalTable, Topology } from "../graph/topology.ts";
 
-type Rows = KeyValueStore<unknown, unknown>;
+interface Table extends GlobalRows {
+  readonly removals: Removals;
+}
 
 export class GlobalTables {
   readonly #byTopic: ReadonlyMap<string, readonly GlobalTable[]>;
+  readonly #byName = new Map<string, Table>();
 
   /** The stores of the global tables. They have no changelogs, because their topics are read again at each start. */
   readonly state: TaskState;
@@ -27,6 +31,10 @@ export class GlobalTables {
       changelog: { topic, retentionMs: null },
     }));
     this.state = new TaskState(stores, memory, { keyForm });
+    for (const { name } of stores) {
+      const rows = this.state.store(name) as GlobalRows["rows"];
+      this.#byName.set(name, { rows, removals: new Removals(rows.keys) });
+    }
   }
 
   /**
@@ -38,18 +46,20 @@ export class GlobalTables {
     if (key === null) return undefined;
     const later: Promise<void>[] = [];
     for (const table of this.#byTopic.get(topic) ?? []) {
-      const rows = this.table<unknown, unknown>(table.spec.name);
+      const { rows, removals } = this.table(table.spec.name);
       const isSame = table.keySerde.inner === undefined && table.valueSerde.inner === undefined;
-      if (isSame) rows.restore(key, value, Number(timestamp));
-      else later.push(translate(table, rows, record));
+      if (isSame) {
+        rows.restore(key, value, Number(timestamp));
+        if (value === null) removals.add(rows.keys.restoredId(key), Number(timestamp));
+      } else later.push(translate(table, { rows, removals }, record));
     }
     return later.length === 0 ? undefined : Promise.all(later).then(() => this.state.log(0));
   }
 
-  table<K, V>(name: string): KeyValueStore<K, V> {
-    const table = this.state.store(name);
+  table(name: string): Table {
+    const table = this.#byName.get(name);
     if (table === undefined) throw new UsageError(`unknown global table "${name}"`);
-    return table as KeyValueStore<K, V>;
+    return table;
   }
 }
 
@@ -57,15 +67,21 @@ export class GlobalTables {
  * Deserializes a record with the topic's serdes and puts it into the store. Used when the store's format differs from
  * the topic's format.
  */
-async function translate(table: GlobalTable, rows: Rows, record: SourceRecord): Promise<void> {
+async function translate(
+  table: GlobalTable,
+  { rows, removals }: Table,
+  record: SourceRecord,
+): Promise<void> {
   const { topic, keySerde, valueSerde } = table;
   for (let missing = missingFor(table, topic, record); missing !== null;) {
     await missing;
     missing = missingFor(table, topic, record);
   }
   const { key, value, timestamp, headers } = record;
+  const rowKey = keySerde.deserialize(key!, topic, headers);
+  if (value === null) removals.add(rows.keys.idOf(rowKey), Number(timestamp));
   rows.put(
-    keySerde.deserialize(key!, topic, headers),
+    rowKey,
     value === null ? null : valueSerde.deserialize(value, topic, headers),
     Number(timestamp),
   );

@@ -15,6 +15,8 @@ export class OperatorTime {
   readonly #limit: Mark;
   /** Called when the operator's stream time has advanced although no new record has arrived. */
   onAdvance: () => void = () => {};
+  /** Whether the operator holds a result that it would emit if its stream time were `ms`. */
+  holdsAt: (ms: number) => boolean = () => false;
 
   constructor(now: Mark, held: { readonly seen: Mark; readonly limit: Mark } | null) {
     this.#now = now;

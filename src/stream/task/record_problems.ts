@@ -15,8 +15,9 @@ export const EMPTY_SLIDING =
 export const TOLERANCE_MS = 1_000;
 
 export const NEWER_GLOBAL_ROW =
-  "a record was joined with a row of a global table that is newer than the record, so the result depends on " +
-  "when the program ran; join with table() to get the row of the record's time";
+  "a record was joined with a row of a global table that is newer than the record, or that was deleted " +
+  "after it, so the result depends on when the program ran; join with table() to get " +
+  "the row of the record's time";
 export const OVERTAKEN =
   "a record arrived after newer records of another topic or partition had been processed, so the results " +
   "may differ from those of a run that finds all input at its start";

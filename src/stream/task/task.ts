@@ -16,12 +16,11 @@ import type { Node, Step, TopicName } from "../graph/node.ts";
 import { OperatorTime } from "./operator_time.ts";
 import { heldRecord, ownedRecord, type SinkRecord, type SourceRecord } from "../records.ts";
 import { type AnySerde, isOfJson, keyInForm, missingFor } from "../serdes/serde.ts";
-import type { KeyValueStore } from "../stores/key_value_store.ts";
 import { StateMemory } from "../stores/rows/memory.ts";
 import type { Store, StoreSpec } from "../stores/store.ts";
 import { RegistryOutage } from "../serdes/schemas.ts";
 import { endsTask, TaskError } from "./task_error.ts";
-import type { Mark, Origin, TaskParts } from "./task_parts.ts";
+import type { GlobalRows, Mark, Origin, TaskParts } from "./task_parts.ts";
 import { TaskState } from "./task_state.ts";
 import { Timers } from "./timers.ts";
 import { internalTopics, readersOf, type Subtopology, topicOf, type Topology } from "../graph/topology.ts";
@@ -109,6 +108,10 @@ interface TaskInput {
   readonly isInLoop: boolean;
   /** The source operator that extracts the time of the records, if there is one. */
   readonly timed: Node | undefined;
+  /** The source operators, if the task gives the records of the topic their places in the order. */
+  readonly placed: readonly Node[];
+  /** The offset and the place of the last record. Until there is one, the place that the task had before. */
+  readonly last: { offset: number; orderMs: number };
 }
 
 export class Task implements TaskParts {
@@ -235,7 +238,7 @@ export class Task implements TaskParts {
     this.#check();
     this.start();
     this.#isLate = false;
-    const { step, isInternal, isInLoop } = this.#inputOf(topic);
+    const { step, isInternal, isInLoop, timed } = this.#inputOf(topic);
     this.source = record;
     this.sourceTopic = topic;
     const timestamp = toNumber(record.timestamp);
@@ -245,6 +248,8 @@ export class Task implements TaskParts {
     this.#hasOrder = orderMs !== null;
     this.#isFromLoop = isInLoop;
     this.#reach(orderMs ?? -1);
+    // Such a tombstone has no time for `see`.
+    if (timed !== undefined && record.value === null) this.#notePlace();
     this.#attempts.run(() => step(record.key, record.value, timestamp, headers), this.#blameSource);
     this.#timers.stream.run(this.streamTimeMs);
     return this.work.isFull ? this.work.untilReady(this.#check) : undefined;
@@ -272,6 +277,11 @@ export class Task implements TaskParts {
   advanceTo(timeMs: number): void {
     if (this.#state.isTimeHeld) this.mark("limit").ms = Math.max(this.#state.timeLimitMs, timeMs);
     this.#catchUp(timeMs);
+  }
+
+  /** Whether an operator holds a result that it would emit at the time which `timeOf` returns for its mark. */
+  holdsResultsAt(timeOf: (mark: string) => number): boolean {
+    return [...this.#times].some(([name, time]) => timeOf(name) > time.ms && time.holdsAt(timeOf(name)));
   }
 
   #catchUp(leastMs: number): void {
@@ -353,7 +363,7 @@ export class Task implements TaskParts {
     return store as S;
   }
 
-  global<K, V>(name: string): KeyValueStore<K, V> {
+  global(name: string): GlobalRows {
     return this.#globals.table(name);
   }
 
@@ -380,7 +390,21 @@ export class Task implements TaskParts {
     }
     this.#time.see(timestamp);
     if (this.#isFromLoop) this.#loopOrder.ms = Math.max(this.#loopOrder.ms, timestamp);
-    else if (!this.#hasOrder) this.#reach(timestamp);
+    else if (!this.#hasOrder) {
+      this.#reach(timestamp);
+      this.#notePlace();
+    }
+  }
+
+  /** Tells the proof if the current record has the same place in the order as the one before it in its partition. */
+  #notePlace(): void {
+    if (this.#host.order === undefined) return;
+    const { placed, last } = this.#inputOf(this.sourceTopic);
+    if (this.#orderMs === last.orderMs && this.source.offset !== last.offset) {
+      for (const { habits } of placed) habits?.note("twins");
+    }
+    last.offset = this.source.offset;
+    last.orderMs = this.#orderMs;
   }
 
   late(store: string, timeMs: number): void {
@@ -504,6 +528,8 @@ export class Task implements TaskParts {
       isInternal: this.#internal.has(topic),
       isInLoop: this.#host.order?.of(topic).isInLoop ?? false,
       timed: readers.find(({ timeOf }) => timeOf !== undefined),
+      placed: this.#internal.has(topic) ? [] : readers,
+      last: { offset: -1, orderMs: this.#order.ms },
     };
     this.#inputs.set(topic, input);
     return input;

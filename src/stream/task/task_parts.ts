@@ -25,6 +25,12 @@ export interface Origin {
   readonly cause: Cause;
 }
 
+/** The rows of a global table, and the times at which rows were deleted. */
+export interface GlobalRows {
+  readonly rows: KeyValueStore<unknown, unknown>;
+  readonly removals: { timeOf(key: unknown): number };
+}
+
 export interface TaskParts {
   readonly partition: number;
   /** The largest timestamp of all records so far; -1 before the first. */
@@ -39,8 +45,8 @@ export interface TaskParts {
   /** Returns the full name of a topic, which for a repartition topic includes the application id. */
   topic(name: TopicName): string;
   store<S extends Store>(spec: StoreSpec<S>): S;
-  /** Returns the store of the {@link GlobalTable} with this name. */
-  global<K, V>(name: string): KeyValueStore<K, V>;
+  /** Returns the rows of the {@link GlobalTable} with this name. */
+  global(name: string): GlobalRows;
   mark(name: string): Mark;
   /** Returns the stream time of the operator `name`. This time is committed together with the task's offsets. */
   time(name: string): OperatorTime;

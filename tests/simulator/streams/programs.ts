@@ -366,6 +366,10 @@ export const isModelled = (tree: Tree): boolean => traitsOf(tree) !== null;
 /** Whether the set of its results is certain. Otherwise a program may have a warning instead of the model's results. */
 export const hasOneAnswer = (tree: Tree): boolean => traitsOf(tree)?.isOpen === false;
 
+/** Whether no record can be too late for the program. Each task decides that by its own stream time. */
+export const toleratesLateness = (tree: Tree): boolean =>
+  !nodesOf(tree).some(({ operator }) => /window|history|streamJoin|Streams$|timer|throttled/i.test(operator));
+
 /** The operators whose salt names a topic or a store. */
 const NUMBERED = ["alsoWrite", "through", "transformRows"];
 

@@ -12,6 +12,7 @@ import {
   nodesOf,
   smallerTrees,
   textOf,
+  toleratesLateness,
   topicOf,
   type Tree,
   writesTable,
@@ -32,7 +33,7 @@ export interface Schedule {
 export interface Trial {
   readonly seed: number;
   readonly tree: Tree;
-  /** In the order of time. No two records have the same time. */
+  /** In the order of time, except that a record may be followed by others of its partition that are not newer. */
   readonly input: readonly InputRecord[];
   readonly schedule: Schedule;
 }
@@ -77,8 +78,24 @@ export function generateTrial(seed: number): Trial {
     kills: prng.pick([0, 1, 2]),
     hasSmallFetches: prng.chance(0.5),
   };
-  return { seed, tree, input, schedule };
+  return { seed, tree, input: prng.chance(0.4) ? withTwins(input, tree, prng) : input, schedule };
 }
+
+/** Lets some records be followed by others with their topic and key, and with the same time or an earlier one. */
+function withTwins(input: readonly InputRecord[], tree: Tree, prng: Prng): InputRecord[] {
+  const mayGoBack = toleratesLateness(tree);
+  return input.flatMap((record) => {
+    const count = record.topic !== "global" && prng.chance(0.3) ? 1 + prng.below(3) : 0;
+    const twins = Array.from({ length: count }, (_, index) => {
+      const time = record.time - (mayGoBack && prng.chance(0.5) ? prng.below(100) : 0);
+      return { ...record, time, value: `${time}x${record.time % 1_000}x${index}` };
+    });
+    return [record, ...twins];
+  });
+}
+
+const hasTwins = (input: readonly InputRecord[]): boolean =>
+  input.some(({ time }, index) => index > 0 && time <= input[index - 1]!.time);
 
 const lineOf = ({ key, value }: Written) => `${key} ${value}`;
 
@@ -113,7 +130,8 @@ export function differenceOf(
 ): string | null {
   const unordered = warnings.filter(isOfResults).map(unorderedSinkOf);
   if (unordered.includes(undefined)) {
-    return hasOneAnswer(tree)
+    const isOfTwins = hasTwins(input) && warnings.some((one) => one.includes("times that do not increase"));
+    return hasOneAnswer(tree) && !isOfTwins
       ? `a program with one right answer is warned: ${warnings.filter(isOfResults)}`
       : null;
   }

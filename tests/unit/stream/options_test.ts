@@ -7,6 +7,7 @@ import {
   stream,
   table,
   testStream,
+  tumbling,
   untilWindowCloses,
   windowStore,
 } from "../../../src/stream/index.ts";
@@ -97,4 +98,38 @@ Deno.test("a timer yields records", async () => {
   );
   for (const timestamp of [1, 5_000]) await app.send("in", { key: "a", value: 1, timestamp });
   assert.deepEqual(app.read("out").map(({ value }) => value), [1, 5_000]);
+});
+
+Deno.test("an argument that an operator does not take gets a warning", async () => {
+  const extra = [{ grace: "1m" }] as unknown as [];
+  const grouped = () => stream("in").groupByKey();
+  const cogrouped = () => grouped().cogroup(() => 1);
+  const cases: [string, () => unknown][] = [
+    ["windowedBy", () => grouped().windowedBy(tumbling("1s"), ...extra).count()],
+    ["windowedBy", () => cogrouped().windowedBy(tumbling("1s"), ...extra)],
+    ["aggregate", () => cogrouped().windowedBy(tumbling("1s")).aggregate(() => 0, {}, ...extra)],
+    ["mapValues", () => stream("in").mapValues(String, ...extra)],
+    ["defaultBranch", () => stream("in").split().defaultBranch(...extra)],
+    ["join", () => table("in").join(table("other"), () => 1, {}, ...extra)],
+    ["join", () => table("in").join(table("other"), String, () => 1, {}, ...extra)],
+    ["session", () => grouped().windowedBy(session("1s", {}, ...extra)).count()],
+    ["stream", () => stream("in", {}, ...extra)],
+  ];
+  for (const [name, declare] of cases) {
+    assert.match((await testStream(declare)).warnings.join("\n"), RegExp(`^${name}: the last argument .*$`));
+  }
+  const { warnings } = await testStream(() => {
+    table("in").join(table("other"), String, () => 1, {}).toStream(String, ...[undefined] as unknown as []);
+  });
+  assert.deepEqual(warnings, []);
+});
+
+Deno.test("a change that is too old for a processor's history counts as late", async () => {
+  const app = await testStream(() =>
+    stream("in").process(({ stores: { rows } }) => ({ key }) => rows.put(key, 1), {
+      stores: { rows: store({ history: 10 }) },
+    })
+  );
+  for (const timestamp of [100, 90, 89]) await app.send("in", { key: "a", value: 1, timestamp });
+  assert.equal(app.lateRecords, 1);
 });

@@ -45,8 +45,8 @@ export class CogroupedStream<K, A> {
     // deno-lint-ignore no-explicit-any -- The signatures above say what there is.
     const aggregate = (initializer: () => A, ...how: any[]): KTable<Windowed<K>, A> =>
       windows.kind === "session"
-        ? merged.windowedBy(windows).aggregate(initializer, this.#add, how[0], how[1])
-        : merged.windowedBy(windows).aggregate(initializer, this.#add, how[0]);
+        ? merged.windowedBy(windows).aggregate(initializer, this.#add, how[0], ...how.slice(1))
+        : merged.windowedBy(windows).aggregate(initializer, this.#add, ...how);
     return { aggregate };
   }
 

@@ -1,5 +1,6 @@
 /** Serdes for windowed keys, which consist of a record key and a time window. */
 
+import { checkArguments } from "../options.ts";
 import { UsageError } from "../../../core/errors.ts";
 import {
   type AnySerde,
@@ -63,6 +64,7 @@ export function windowedSerde(keySerde: AnySerde): AnySerde {
  * the window size, so `size` must be given.
  */
 export function timeWindowed<K>(key: SerdeOf<K>, size: Duration): Serde<Windowed<K>> {
+  checkArguments("timeWindowed", arguments, 2);
   const sizeMs = msOf(size, "window", 1);
   return keyWithTimes(
     serdeOf(key as AnySerde | SerdeName),
@@ -73,6 +75,7 @@ export function timeWindowed<K>(key: SerdeOf<K>, size: Duration): Serde<Windowed
 
 /** Returns a serde for the keys of session windows, in the format of Kafka Streams' `SessionWindowedSerde`. */
 export function sessionWindowed<K>(key: SerdeOf<K>): Serde<Windowed<K>> {
+  checkArguments("sessionWindowed", arguments, 1);
   return keyWithTimes(
     serdeOf(key as AnySerde | SerdeName),
     ({ start, end }) => [end, start],

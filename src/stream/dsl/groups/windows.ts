@@ -2,7 +2,7 @@
 
 import { parseDuration } from "../../../config/units.ts";
 import { UsageError } from "../../../core/errors.ts";
-import { checked } from "../options.ts";
+import { checkArguments, checked } from "../options.ts";
 
 /** Milliseconds, or text such as `500ms`, `10s`, `5m`, `1h`, `7d`. */
 export type Duration = number | string;
@@ -76,11 +76,13 @@ function windowOf(options: WindowOptions): Window {
 
 /** Adjacent windows that do not overlap. Each record belongs to exactly one window. */
 export function tumbling(size: Duration, options: WindowOptions = {}): TimeWindows {
+  checkArguments("tumbling", arguments, 2);
   return hopping(size, size, options);
 }
 
 /** Fixed-size windows that begin at intervals of `advance`. A record belongs to several windows. */
 export function hopping(size: Duration, advance: Duration, options: WindowOptions = {}): TimeWindows {
+  checkArguments("hopping", arguments, 3);
   const sizeMs = msOf(size, "window", 1);
   const advanceMs = msOf(advance, "advance", 1);
   if (advanceMs > sizeMs) {
@@ -93,6 +95,7 @@ export function hopping(size: Duration, advance: Duration, options: WindowOption
 
 /** Returns a single window that never ends. It includes all records from `start` (Unix milliseconds) on. */
 export function unlimited(options: { readonly start?: number } = {}): TimeWindows {
+  checkArguments("unlimited", arguments, 1);
   const { start = 0 } = checked("unlimited", options, ["start"]);
   if (!Number.isSafeInteger(start) || start < 0) {
     throw new UsageError(`unlimited(): invalid start time ${start}; expected milliseconds since 1970`);
@@ -103,10 +106,12 @@ export function unlimited(options: { readonly start?: number } = {}): TimeWindow
 
 /** Returns sliding windows: one window for each set of records whose timestamps differ by at most `difference`. */
 export function sliding(difference: Duration, options: WindowOptions = {}): SlidingWindows {
+  checkArguments("sliding", arguments, 2);
   return { kind: "sliding", differenceMs: msOf(difference, "difference"), ...windowOf(options) };
 }
 
 /** Windows that end when a key has had no record for `gap`. */
 export function session(gap: Duration, options: WindowOptions = {}): SessionWindows {
+  checkArguments("session", arguments, 2);
   return { kind: "session", gapMs: msOf(gap, "gap", 1), ...windowOf(options) };
 }

@@ -136,7 +136,7 @@ export function joinTable(
     stores: [...view.stores],
     reads: view.stores,
     ...!isGlobal && { looksUp: true },
-    make: joiningRows(view, { join: how.at(-1)!, isLeft, isGlobal, keyOf }),
+    make: joiningRows(view, { join: how.at(-1)!, isLeft, keyOf }),
   });
   return {
     ...placed,

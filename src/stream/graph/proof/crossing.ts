@@ -3,7 +3,7 @@
 import type { Flow } from "../flow.ts";
 import type { OrderPlan } from "../order_plan.ts";
 import type { Subtopology } from "../topology.ts";
-import { common, type Doubt, type Proof, Ties, without } from "./facts.ts";
+import { common, type Doubt, type Proof, sortingDoubt, Ties, without } from "./facts.ts";
 
 export interface Layout {
   readonly flow: Flow;
@@ -20,6 +20,9 @@ const AHEAD: Doubt =
 const TIED: Doubt =
   "the results of one record pass two repartition topics, and reach the second from different tasks; " +
   "set the last key before the first one";
+const TWINS: Doubt =
+  "records of one partition with times that do not increase pass two repartition topics, and reach the second " +
+  "from different tasks; set the last key before the first one";
 const HELD_TIME: Doubt =
   "stream time behind a repartition topic follows the commits of the tasks before it; use windows";
 
@@ -33,13 +36,16 @@ export function afterTopic(topic: string, written: Proof | null, layout: Layout)
     ? null
     : `topic "${topic}" has ${partitions} partitions, each with a task ` +
       "of its own; use aggregates and windows, or topics of one partition";
+  const spreadOut = (ties: number) =>
+    ties === Ties.NONE ? ties : partitions === 1 ? Ties.TOGETHER : Ties.APART;
   let read: Proof = {
     ...without(before, ["time"], spread),
     together: null,
     alone: spread,
     partitions,
     topics: new Set([...before.topics, topic]),
-    ties: before.ties === Ties.NONE ? Ties.NONE : partitions === 1 ? Ties.TOGETHER : Ties.APART,
+    ties: spreadOut(before.ties),
+    twins: spreadOut(before.twins),
   };
   if (sources.length > 1 && sources.some((one) => internal.has(one))) {
     read = without(read, ["time"], HELD_TIME);
@@ -64,8 +70,9 @@ function inTopic(topic: string, written: Proof, { flow, plan, internal, partitio
     proof = without(proof, internal.has(topic) ? ["place"] : ["place", "timely"], unsorted);
   }
   if (isSpread && proof.ties === Ties.APART) proof = without(proof, ["place"], TIED);
+  if (isSpread && proof.twins === Ties.APART) proof = without(proof, ["turn"], TWINS);
   // The records of a key that come from several tasks have only their places to be sorted by.
-  if (proof.together !== null) proof = without(proof, ["order", "last"], proof.place);
-  proof = without(proof, ["sequence", "time"], proof.place);
+  if (proof.together !== null) proof = without(proof, ["order", "last"], sortingDoubt(proof));
+  proof = without(proof, ["sequence", "time"], sortingDoubt(proof));
   return without(proof, ["time"], inputs.length > 1 ? HELD_TIME : null);
 }

@@ -7,6 +7,7 @@ export const FACTS = {
   sequence: "all records of a task in the same order",
   last: "the same last value of each key",
   place: "each record at its place in the order of the input",
+  turn: "records with the same place in the order of their partition",
   timely: "each record before its time is over",
   together: "the records of each key in one task",
   alone: "all records in one task",
@@ -31,6 +32,8 @@ export interface Proof extends Readonly<Record<Fact, Doubt | null>> {
   /** The asynchronous steps that the records have passed. */
   readonly waits: ReadonlySet<object>;
   readonly ties: number;
+  /** The same for input records of one partition that have the same place. */
+  readonly twins: number;
   /** The number of partitions of the last topic. */
   readonly partitions: number;
 }
@@ -50,12 +53,15 @@ export function common(proofs: readonly Proof[]): Proof {
     topics: new Set(proofs.flatMap(({ topics }) => [...topics])),
     waits: new Set(proofs.flatMap(({ waits }) => [...waits])),
     ties: Math.max(Ties.NONE, ...proofs.map(({ ties }) => ties)),
+    twins: Math.max(Ties.NONE, ...proofs.map(({ twins }) => twins)),
     partitions: Math.max(1, ...proofs.map(({ partitions }) => partitions)),
   };
 }
 
 const OVERTAKEN = "records that wait in an asynchronous step meet others of the same topic that do not; " +
   "put that step before the ways part or after they meet";
+const FORKED = "records of one partition with times that do not increase come by two ways through topics; " +
+  "set their key and call repartition() before the ways part";
 const UNEVEN = "it gets topics with different numbers of partitions; call repartition() after they meet";
 
 const differ = <T>(one: ReadonlySet<T>, other: ReadonlySet<T>): boolean =>
@@ -70,12 +76,17 @@ export function mixed(proofs: readonly Proof[]): Proof {
       if (![...one.topics].some((topic) => other.topics.has(topic))) continue;
       // A task lets its asynchronous steps finish before it changes to another topic, but not within a topic.
       if (differ(one.waits, other.waits)) all = without(all, ["place"], OVERTAKEN);
-      const hasMoved = differ(one.topics, other.topics) && all.partitions > 1;
+      const isForked = differ(one.topics, other.topics);
+      if (isForked && Math.min(one.twins, other.twins) > Ties.NONE) all = without(all, ["place"], FORKED);
+      const hasMoved = isForked && all.partitions > 1;
       all = { ...all, ties: Math.max(all.ties, hasMoved ? Ties.APART : Ties.TOGETHER) };
     }
   }
   return proofs.length > 1 ? without(all, ["order", "sequence"], all.place) : all;
 }
+
+/** The doubt about whether sorting by places brings records back into the order of the input. */
+export const sortingDoubt = ({ place, turn }: Proof): Doubt | null => place ?? turn;
 
 /** Returns `proof` for records of which each counts, so that the last one is only as certain as all before it. */
 export const asEvents = (proof: Proof): Proof => without(proof, ["last"], proof.records ?? proof.order);

@@ -1,6 +1,7 @@
-/** What the program's own functions turn out to do. A declaration cannot show it, so their steps report it. */
+/** What the program's functions and sources turn out to do. A declaration cannot show it, so a run reports it. */
 
-export type Habit = "newKeys" | "otherRows" | "streamTime" | "wallClock";
+/** "twins" are records of one partition that have the same place in the order, because their times do not increase. */
+export type Habit = "twins" | "newKeys" | "otherRows" | "streamTime" | "wallClock";
 
 export interface HabitWatch {
   /** Called when an operator shows a habit for the first time. */

@@ -1,6 +1,6 @@
 /** What each kind of operator needs of its records, and what it keeps. Each node names its rules as `roles`. */
 
-import { asEvents, type Doubt, type Fact, type Proof, Ties, without } from "./facts.ts";
+import { asEvents, type Doubt, type Fact, type Proof, sortingDoubt, Ties, without } from "./facts.ts";
 
 /** What a rule may know of its operator. */
 export interface Operator {
@@ -39,7 +39,7 @@ const rows = (input: Proof): Proof => ({ ...without(input, ["records"], input.or
 
 function rekeyed(input: Proof, { isRepartitioned }: Operator): Proof {
   // A test has one partition, but must warn of what more of them would do to an aggregate.
-  const ordered = without(input, ["order"], isRepartitioned ? input.place : input.sequence);
+  const ordered = without(input, ["order"], isRepartitioned ? sortingDoubt(input) : input.sequence);
   return asEvents(without(ordered, ["together"], input.alone === null ? null : REKEYED));
 }
 
@@ -58,8 +58,9 @@ export const RULES = {
   select: { needs: [], gives: asEvents },
   /** Makes any number of records of each. */
   expand: { needs: [], gives: (input) => asEvents(fannedOut(input)) },
+  /** Always counts as changing keys. */
   rekey: { needs: [], gives: rekeyed },
-  /** May change keys, but usually keeps them, or adds a window to them. */
+  /** May change keys, and reports as a habit when it does. */
   rename: {
     needs: [],
     gives: (input, operator) =>
@@ -127,7 +128,7 @@ export const RULES = {
   },
 
   // The rules of habits.
-  otherRows: { needs: ["records", "place", "alone"], gives: same },
+  otherRows: { needs: ["records", "place", "turn", "alone"], gives: same },
   streamTime: { needs: ["records", "place", "time"], gives: same },
 } as const satisfies Record<string, Rule>;
 

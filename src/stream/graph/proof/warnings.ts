@@ -17,6 +17,7 @@ import {
   factsOf,
   mixed,
   type Proof,
+  Ties,
   TOLD,
   without,
 } from "./facts.ts";
@@ -25,7 +26,10 @@ import { type Operator, type Rule, RULES } from "./rules.ts";
 const TWO_WRITERS: Doubt =
   "tasks that do not wait for each other write that topic; merge() the streams, and call to() once";
 
-/** Calls `warn` once with each warning: at once, or when a function of the program shows the habit that causes it. */
+/**
+ * Calls `warn` once with each warning: at once, or when the program shows the habit that causes it. The mistakes in its
+ * declaration come first.
+ */
 export function watchResults(
   topology: Topology,
   warn: (text: string) => void,
@@ -40,6 +44,7 @@ export function watchResults(
       told.add(text);
     }
   };
+  for (const text of topology.mistakes) warn(text);
   prove();
 }
 
@@ -102,7 +107,7 @@ class Prover {
       proof = { ...proof, order: common(parents).order };
     }
     // The rows of a table make no results of their own.
-    if (node.looksUp) proof = { ...proof, ties: common(parents).ties };
+    if (node.looksUp) proof = { ...proof, ties: common(parents).ties, twins: common(parents).twins };
     for (const rule of rules) {
       problem ??= unmet(proof, rule);
       proof = rule.gives(proof, this.#operators.get(node)!);
@@ -129,8 +134,13 @@ class Prover {
       const written = proofsOf(this.#nodes.filter((one) => this.#sinkOf(one) === topic));
       return afterTopic(topic, written.length === 0 ? null : common(written), this.#layout);
     }));
+    const twins = Math.max(read.twins, node.habits?.seen.has("twins") ? Ties.TOGETHER : Ties.NONE);
     // A pattern may have no topics yet.
-    return { ...read, topics: new Set([...read.topics, ...node.source!.pattern ? [node.source!.name] : []]) };
+    return {
+      ...read,
+      twins,
+      topics: new Set([...read.topics, ...node.source!.pattern ? [node.source!.name] : []]),
+    };
   }
 
   #parentsOf(node: Node): Node[] {
@@ -153,7 +163,7 @@ class Prover {
 
 const sizeOf = (proof: Proof): number =>
   Object.keys(FACTS).filter((fact) => proof[fact as Fact] !== null).length + proof.topics.size +
-  proof.waits.size + proof.ties + proof.partitions;
+  proof.waits.size + proof.ties + proof.twins + proof.partitions;
 
 /** Returns the end of the warning about the first need that `proof` does not meet; null if it meets all. */
 function unmet(proof: Proof, { needs, unless }: Pick<Rule, "needs" | "unless">): string | null {

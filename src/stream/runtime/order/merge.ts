@@ -5,13 +5,20 @@
  * at hand, a watermark must say so; watermarks.ts asks the cluster for these.
  */
 
-import { dependsOnMerge } from "../../graph/flow.ts";
+import type { Marks } from "../../task/marks.ts";
 import { OVERTAKEN, TIED, TOLERANCE_MS } from "../../task/record_problems.ts";
 import type { Task } from "../../task/task.ts";
+import type { Mark } from "../../task/task_parts.ts";
 import type { Input } from "../input.ts";
 import { Lane } from "./lane.ts";
 import type { OrderPlan } from "../../graph/order_plan.ts";
 import { Ties } from "./ties.ts";
+
+/**
+ * How many lanes commit the time that they have passed; the metadata of an offset has little room. After a restart, the
+ * others may warn of a record that is only late within its own partition.
+ */
+const MAX_MARKED_LANES = 16;
 
 export class Merge {
   readonly lanes: readonly Lane[];
@@ -19,14 +26,21 @@ export class Merge {
   isWaiting = false;
   readonly #feeders: readonly Lane[];
   readonly #orderMatters: boolean;
+  /** The largest time that any lane has passed. */
+  readonly #passed: Mark;
   readonly #ties = new Ties();
 
-  constructor(task: Task, inputs: readonly Input[], plan: OrderPlan) {
+  constructor(task: Task, inputs: readonly Input[], plan: OrderPlan, marks: Marks) {
     const { sources } = task.subtopology;
+    this.#orderMatters = inputs.length > 1 && plan.dependsOnMerge(task.subtopology);
+    this.#passed = this.#orderMatters ? marks.of("passed") : { ms: -1 };
+    const passedOf = (index: number) =>
+      this.#orderMatters && index < MAX_MARKED_LANES ? marks.of(`passed${index}`) : { ms: -1 };
     this.lanes = inputs.toSorted((one, other) => sources.indexOf(one.topic) - sources.indexOf(other.topic))
-      .map((input, index) => new Lane(task, input, { index, plan: plan.of(input.topic) }));
+      .map((input, index) =>
+        new Lane(task, input, { index, plan: plan.of(input.topic), passed: passedOf(index) })
+      );
     this.#feeders = this.lanes.filter(({ plan }) => plan.feedsLoop || plan.isInLoop);
-    this.#orderMatters = dependsOnMerge(task.subtopology);
   }
 
   /** The time of the earliest record that is at hand, as of the last call of {@link next}. */
@@ -53,8 +67,9 @@ export class Merge {
   pass(lane: Lane): string | null {
     if (!this.#orderMatters || lane.timeMs < 0 || lane.isHeadUntimed) return lane.input.problem;
     // A record that is late within its own partition comes at the same place in every run.
-    const ms = lane.passedMs = Math.max(lane.passedMs, lane.timeMs);
-    const isOvertaken = this.lanes.some(({ passedMs }) => passedMs > ms + TOLERANCE_MS);
+    const ms = lane.passed.ms = Math.max(lane.passed.ms, lane.timeMs);
+    this.#passed.ms = Math.max(this.#passed.ms, ms);
+    const isOvertaken = this.#passed.ms > ms + TOLERANCE_MS;
     const isTied = this.#ties.isAmbiguous(lane);
     return lane.input.problem ?? (isOvertaken ? OVERTAKEN : isTied ? TIED : null);
   }

@@ -110,7 +110,13 @@ export const joiningStreams = (join: StreamJoin, side: JoinSide): MakeStep => (t
   const alone = task.separate(each);
   const due = task.mark(`${join.left.store.name}.due`);
   const release = releasing(join, task, alone);
-  if (side.isLeft) observed.onAdvance = () => release(observed.ms);
+  if (side.isLeft) {
+    observed.onAdvance = () => release(observed.ms);
+    observed.holdsAt = (ms) =>
+      [side, other].some(({ unmatched, afterMs }) =>
+        unmatched !== null && task.store(unmatched).hasBetween(0, ms - afterMs - join.graceMs - 1)
+      );
+  }
 
   return (key, value, timestamp, headers) => {
     observed.see(timestamp);

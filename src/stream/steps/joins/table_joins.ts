@@ -2,7 +2,7 @@
 
 import { changeStep, type View } from "../../dsl/parts.ts";
 import type { MakeStep } from "../../graph/node.ts";
-import { NEWER_GLOBAL_ROW, NULL_KEY, RELATED_TABLES, TOLERANCE_MS } from "../../task/record_problems.ts";
+import { NULL_KEY, RELATED_TABLES } from "../../task/record_problems.ts";
 import { settled } from "../../promises.ts";
 import type { Timed } from "../../stores/rows/cell.ts";
 import type { Joiner } from "./stream_joins.ts";
@@ -13,19 +13,17 @@ export interface StreamTableJoin {
   readonly join: Joiner;
   /** Whether records without a matching row are passed on, too. */
   readonly isLeft: boolean;
-  readonly isGlobal: boolean;
   /** Returns the key of the table row to look up for a record. */
   readonly keyOf: (value: unknown, key: unknown) => unknown;
 }
 
 export const joiningRows =
-  (view: View, { join, isLeft, isGlobal, keyOf }: StreamTableJoin): MakeStep => (task, next) => {
+  (view: View, { join, isLeft, keyOf }: StreamTableJoin): MakeStep => (task, next) => {
     const look = view.open(task);
     return (key, value, timestamp, headers) => {
       if (value === null) return;
       const rowKey = keyOf(value, key) ?? null;
       const row = rowKey === null ? null : look(rowKey, timestamp);
-      if (isGlobal && row !== null && row.timestamp > timestamp + TOLERANCE_MS) task.warn(NEWER_GLOBAL_ROW);
       if (row !== null) next(key, settled(join(value, row.value, key), "join") ?? null, timestamp, headers);
       else if (isLeft) next(key, settled(join(value, null, key), "leftJoin") ?? null, timestamp, headers);
       else if (key === null && rowKey === null) task.warn(NULL_KEY);

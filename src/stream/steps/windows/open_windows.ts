@@ -33,6 +33,8 @@ interface WindowForm {
    * the window's last record.
    */
   readonly isTimedByEnd: boolean;
+  /** How long after its last millisecond a window's final result is emitted; null if each update is emitted instead. */
+  readonly emitsAfterMs: number | null;
 }
 
 interface OpenWindows {
@@ -52,26 +54,26 @@ interface OpenWindows {
 export function openWindows(
   task: TaskParts,
   { store, member = 0 }: WindowState,
-  { spanMs, windowOf, isTimedByEnd, next }: WindowForm & { readonly next: Step },
+  { spanMs, windowOf, isTimedByEnd, emitsAfterMs, next }: WindowForm & { readonly next: Step },
 ): OpenWindows {
   const rows = task.store(store);
   const each = task.separate(next, { isOfTable: true });
   const suffix = member === 0 ? "" : member;
   const observed = task.time(`${store.name}.time${suffix}`);
   const closed = task.mark(`${store.name}.closed${suffix}`);
-  return {
-    rows,
-    observed,
-    late: () => task.late(store.name, observed.ms),
-    close(beforeMs, headers) {
-      const last = beforeMs - 1 - spanMs;
-      if (beforeMs <= closed.ms || last < 0) return;
-      const first = closed.ms < 0 ? 0 : Math.max(0, closed.ms - spanMs);
-      closed.ms = beforeMs;
-      for (const [key, row] of rows.between(first, last)) {
-        const timestamp = isTimedByEnd ? row.time : row.timestamp;
-        each(windowOf(key, row), { next: row.value, previous: null }, timestamp, headers);
-      }
-    },
+  const firstOpen = () => closed.ms < 0 ? 0 : Math.max(0, closed.ms - spanMs);
+  const close: OpenWindows["close"] = (beforeMs, headers) => {
+    const [first, last] = [firstOpen(), beforeMs - 1 - spanMs];
+    if (beforeMs <= closed.ms || last < 0) return;
+    closed.ms = beforeMs;
+    for (const [key, row] of rows.between(first, last)) {
+      const timestamp = isTimedByEnd ? row.time : row.timestamp;
+      each(windowOf(key, row), { next: row.value, previous: null }, timestamp, headers);
+    }
   };
+  if (emitsAfterMs !== null) {
+    observed.onAdvance = () => close(observed.ms - emitsAfterMs, []);
+    observed.holdsAt = (ms) => rows.hasBetween(firstOpen(), ms - emitsAfterMs - 1 - spanMs);
+  }
+  return { rows, observed, late: () => task.late(store.name, observed.ms), close };
 }

@@ -24,10 +24,10 @@ export const aggregatingSessions = (
     spanMs: 0,
     windowOf: (key, { time, second }) => ({ key, start: second, end: time }),
     isTimedByEnd: true,
+    emitsAfterMs: onClose ? graceMs + gapMs : null,
     next,
   });
   const added = adderOf(task, aggregation);
-  if (onClose) observed.onAdvance = () => close(observed.ms - graceMs - gapMs, []);
   return (key, value, timestamp, headers) => {
     if (key === null) return task.warn(NULL_KEY);
     observed.see(timestamp);

@@ -91,6 +91,7 @@ export const aggregatingSlidingWindows = (
     spanMs: differenceMs,
     windowOf: (key, { time }) => ({ key, start: time, end: time + differenceMs }),
     isTimedByEnd: false,
+    emitsAfterMs: onClose ? graceMs : null,
     next,
   });
   const added = adderOf(task, aggregation);
@@ -114,7 +115,6 @@ export const aggregatingSlidingWindows = (
     },
   };
 
-  if (onClose) observed.onAdvance = () => close(observed.ms - graceMs, []);
   return (key, value, timestamp, headers) => {
     if (key === null) return task.warn(NULL_KEY);
     if (value === null) return;

@@ -17,10 +17,10 @@ export const aggregatingWindows = (
     spanMs: sizeMs - 1,
     windowOf: (key, { time }) => ({ key, start: time, end: time + sizeMs }),
     isTimedByEnd: false,
+    emitsAfterMs: onClose ? graceMs : null,
     next,
   });
   const added = adderOf(task, aggregation);
-  if (onClose) observed.onAdvance = () => close(observed.ms - graceMs, []);
   return (key, value, recordTimestamp, headers) => {
     if (key === null) return task.warn(NULL_KEY);
     observed.see(recordTimestamp);

@@ -51,6 +51,10 @@ const recent = (backMs: number) =>
   numbers().process(({ stores: { rows } }) => ({ key, timestamp }) => {
     rows.fetch(key, timestamp - backMs, timestamp);
   }, { stores: { rows: windowStore({ retention: 100 }) } });
+const former = (backMs: number) =>
+  numbers().process(({ stores: { rows } }) => ({ key, timestamp }) => {
+    rows.get(key, timestamp - backMs);
+  }, { stores: { rows: store({ history: 100 }) } });
 
 const proven: Record<string, () => unknown> = {
   "a word count": () => numbers().flatMapValues((one) => [one, one]).groupBy(String).count().to("out"),
@@ -74,6 +78,10 @@ const proven: Record<string, () => unknown> = {
   "held results that look up a history": () =>
     closed().toStream(() => "all").join(table("b", { history: "1h" }), () => 1).groupByKey().count(),
   "a window store that is read within its retention": () => recent(50),
+  "a history that is read as far as it reaches": () => former(100),
+  "a map that keeps the keys": () => numbers().map((one, key) => [key, one + 1]).to("out"),
+  "keys with a prefix": () => numbers().selectKey((_, key) => `user-${key}`).to("out"),
+  "several records with the old key": () => numbers().flatMap((one, key) => [[key, one], [key, 0]]).to("out"),
 };
 
 for (const [name, declare] of Object.entries(proven)) {
@@ -111,6 +119,9 @@ const doubted: [() => unknown, RegExp, "unless alone"?][] = [
   [() => timer("wall"), /of process .* wall clock/],
   [() => timer("stream"), /of process .* stream time .* 3 partitions/, "unless alone"],
   [() => recent(500), /of process .* stream time/, "unless alone"],
+  [() => former(101), /of process .* stream time/, "unless alone"],
+  [() => numbers().map((one) => ["all", one]).to("out"), /call repartition/, "unless alone"],
+  [() => numbers().flatMap((one) => [["all", one]]).to("out"), /call repartition/, "unless alone"],
   [
     () => numbers().groupBy(String).count().suppress(untilTimeLimit("5s")),
     /of suppress .* stream time/,
