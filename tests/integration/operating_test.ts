@@ -6,7 +6,7 @@ import { bootstrapOf, type BrokerProcess, startBroker, temporaryDirectory } from
 import { clientOf } from "../harness/client.ts";
 import { eventually } from "../harness/eventually.ts";
 import { programs } from "../harness/runtimes.ts";
-import { runSluice, sluiceProgram } from "../harness/sluice_command.ts";
+import { patient, runSluice, sluiceProgram } from "../harness/sluice_command.ts";
 import { updateFeatures } from "../../src/protocol/messages/57_update_features.ts";
 
 function commandsFor({ address }: BrokerProcess) {
@@ -27,6 +27,29 @@ for (
     assert.equal((await commandsFor(broker)("topic list")).code, 0);
   });
 }
+
+Deno.test("a command outlives its terminal under nohup", async () => {
+  await using broker = await startBroker();
+  const produce = (input: string) =>
+    runSluice(["produce", "t", "-b", bootstrapOf(broker.address)], { input });
+  await produce("first\n");
+  const words = ["consume", "t", "--from", "start", "-n", "2", "-b", bootstrapOf(broker.address)];
+  const child = new Deno.Command("nohup", {
+    args: [...sluiceProgram(), ...patient(words)],
+    stdin: "null",
+    stdout: "piped",
+    stderr: "null",
+  }).spawn();
+  let printed = "";
+  for await (const text of child.stdout.pipeThrough(new TextDecoderStream())) {
+    if (printed === "") {
+      child.kill("SIGHUP");
+      await produce("second\n");
+    }
+    printed += text;
+  }
+  assert.deepEqual([printed, (await child.status).code], ["first\nsecond\n", 0]);
+});
 
 Deno.test("a broker without nohup stops in order when its terminal closes", async () => {
   await using broker = await startBroker({ prefix: ["env", "--default-signal=HUP", "_=sluice"] });

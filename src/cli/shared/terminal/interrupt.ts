@@ -38,7 +38,8 @@ export function listenForInterrupts({ process }: CliContext, onAsked: () => void
   };
   const releases = [process.onSignal("SIGINT", askOrExit), process.onSignal("SIGTERM", askOrExit)];
   // SIGHUP may come from both the terminal and the shell, so a second SIGHUP does not force an exit.
-  if (!process.outlivesTerminal) releases.push(process.onSignal("SIGHUP", ask));
+  // It needs a handler under nohup(1) too, because Deno and Node do not keep the signal ignored.
+  releases.push(process.onSignal("SIGHUP", () => process.outlivesTerminal || ask()));
   return {
     get asked() {
       return asked;

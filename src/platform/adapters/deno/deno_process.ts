@@ -7,6 +7,7 @@ import { BrokenPipeError, type InputStream, type OutputStream, type Process } fr
 import { startDenoAgain } from "./deno_child.ts";
 import { diskError } from "../disk/disk_errors.ts";
 import { writeOwnFile } from "../disk/own_file.ts";
+import { ignoresHangup } from "../process/hangup.ts";
 import { showInPager } from "../process/pager.ts";
 import { cpuUsed, memoryOf } from "../process/process_usage.ts";
 import { runtimeDescription } from "../process/runtime_name.ts";
@@ -96,8 +97,7 @@ export function denoProcess(): Process {
     tellReady,
     writeOwnFile,
     exit: (code) => Deno.exit(code),
-    // Always false. Deno exits on SIGHUP even if the parent process has set that signal to be ignored.
-    outlivesTerminal: false,
+    outlivesTerminal: ignoresHangup(),
     onSignal(signal, handler) {
       Deno.addSignalListener(signal, handler);
       return () => Deno.removeSignalListener(signal, handler);

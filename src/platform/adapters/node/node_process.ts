@@ -10,6 +10,7 @@ import { diskError, onDisk } from "../disk/disk_errors.ts";
 import { startNodeAgain } from "./node_child.ts";
 import { ReadableSource } from "./readable_source.ts";
 import { writeOwnFile } from "../disk/own_file.ts";
+import { ignoresHangup } from "../process/hangup.ts";
 import { showInPager } from "../process/pager.ts";
 import { cpuUsed, memoryOf } from "../process/process_usage.ts";
 import { runtimeDescription } from "../process/runtime_name.ts";
@@ -125,22 +126,4 @@ export function nodeProcess(): Process {
     codeRelease: codePagesRelease,
     endStartUp: () => (globalThis as WithBun).Bun?.unsafe.setJITPolicy?.(1),
   };
-}
-
-/**
- * Returns whether the process ignores SIGHUP, as it does under nohup(1). Call this before adding a SIGHUP listener,
- * because the listener overwrites the setting that this function reads.
- */
-function ignoresHangup(): boolean {
-  // Node resets inherited signal settings, so they may not show that nohup was used. But the shell sets the environment
-  // variable `_` to the program that it started, which is then nohup.
-  if (/(^|\/)nohup$/.test(process.env["_"] ?? "")) return true;
-  try {
-    const [, mask] = /^SigIgn:\s*([0-9a-f]+)$/m.exec(fs.readFileSync("/proc/self/status", "utf8"))!;
-    return (BigInt(`0x${mask}`) & 1n) === 1n;
-  } catch {
-    // Only Linux has /proc/self/status. Elsewhere, this assumes nohup if neither standard output nor standard error is
-    // a terminal, because nohup redirects both.
-    return !isatty(1) && !isatty(2);
-  }
 }
