@@ -347,7 +347,7 @@ Deno.test("produce commits what was typed up to Ctrl-D, and not up to where the 
 
 Deno.test("produce goes on when its terminal is closed and nohup has started it", async () => {
   const { code, ends } = await produceInTransaction({ outlivesTerminal: true }, (process) => {
-    assert.equal(process.signal("SIGHUP"), false);
+    assert.ok(process.signal("SIGHUP"), "without a handler, Deno and Node would exit");
   });
   assert.deepEqual([code, ends], [0, ["commit"]]);
 });
