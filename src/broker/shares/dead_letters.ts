@@ -258,11 +258,14 @@ export class DeadLetterWriter {
     if (errorCode !== ErrorCode.NONE) {
       throw new LetterError(`cannot read offset ${offset}: ${errorInfo(errorCode).name}`, true);
     }
+    let bytes = 0;
     for (const { view } of batches.filter(({ view }) => !view.isControl)) {
       const [payload, compression] = [yield* outcomeOf(payloadOf(view, this.#work)), compressionOf(view)];
       for (const record of recordsOf(view, { payload })) {
         originals.set(record.offset, { record, compression });
       }
+      // A small read can hold gigabytes of compressed records.
+      if ((bytes += payload.length) >= READ_BYTES) return { originals, endOffset: view.lastOffset + 1 };
     }
     return { originals, endOffset: batches.at(-1)!.lastOffset + 1 };
   }
