@@ -137,19 +137,21 @@ test("a redrive sends two jobs that had the same offset and content in two topic
   assert.equal((await readAll(wire, { topic })).length, 3);
 });
 
-test("a redrive sends a job that fits into its topic only with zstd", async (wire) => {
-  const topic = freshTopic("repeating");
-  const group = `${topic}-workers`;
-  await createTopic(wire, topic, { configs: { "max.message.bytes": "100000" } });
-  await using kafka = await client({ compression: "zstd" });
-  await kafka.send(topic, { value: noise(60_000).repeat(8) });
-  const worker = kafka.work(topic, {}, ({ reject }) => reject());
-  await eventually(async () => assert.equal((await readAll(wire, { topic: `dlq.${group}` })).length, 1));
-  await worker.close();
-  assert.equal((await kafka.admin.redriveGroup({ group })).sent, 1);
-  const [job, again] = await readAll(wire, { topic });
-  assert.deepEqual(again!.value, job!.value);
-});
+for (const limit of ["max.message.bytes", "segment.bytes"]) {
+  test(`a redrive sends a job that fits into ${limit} only with zstd`, async (wire) => {
+    const topic = freshTopic("repeating");
+    const group = `${topic}-workers`;
+    await createTopic(wire, topic, { configs: { "max.message.bytes": "10000000", [limit]: "1048576" } });
+    await using kafka = await client({ compression: "zstd" });
+    await kafka.send(topic, { value: noise(60_000).repeat(50) });
+    const worker = kafka.work(topic, {}, ({ reject }) => reject());
+    await eventually(async () => assert.equal((await readAll(wire, { topic: `dlq.${group}` })).length, 1));
+    await worker.close();
+    assert.equal((await kafka.admin.redriveGroup({ group })).sent, 1);
+    const [job, again] = await readAll(wire, { topic });
+    assert.deepEqual(again!.value, job!.value);
+  });
+}
 
 test("warnings name a redrive into a compacted topic, and letters that would be left behind", async (wire) => {
   const topic = freshTopic("replacing");

@@ -72,7 +72,7 @@ export class Destination {
     if (this.#fitsUncompressed(record)) return null;
     const length = batchBytes(record, this.compressionOf(record));
     if (length <= this.#maxBytes) return null;
-    return `it takes ${length} bytes, and topic "${topic}" has max.message.bytes=${this.#maxBytes}`;
+    return `it takes ${length} bytes, and topic "${topic}" has ${this.#limit}=${this.#maxBytes}`;
   }
 
   /**
@@ -97,7 +97,18 @@ export class Destination {
   }
 
   get #maxBytes(): number {
-    return Number(this.#configs.get("max.message.bytes") ?? Infinity);
+    return this.#bytesOf(this.#limit);
+  }
+
+  /** The config that limits the size of a batch. */
+  get #limit(): string {
+    return this.#bytesOf("segment.bytes") < this.#bytesOf("max.message.bytes")
+      ? "segment.bytes"
+      : "max.message.bytes";
+  }
+
+  #bytesOf(config: string): number {
+    return Number(this.#configs.get(config) ?? Infinity);
   }
 }
 

@@ -247,7 +247,8 @@ async function send(cluster: Cluster, redrive: Redrive, range: LetterRange): Pro
 
 function isRefusalOfRecord(error: Error): boolean {
   return error instanceof BrokerError &&
-    (error.code === ErrorCode.MESSAGE_TOO_LARGE || error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED ||
+    (error.code === ErrorCode.MESSAGE_TOO_LARGE || error.code === ErrorCode.RECORD_LIST_TOO_LARGE ||
+      error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED ||
       wrongRecordCodes.has(error.code));
 }
 
