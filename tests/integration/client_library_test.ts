@@ -263,6 +263,8 @@ Deno.test("client: a worker that closes gives back a retry that waits for its ea
   await sleep(1_500);
   await worker.close();
   assert.deepEqual(counts, [1]);
+  const { jobs } = await kafka.admin.listJobs({ group: "given-back-workers" });
+  assert.deepEqual(jobs.map(({ reason }) => reason), ["timeout after 3000 ms"]);
   kafka.work("given-back", {}, ({ deliveryCount }) => counts.push(deliveryCount));
   await until(() => counts.length === 2, "the retry");
   assert.deepEqual(counts, [1, 2]);

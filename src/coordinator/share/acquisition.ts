@@ -187,7 +187,6 @@ export class Acquisition {
     run.state = RecordState.ACQUIRED;
     run.member = this.#demand.member;
     run.dueMs = now.monotonicMs + this.#settings.lockMs;
-    run.reason = null;
     run.retryAtMs = -1;
     const deliveryCount = ++run.count;
     const before = this.ranges.at(-1);

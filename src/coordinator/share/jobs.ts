@@ -56,7 +56,7 @@ export class Jobs {
     const run = window.runAt(offset);
     if (run === undefined || isFinal(run.next) || isFinishedBy(run, record)) return null;
     const facts = { ...unused, deliveryCount: run.count, member: run.member, reason: run.reason };
-    if (run.state === RecordState.ACQUIRED) return { ...facts, state: "running" };
+    if (run.state === RecordState.ACQUIRED) return { ...facts, state: "running", reason: null };
     if (run.state === RecordState.ARCHIVING) return { ...facts, state: "failed" };
     if (run.count === 0) return waiting;
     if (run.dueMs <= monotonicMs) return { ...facts, state: "ready" };
