@@ -242,11 +242,12 @@ Deno.test("http login: the log names who changed the cluster and how, but no rec
   assert.equal(await change("POST", "/topics/audited", { ...day, validateOnly: true }), 200);
   assert.equal(await change("PATCH", "/topics/audited", day), 404);
   assert.equal(await change("POST", "/topics/audited", day), 201);
-  // What was changed before the rest was refused counts, too.
+  // The partitions are checked first, so this refusal changes nothing.
   assert.equal(
-    await change("PATCH", "/topics/audited", { configs: { "retention.ms": -1 }, partitions: 1 }),
+    await change("PATCH", "/topics/audited", { configs: { "retention.ms": 5 }, partitions: 1 }),
     422,
   );
+  assert.equal(await change("PATCH", "/topics/audited/configs", { configs: { "retention.ms": -1 } }), 204);
   assert.equal(await change("POST", "/topics/audited/produce?acks=1", { value: "86412345" }), 200);
   assert.equal(await change("POST", "/topics/audited-too/produce?acks=1", { value: "86412345" }), 200);
   const secret = { configs: { "listener.name.plaintext.ssl.key.password": "86412345" } };
@@ -261,7 +262,7 @@ Deno.test("http login: the log names who changed the cluster and how, but no rec
   }
   assert.deepEqual(changes().map(({ request, what }) => `${request} ${what}`), [
     "POST /topics/audited",
-    "PATCH /topics/audited",
+    "PATCH /topics/audited/configs",
     "POST /topics/audited-too/produce",
     "DELETE /topics/audited",
   ]);
