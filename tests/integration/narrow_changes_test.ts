@@ -114,3 +114,18 @@ Deno.test("the id of a plan covers what the plan writes but does not show", asyn
     (await node.rest.ask("POST", `${path}?ifPlan=${id}`, { body: { schema } })).status;
   assert.deepEqual([await send('"string"'), await send('"int"')], [409, 200]);
 });
+
+Deno.test("the removal of one user's ACL leaves that of a user with a similar name", async () => {
+  const principals = async () =>
+    (await node.rest.done("GET", "/acls?resources=topic:alike")).acls
+      .map(({ principal }: { principal: string }) => principal).sort();
+  for (const user of ["User:User:app", "app"]) await done(`acl add ${user} read topic:alike`);
+  await done("acl remove User:User:app read topic:alike");
+  assert.deepEqual(await principals(), ["User:app"]);
+  await done("acl add User:Group:app read topic:alike");
+  const remove = (user: string) =>
+    node.rest.ask("DELETE", `/acls?user=${user}&operations=read&resources=topic:alike&exact=true`);
+  for (const user of ["app", "Group:app"]) assert.equal((await remove(user)).status, 404);
+  assert.equal((await remove("User:app")).status, 200);
+  assert.deepEqual(await principals(), ["User:Group:app"]);
+});

@@ -285,21 +285,23 @@ export const removeAcls = changeOperation({
     resources,
     host,
     permission: optional(oneOf(["allow", "deny"], { description: "By default both." })),
+    exact: optional(boolean({ description: "Whether `user` is a `principal`, exactly as it is stored." })),
   },
   output: struct({ acls: list(aclRule, { description: "The removed ACLs." }) }),
-  async plan(cluster, { user, operations, resources, host = null, permission }, caller) {
+  async plan(cluster, { user, operations, resources, host = null, permission, exact }, caller) {
+    const names = exact ? [user] : storedNames(user);
     const permissionType = {
       allow: PermissionType.ALLOW,
       deny: PermissionType.DENY,
       any: PermissionType.ANY,
     }[permission ?? "any"];
     const filters = resources.flatMap(storedResources).flatMap((resource) =>
-      storedNames(user).flatMap((principal) =>
+      names.flatMap((principal) =>
         operations.map((operation) => ({ ...resource, principal, host, operation, permissionType }))
       )
     );
     const principals = await Promise.all(
-      storedNames(user).map((principal) => client.listAcls(cluster, { ...ANY_ACL, principal })),
+      names.map((principal) => client.listAcls(cluster, { ...ANY_ACL, principal })),
     );
     const matching = principals.flat().filter((acl) => filters.some((filter) => matchesFilter(acl, filter)));
     const changeOf = (acl: Acl) => aclChange("delete", acl, userOf(cluster, caller));

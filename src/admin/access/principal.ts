@@ -22,9 +22,10 @@ export function withoutType(principal: string): string {
  * Returns both forms in which an ACL may store a user: `User:alice` and `alice`.
  *
  * Kafka's tools can create an ACL for plain `alice`, although it never matches a client. Filters search for both forms,
- * so that such ACLs can be found and removed.
+ * so that such ACLs can be found and removed. `User:User:alice` has only one form: `User:alice` is another user.
  */
 export function storedNames(user: string): string[] {
   const principal = withType(user);
-  return [principal, principal.slice(TYPE.length)];
+  const name = principal.slice(TYPE.length);
+  return name.startsWith(TYPE) ? [principal] : [principal, name];
 }

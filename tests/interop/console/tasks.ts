@@ -120,7 +120,9 @@ async function access(page: Page): Promise<void> {
     await submit(page, action, fields);
     await shows(page, "tr", row);
     await press(page, new RegExp(`^${remove} .*new=<`));
+    await shows(page, "dialog tr", /delete (user|acl|quota) /);
     await submit(page, remove);
+    await dialog(page).waitFor({ state: "detached" });
     await isGone();
   }
   await go(page, "#/access/acls");

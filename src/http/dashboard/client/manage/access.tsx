@@ -177,7 +177,7 @@ function Acls({ find }: { find: string }) {
       <ConfirmButton
         label="Remove"
         name={`Remove ${permission} ${user} ${operation} ${resource}`}
-        change={{ method: "DELETE", address: `/acls?${query}` }}
+        change={{ method: "DELETE", address: `/acls?${query}&exact=true` }}
         onDone={acls.askAgain}
       >
         This applies at once, also to open connections.

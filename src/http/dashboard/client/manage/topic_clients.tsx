@@ -129,7 +129,6 @@ export function TrimDialog(
       title="Trim this topic"
       action="Delete records"
       danger
-      showsPlan
       confirms={topic}
       change={kind.value === "latest" || limit.value !== "" ? change : null}
       onClose={onClose}

@@ -78,11 +78,11 @@ export function FormDialog(
 }
 
 /**
- * A dialog whose form describes one change; `change` is null while the form is incomplete. With `showsPlan`, the plan
- * is on the screen before the user confirms it. With `confirms`, the user must also type that name.
+ * A dialog whose form describes one change; `change` is null while the form is incomplete. With `danger` or
+ * `showsPlan`, the plan is on the screen before the user confirms it. With `confirms`, the user must also type that name.
  */
 export function ChangeDialog(
-  { change, showsPlan = false, confirms, onDone, children, ...dialog }: {
+  { change, danger = false, showsPlan = danger, confirms, onDone, children, ...dialog }: {
     title: string;
     action: string;
     danger?: boolean;
@@ -101,6 +101,7 @@ export function ChangeDialog(
   return (
     <FormDialog
       {...dialog}
+      danger={danger}
       wide={showsPlan}
       ready={change !== null && isConfirmed && !(showsPlan && !plan.view)}
       onSubmit={submit}
@@ -197,7 +198,6 @@ export function DeleteDialog(
       action="Delete permanently"
       danger
       change={{ method: "DELETE", address }}
-      showsPlan
       confirms={name}
       onDone={() => goTo([list])}
       onClose={onClose}

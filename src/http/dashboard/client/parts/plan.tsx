@@ -38,7 +38,7 @@ const withQuery = (address: string, query: string) =>
 
 /**
  * Plans and runs a change; `change` is null while the form is incomplete. With `isAutomatic`, the plan is shown as soon
- * as the form is complete. Otherwise a run first shows a plan that has a warning.
+ * as the form is complete. Otherwise a run first shows a plan that has a warning or a risk.
  */
 export function usePlan(change: ChangeRequest | null, { isAutomatic = false } = {}) {
   const key = printExact(change);
@@ -64,7 +64,7 @@ export function usePlan(change: ChangeRequest | null, { isAutomatic = false } = 
   const run = async (): Promise<boolean> => {
     const plan = shown?.plan ?? await planned(change!);
     if (
-      shown?.plan === undefined && (isAutomatic || plan.changes.some(({ warning }) => warning !== undefined))
+      shown?.plan === undefined && (isAutomatic || plan.changes.some(({ warning, risk }) => warning ?? risk))
     ) {
       last.value = { key, plan };
       return false;

@@ -62,7 +62,6 @@ export function ResetGroup({ group, onClose }: { group: GroupView; onClose: () =
       title={`Reset the offsets of ${groupId}`}
       action="Reset"
       danger
-      showsPlan
       confirms={groupId}
       change={target === false
         ? null
@@ -103,7 +102,6 @@ export function DeleteOffsets({ group, onClose }: { group: GroupView; onClose: (
       title={`Remove offsets of ${group.groupId}`}
       action="Remove offsets"
       danger
-      showsPlan
       confirms={group.groupId}
       change={topic === "" ? null : { method: "DELETE", address }}
       onClose={onClose}
