@@ -72,6 +72,11 @@ Deno.test("the preview of a random change of a subject says what its run does", 
       if (made.length === 0) assert.deepEqual(after, before);
       const loses = (ids: "ids" | "liveIds") => before[ids].some((id) => !after[ids].includes(id));
       assert.equal(made.some(({ risk }) => risk === "data"), loses("ids") || loses("liveIds"));
+      if ("permanent" in action) {
+        const said = made.map(({ warning }) => warning).join();
+        assert.equal(said.includes(`compatibility ${before.level}`), before.level !== after.level);
+        assert.equal(said.includes(`mode ${before.mode}`), before.mode !== after.mode);
+      }
       const added = after.liveIds.length > before.liveIds.length;
       assert.equal(made.some(({ details }) => details[0]!.startsWith("new")), added);
     }
@@ -125,6 +130,19 @@ Deno.test("an import that fails at any request has true results, restores the mo
 
 const register = (subject: string, schema: string, references: object[] = []) =>
   registry.ask("POST", `/subjects/${subject}/versions`, { schema, references });
+
+Deno.test("only the deletion of the last version warns that the subject's settings go", async () => {
+  for (const type of ['"int"', '"long"']) await register("set", type);
+  await registry.ask("PUT", "/config/set", { compatibility: "FULL", normalize: true });
+  await registry.ask("PUT", "/mode/set", { mode: "READWRITE" });
+  const deleted = async (version: 1 | 2) =>
+    (await carryOut(null, await planAction("set", { version, permanent: false })))[0]!.change.warning;
+  assert.equal(await deleted(1), undefined);
+  assert.equal(
+    await deleted(2),
+    "this also removes its settings: compatibility FULL, normalize, mode READWRITE",
+  );
+});
 
 Deno.test("a plan for an alias names the subject that it changes", async () => {
   await register("behind", '"int"');

@@ -27,7 +27,7 @@ import { forEach, isPruned, type PlanOptions, type Section, type Target } from "
 import { type Change } from "../change.ts";
 import { type Step, step } from "../plan.ts";
 import { OperationError } from "../errors.ts";
-import { mustBeWritable, shownSubject, WHOLE_REGISTRY } from "../schemas/change.ts";
+import { mustBeWritable, settingsWarning, shownSubject, WHOLE_REGISTRY } from "../schemas/change.ts";
 import { omittedOwners, omittedSettings } from "../schemas/omissions.ts";
 
 const VERSION_KEYS = ["file", "schema", "type", "references"] as const;
@@ -261,8 +261,9 @@ class SchemaPlan {
         for (const one of state.referrers(subject, version)) await remove(one.subject);
       }
       await store.remove(subject);
+      const warning = settingsWarning(this.#configs.get(subject) ?? {});
       await this.#add(
-        { action: "delete", subject, details: [], risk: "data" },
+        { action: "delete", subject, details: [], risk: "data", ...warning && { warning } },
         (store) => store.remove(subject),
       );
     };

@@ -163,6 +163,7 @@ export async function planDeletion(
   };
   const live = await chosen("");
   const stored = permanent ? await chosen("?deleted=true") : [];
+  const settings = await lostSettings(registry, target.isAlias ? target.subject : subject, version);
   // The registry would refuse only the permanent deletion, after it has made the soft one.
   const mustBeErasable = async () => {
     if (stored !== UNKNOWN && stored.length > 0) {
@@ -172,8 +173,16 @@ export async function planDeletion(
   const deletion = (versions: number[] | typeof UNKNOWN, how: string, run: () => Promise<unknown>): Step => {
     const numbers = versions === UNKNOWN || versions.length === 0 ? version ?? UNKNOWN : versions.join(" ");
     const details = [`${String(numbers).includes(" ") ? "versions" : "version"} ${numbers}`, how];
+    const warning = [target.warning, how === "soft" && settings].filter(Boolean).join("; ");
     return step(
-      { action: "delete", kind: "schema", ...named(target), details, risk: "data" },
+      {
+        action: "delete",
+        kind: "schema",
+        ...named(target),
+        details,
+        risk: "data",
+        ...warning && { warning },
+      },
       run,
       async () => {
         if (versions.length === 0) {
@@ -201,6 +210,31 @@ export async function planDeletion(
     ...live.length > 0 ? [soft] : [],
     deletion(stored, "permanent", forGood),
   );
+}
+
+/** Warns of the config and the mode that a registry removes with the last version of a subject. */
+async function lostSettings(
+  registry: RegistryApi,
+  subject: string,
+  version: number | undefined,
+): Promise<string | undefined> {
+  const live = await seen<number[]>(registry.ask("GET", versionsPath(subject)));
+  if (live === undefined) return undefined;
+  if (live !== UNKNOWN && version !== undefined && live.some((one) => one !== version)) return undefined;
+  const config = await seen<object>(registry.ask("GET", settingPath("config", subject)));
+  const mode = await seen<object>(registry.ask("GET", settingPath("mode", subject)));
+  if (live === UNKNOWN || config === UNKNOWN || mode === UNKNOWN) {
+    return "not checked: whether this also removes its settings";
+  }
+  return settingsWarning({ ...config, ...mode });
+}
+
+/** The warning that a deletion removes these settings of a subject; undefined if there are none. */
+export function settingsWarning(settings: object): string | undefined {
+  const texts = Object.entries(settings).map(([name, value]) =>
+    name === "compatibilityLevel" ? `compatibility ${value}` : name === "mode" ? `mode ${value}` : name
+  );
+  return texts.length === 0 ? undefined : `this also removes its settings: ${texts.join(", ")}`;
 }
 
 async function mustBeUnused(registry: RegistryApi, subject: string, version: number): Promise<void> {
