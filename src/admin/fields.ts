@@ -70,6 +70,7 @@ export const configEntry = named(
     isReadOnly: boolean(),
     isSensitive: boolean(),
     documentation: optional(nullable(string({ description: "On request." }))),
+    warning: optional(string({ description: "The value on each broker, if some have another one." })),
   }),
 );
 

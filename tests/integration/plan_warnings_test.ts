@@ -219,7 +219,10 @@ Deno.test({
     for (const id of [1, 2, 3]) {
       await run(`config set log.retention.ms=1d --broker ${id}`);
       const ofAll = await run("config set log.retention.ms=2d --all-brokers --dry-run");
-      assert.match(ofAll.stderr, /^warning: [^;]* lowered from 7d to 2d[^;]*$/);
+      assert.match(
+        ofAll.stderr,
+        /^warning: [^;]* lowered from 7d to 2d[^;]*(; broker \d has its own[^;]*)*$/,
+      );
       assert.doesNotMatch(ofAll.stdout, /86400000 ->/);
       assert.match((await run("topic alter own -d retention.ms --dry-run")).stderr, /lowered from 5d to 1d/);
       await run(`config set log.retention.ms --broker ${id}`);
@@ -312,5 +315,50 @@ Deno.test({
     assert.equal(await warningOf("config set log.retention.ms=-1 --all-brokers --dry-run"), "");
     assert.match(await warningOf("config set log.retention.ms=30d --all-brokers --dry-run"), unchecked);
     assert.match(await warningOf(reset), unchecked);
+  },
+});
+
+Deno.test("--prune warns that it leaves a changed min.insync.replicas", async () => {
+  const pruned = async (file: string) => (await sluice("apply - --prune --plan", file)).stderr;
+  await sluice("config set min.insync.replicas=2 --all-brokers");
+  assert.match(await pruned("configs: {}"), /--prune leaves min.insync.replicas at 2/);
+  assert.doesNotMatch(await pruned("configs: {min.insync.replicas: 2}"), /min.insync/);
+  await sluice("config set min.insync.replicas=1 --all-brokers");
+  assert.doesNotMatch(await pruned("configs: {}"), /min.insync/);
+});
+
+Deno.test("a reset that skips records has its risk in JSON", async () => {
+  await sluice("produce skipped --value a --value b");
+  await sluice("group reset skipper --topic skipped --to 1");
+  const riskOf = async (to: string) =>
+    JSON.parse((await sluice(`group reset skipper --all-topics --to ${to} --dry-run -o json`)).stdout)[0]
+      .risk;
+  assert.deepEqual([await riskOf("end"), await riskOf("start")], ["data", undefined]);
+});
+
+Deno.test({
+  name: "a broker's own value is named where it hides that of all brokers",
+  sanitizeOps: false,
+  sanitizeResources: false,
+  async fn() {
+    await using nodes = await startCluster();
+    const said = async (line: string) =>
+      (await runCommand([...line.split(" "), "-b", nodes.bootstrap])).stderr;
+    await said("topic create mixed --replication-factor 3");
+    await said("config set log.retention.ms=1h --broker 2");
+    const own = /broker 2 has its own log.retention.ms, which stays in effect there/;
+    await until(
+      async () => own.test(await said("config set log.retention.ms=30d --all-brokers")),
+      "the warning",
+    );
+    const mixed =
+      "warning: retention.ms depends on the broker: 2592000000 on broker 1, 3; 3600000 on broker 2\n";
+    await until(async () => await said("config get retention.ms --topic mixed") === mixed, "both values");
+    assert.equal(await said("config list --topic mixed"), mixed);
+    assert.equal(await said("topic describe mixed --all-configs"), mixed.replace(" ", " topic mixed: "));
+    assert.match(await said("config get log.retention.ms --all-brokers"), /3600000 on broker 2/);
+    assert.equal(await said("config get segment.ms --topic mixed"), "");
+    await said("config set retention.ms=40d --topic mixed");
+    await until(async () => await said("config list --topic mixed") === "", "one value");
   },
 });

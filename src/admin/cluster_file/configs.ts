@@ -19,6 +19,7 @@ import type { Field } from "./field.ts";
 import { overwritesSecret, Secret, type Sources, type Variables } from "./secrets.ts";
 import { forEach, isPruned, type PlanOptions, type Section } from "./section.ts";
 import { mustBeAccepted, type Step } from "../plan.ts";
+import { knownConfigs } from "../configs/known_configs.ts";
 import { configStep, ownSource, type WantedConfig } from "../configs/step.ts";
 import { isSameValue } from "../configs/values.ts";
 
@@ -102,6 +103,23 @@ export class WantedConfigs {
     });
   }
 
+  /** Tells the user if `--prune` leaves a value for all brokers that differs from the one they would have without it. */
+  async noteUnpruned(options: PlanOptions): Promise<void> {
+    if (!isPruned(options, null) || this.#values.has(ALWAYS_SET)) return;
+    const { cluster, note } = options;
+    const kept = (await ownConfigs(cluster, ALL_BROKERS)).find(({ name }) => name === ALWAYS_SET);
+    if (kept === undefined) return;
+    const { effective } = await knownConfigs(cluster, ALL_BROKERS, []);
+    const inherited = effective.map((all) =>
+      all.find(({ name }) => name === ALWAYS_SET)?.synonyms
+        ?.find(({ source }) => source === "file" || source === "default")?.value
+    );
+    if (inherited.every((value) => value === undefined || value === kept.value)) return;
+    note(
+      `warning: --prune leaves ${ALWAYS_SET} at ${kept.value} for all brokers; name its value in the file`,
+    );
+  }
+
   #changeOf(name: string, now: ConfigEntry | undefined, options: PlanOptions): WantedConfig | null {
     const { field, value = null } = this.#values.get(name) ?? {};
     if (value === null) return now === undefined ? null : { name, value };
@@ -143,7 +161,12 @@ export async function planConfigs(
   const prune = isPruned(options, resource.name === "" ? null : resource.name);
   const configs = wanted.changesOf(await ownConfigs(cluster, resource), { ...options, prune });
   if (configs.length === 0) return [];
-  const step = await configStep(cluster, { resource, configs }, { force, defaults, hidesInherited: true });
+  const step = await configStep(cluster, { resource, configs }, {
+    force,
+    defaults,
+    hidesInherited: true,
+    namesOverrides: true,
+  });
   await mustBeAccepted(cluster, [step]);
   return [{ ...step, resource, configs }];
 }
@@ -153,6 +176,7 @@ export const configsSection: Section = {
     const wanted = new WantedConfigs(section, brokerTable, sources);
     return async (options) => {
       await section.requested(wanted.noteOverrides(options));
+      await section.requested(wanted.noteUnpruned(options));
       return await section.requested(planConfigs(wanted, ALL_BROKERS, options));
     };
   },

@@ -17,6 +17,8 @@ export interface KnownConfigs {
   readonly now: readonly ConfigEntry[] | null;
   /** The configs in effect, once for each broker whose answer matters, and at least once. Empty if it tells none. */
   readonly effective: readonly (readonly ConfigEntry[])[];
+  /** The brokers that were asked, in the order of `effective`. */
+  readonly askedIds: readonly number[];
   /** The brokers whose answer matters, but that are down. */
   readonly downIds: readonly number[];
 }
@@ -33,10 +35,14 @@ export async function knownConfigs(
   const now = await readableConfigs(cluster, resource);
   const brokerIds = await brokersToAsk(cluster, resource, { now, changes });
   const downIds = brokerIds.filter((id) => !cluster.brokers.has(id));
-  const views = await Promise.all(
-    brokerIds.filter((id) => !downIds.includes(id)).map((id) => configsOn(cluster, resource, id)),
-  );
-  return { now, downIds, effective: views.length > 0 ? views : [withCoarseRetention(now ?? [], now ?? [])] };
+  const askedIds = brokerIds.filter((id) => !downIds.includes(id));
+  const views = await Promise.all(askedIds.map((id) => configsOn(cluster, resource, id)));
+  return {
+    now,
+    askedIds,
+    downIds,
+    effective: views.length > 0 ? views : [withCoarseRetention(now ?? [], now ?? [])],
+  };
 }
 
 /** The configs in effect on one broker: those of a topic, or else its own. Empty if it tells none. */

@@ -3,12 +3,13 @@
 import { type ConfigResource, describeConfigs, ResourceType } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { ClusterRight, GroupRight, type Right, TopicRight } from "../../security/acl/rights.ts";
-import { brokerId, changesOf, configChanges, configEntry, groupId, topicName } from "../fields.ts";
+import { brokerId, changesOf, configChanges, configEntry, groupId, topicName, warnings } from "../fields.ts";
 import { changeOperation, operation } from "../operation.ts";
 import { OperationError } from "../errors.ts";
 import { boolean, list, type Shape, type ShapeOf, struct, withDefault } from "../schema.ts";
 import { planOf } from "../plan.ts";
 import { DeadLetterConfig } from "../../core/dead_letters.ts";
+import { withDifferences } from "./differences.ts";
 import { configStep } from "./step.ts";
 import { force } from "../topics/own_state.ts";
 
@@ -50,10 +51,11 @@ function configOperations<Fields extends Shape>(kind: {
         ...fields,
         documentation: withDefault(boolean({ description: "Include the documentation." }), false),
       },
-      output: struct({ configs: list(configEntry) }),
+      output: struct({ configs: list(configEntry), warnings }),
       run: async (cluster, input) => {
-        await findBroker(cluster, resourceOf(input));
-        return { configs: await describeConfigs(cluster, resourceOf(input), input) };
+        const resource = resourceOf(input);
+        await findBroker(cluster, resource);
+        return await withDifferences(cluster, resource, await describeConfigs(cluster, resource, input));
       },
     }),
     changeOperation({

@@ -43,6 +43,8 @@ interface StepOptions {
   readonly force?: boolean;
   /** Whether the plan shows an old value only if it is set on the resource itself. */
   readonly hidesInherited?: boolean;
+  /** Whether the caller itself names the brokers whose own values hide those of all brokers. */
+  readonly namesOverrides?: boolean;
   /** The verb of a refusal. */
   readonly action?: string;
   /** The changes of the defaults of all brokers that the same plan makes. */
@@ -82,9 +84,10 @@ export async function configStep(
       known.downIds.join(", ")
     }, which is down and may have other defaults`
     : null;
-  const warnings = [...stranded, ...losses, unchecked, ...ofOwnState, ...futile].filter((text) =>
-    text !== null
-  );
+  const overrides = source === "cluster" && !options.namesOverrides ? overridesOf(acting, known) : [];
+  const warnings = [...stranded, ...losses, unchecked, ...ofOwnState, ...overrides, ...futile].filter((
+    text,
+  ) => text !== null);
   const change: Change = {
     action: "change",
     ...source === "cluster" ? { kind: "config", name: "all brokers" } : { kind: source, name: resource.name },
@@ -100,6 +103,16 @@ export async function configStep(
       await alterConfigs(cluster, resource, sent, { validateOnly }),
     );
   return { ...step(change, () => send(false), () => send(true)), ground: [topic?.topicId, sent] };
+}
+
+/** Names the brokers on which a change for all brokers has no effect. */
+function overridesOf(changes: readonly ConfigChange[], { askedIds, effective }: KnownConfigs): string[] {
+  return changes.flatMap(({ name }) =>
+    askedIds.filter((_, index) =>
+      effective[index]!.some((one) => one.name === name && one.source === "broker")
+    )
+      .sort((a, b) => a - b).map((id) => `broker ${id} has its own ${name}, which stays in effect there`)
+  );
 }
 
 /** The configs of a topic that decide which records it keeps, and that it will inherit after these changes. */

@@ -31,6 +31,7 @@ import {
   long,
   named,
   nullable,
+  oneOf,
   optional,
   string,
   struct,
@@ -38,7 +39,7 @@ import {
 } from "../schema.ts";
 import { partitionsOf } from "../topics/partitions.ts";
 import { type Change } from "../change.ts";
-import { batch, errorOf, needing, planOf, type Step, step } from "../plan.ts";
+import { batch, changesIn, errorOf, needing, planOf, type Step, step } from "../plan.ts";
 import { subtractLongs } from "../../core/bytes/long.ts";
 
 const chosenTopic = struct({ topic: topicName, partitions: partitionIndexes });
@@ -52,6 +53,7 @@ const move = named(
     after: integer(),
     startOffset: integer(),
     endOffset: integer(),
+    risk: optional(oneOf(["data"], { description: "Set if the group skips records." })),
   }),
 );
 
@@ -131,10 +133,14 @@ export const resetGroup = changeOperation({
       ? `the reset of group "${group}" may be incomplete: it covers only the topics that this user is authorized to see`
       : undefined;
     const steps = commitSteps(cluster, { group, type, offsets: planned, committed, ranges });
+    const risky = new Set(changesIn({ steps }).filter(({ risk }) => risk === "data").map(({ name }) => name));
+    const marked = moves.map((one) =>
+      risky.has(`${group} ${keyOf(one)}`) ? { ...one, risk: "data" as const } : one
+    );
     return {
       steps: steps.map((one) => ({ ...one, caveat })),
       pinnedInput: { offsets: planned, share },
-      output: () => ({ groupId: group, dryRun, moves, ...warningsOf([caveat]) }),
+      output: () => ({ groupId: group, dryRun, moves: marked, ...warningsOf([caveat]) }),
     };
   },
 });

@@ -2,7 +2,7 @@
 
 import { defineCommand } from "../command.ts";
 import { connectionFlags, readCluster, resultFlags } from "../shared/connection/connect.ts";
-import { print } from "../context.ts";
+import { print, warn } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { argument, message, string, toggle } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
@@ -20,11 +20,12 @@ export const listCommand = defineCommand({
     ["sluice config list --broker 1 --all", "All effective configs of a broker"],
   ],
   async run(options, context) {
-    const { configs: found } = await readCluster(chosenResource(options).describe, options, {
+    const { configs: found, warnings = [] } = await readCluster(chosenResource(options).describe, options, {
       options,
       context,
     });
-    const shown = found.filter((one) => options.all || one.source !== "default");
+    const shown = found.filter((one) => options.all || one.source !== "default" || one.warning);
+    await warn(context, [...shown.flatMap(({ warning }) => warning ?? []), ...warnings]);
     await printResult(context, shown, {
       CONFIG: (one) => one.name,
       VALUE: (one) => one.isSensitive ? "(secret)" : one.value ?? "",
@@ -39,7 +40,7 @@ export const getCommand = defineCommand({
   description: message`Prints the value of one config and nothing else.`,
   examples: [["sluice config get retention.ms --topic orders", "The retention time of a topic"]],
   async run(options, context) {
-    const { configs: found } = await readCluster(chosenResource(options).describe, options, {
+    const { configs: found, warnings = [] } = await readCluster(chosenResource(options).describe, options, {
       options,
       context,
     });
@@ -48,6 +49,7 @@ export const getCommand = defineCommand({
     if (entry.isSensitive) {
       throw new CommandError(`"${entry.name}" is sensitive, so brokers do not return its value`);
     }
+    if (entry.source !== "topic") await warn(context, [entry.warning ?? [], warnings].flat());
     await print(context, `${entry.value ?? ""}\n`);
   },
 });

@@ -1,5 +1,6 @@
 /** `sluice topic describe`. */
 
+import { describeTopicConfigs } from "../../admin/configs/operations.ts";
 import type { OutputOf } from "../../admin/operation.ts";
 import { describeTopic } from "../../admin/topics/describe.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
@@ -39,7 +40,15 @@ export const describeCommand = defineCommand({
     if (options.storage) return await runStorage(options, context);
     const found = await withCluster(options, context, async (cluster) => {
       const names = (await matchingTopics(cluster, options.names)).sort();
-      return await Promise.all(names.map((topic) => describeTopic.run(cluster, { topic })));
+      const topics = await Promise.all(names.map((topic) => describeTopic.run(cluster, { topic })));
+      // Only inherited values can differ between the brokers.
+      for (const topic of options.allConfigs ? names : []) {
+        const input = { topic, documentation: false };
+        const { configs, warnings = [] } = await describeTopicConfigs.run(cluster, input);
+        const texts = [...configs.flatMap(({ warning }) => warning ?? []), ...warnings];
+        await warn(context, texts.map((text) => `topic ${topic}: ${text}`));
+      }
+      return topics;
     });
     const shown = found.map((topic) => ({
       ...topic,

@@ -8,7 +8,7 @@ import type { OutputOf } from "../../../../admin/operation.ts";
 import { visible } from "../../../../core/text/visible.ts";
 import { path } from "../api.ts";
 import { bytes, duration, UNKNOWN } from "../format.ts";
-import { Chip, Empty, Loaded, Panel } from "../parts/basics.tsx";
+import { Chip, Empty, Loaded, Note, Panel } from "../parts/basics.tsx";
 import { ChangeDialog, DialogButton } from "../parts/dialog.tsx";
 import { Check, TextField } from "../parts/fields.tsx";
 import { type Column, ColumnTable } from "../parts/table.tsx";
@@ -124,6 +124,7 @@ export function ConfigTable({ owner, children }: { owner: Owner; children?: Comp
         <>
           <code>{config.isSensitive ? "(secret)" : visible(config.value ?? UNKNOWN)}</code>
           <span class="quiet words">{inWords(config)}</span>
+          {config.warning && <Note tone="warn">{config.warning}</Note>}
         </>
       ),
     },
@@ -161,6 +162,7 @@ export function ConfigTable({ owner, children }: { owner: Owner; children?: Comp
             .sort((a, b) => rank(a) - rank(b));
           return (
             <Panel flush>
+              {answer.warnings?.map((text) => <Note key={text} tone="warn">{text}</Note>)}
               {rows.length === 0
                 ? <Empty title="No config name matches" />
                 : <ColumnTable label="Configs" rows={rows} keyOf={({ name }) => name} columns={columns} />}
