@@ -2,11 +2,12 @@
 
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
-import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
+import { crcPartitionOfKey, partitionOfKey } from "../../src/client/partitioner.ts";
+import { encodeUtf8, textOf } from "../../src/core/bytes/bytes.ts";
 import { encoderOf } from "../../src/schemas/wire_format.ts";
 import { declared } from "../../src/stream/graph/program.ts";
 import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
-import { type KTable, stream, table } from "../../src/stream/index.ts";
+import { type KTable, schema, stream, table } from "../../src/stream/index.ts";
 import { givenSchemas } from "../../src/stream/serdes/given_schemas.ts";
 import type { SchemaText } from "../../src/stream/serdes/serde.ts";
 import { StreamLab } from "../simulator/streams/stream_lab.ts";
@@ -87,4 +88,144 @@ Deno.test("a foreign-key join finds rows whose keys have a schema, or is refused
       );
   assert.deepEqual(await run(lookUp, OWN), { count: KEYS, warnings: "" });
   await assert.rejects(run(lookUp, [["a", "a-key"], ["b", "a-key"]]), /the join cannot find its rows/);
+});
+
+const withFields = (...names: string[]): SchemaText => ({
+  type: "AVRO",
+  schema: JSON.stringify({
+    type: "record",
+    name: "Key",
+    fields: names.map((name) => ({ name, type: "int", default: 0 })),
+  }),
+});
+const versions = await givenSchemas({
+  first: withFields("id"),
+  second: keySchema("b"),
+  wider: withFields("id", "region"),
+  proto: {
+    type: "PROTOBUF",
+    schema: 'syntax="proto3"; message A { int32 x = 1; } message B { int32 id = 2; }',
+  },
+}, null);
+
+const keysOf = async (version: string, { more = "", message }: { more?: string; message?: string } = {}) => {
+  const { id, parsed } = (await versions.newest(version))!;
+  return Array.from({ length: KEYS }, (_, at) => encoderOf(id, parsed, message)(`{"id":${at}${more}}`));
+};
+const firstKeys = await keysOf("first");
+
+interface Start {
+  readonly declare: () => unknown;
+  /** The newest version of all subjects. */
+  readonly newest?: string;
+  /** The keys that "b" and then "a" get before the start, and the hashes that place each of them. */
+  readonly keys?: readonly Uint8Array[];
+  readonly hashesOf?: (index: number) => readonly typeof partitionOfKey[];
+}
+
+/** Starts and stops each program in turn. Resolves with the different last values of the keys in "out". */
+async function restart(...starts: readonly Start[]) {
+  const topologies = await Array.fromAsync(
+    starts,
+    async ({ declare }) => topologyOf(await declared(declare), "app"),
+  );
+  const lab = new StreamLab(realHost, 1);
+  return await lab.run(async () => {
+    await lab.createTopics(["a", "b", "out"], 4);
+    for (const [index, start] of starts.entries()) {
+      const { newest = "first", keys = firstKeys, hashesOf = () => [partitionOfKey] } = start;
+      const topology = topologies[index]!;
+      topology.schemas.registry = { find: versions.find, newest: () => versions.newest(newest) };
+      for (const [at, topic] of ["b", "a"].entries()) {
+        const rest = { value: encodeUtf8("1"), timestamp: 2 * index + at, headers: [] };
+        await lab.produce(
+          topic,
+          keys.flatMap((key, at) => hashesOf(at).map((hash) => ({ ...rest, key, partition: hash(key, 4) }))),
+        );
+      }
+      const { instance } = lab.start({ topology });
+      await lab.untilDone(topology, 300);
+      await instance.stop();
+    }
+    const last = new Map((await lab.read("out")).map(({ key, value }) => [key!.join(), textOf(value!)]));
+    return { values: [...new Set(last.values())], warnings: lab.warnings.join() };
+  });
+}
+
+const read = (topic: string) => stream<number, object>(topic, options);
+const countThrough = (name: string) => () =>
+  read("a").repartition({ name }).groupByKey().count({ store: "n" }).to("out", out);
+const only = (value: number) => ({ values: [String(value)], warnings: "" });
+
+Deno.test("a new version of a key's schema moves no key of a repartition topic", async () => {
+  const merged = () => read("a").merge(read("b")).groupByKey().count().to("out", out);
+  const joined = () =>
+    read("a").repartition().leftJoin(read("b").repartition().groupByKey().count(), (_, count) => count ?? 0)
+      .to("out", out);
+  for (const [declare, value] of [[countThrough("x"), 3], [merged, 6], [joined, 3]] as const) {
+    const starts = ["first", "second", "wider"].map((newest) => ({ declare, newest }));
+    assert.deepEqual(await restart(...starts), only(value));
+  }
+  const renamed = { declare: countThrough("y"), newest: "second" };
+  assert.deepEqual(await restart({ declare: countThrough("x") }, renamed, renamed), only(3));
+});
+
+Deno.test("a repartition topic begins where the newest schema puts its keys", async () => {
+  const direct = () => read("a").groupByKey().count({ store: "n" }).to("out", out);
+  assert.deepEqual((await restart({ declare: direct }, { declare: countThrough("x") })).values, ["2"]);
+});
+
+Deno.test("keys that do not fit the schema of a repartition topic keep a partition, too", async () => {
+  const declare = countThrough("x");
+  const wider = { declare, newest: "wider", keys: await keysOf("wider", { more: ',"region":1' }) };
+  assert.deepEqual(await restart({ declare }, { declare }, wider, { ...wider, newest: "second" }), only(2));
+  const proto = { declare, newest: "proto", keys: await keysOf("proto", { message: "B" }) };
+  assert.deepEqual(await restart(proto, proto), only(2));
+});
+
+Deno.test("a repartition topic that is joined with a source follows its schema, and says so", async () => {
+  const declare = () =>
+    read("a").repartition().groupByKey().count({ store: "n" }).join(table("b", options), (count) => count);
+  const { warnings } = await restart({ declare }, {
+    declare,
+    newest: "second",
+    keys: await keysOf("second"),
+  });
+  assert.match(warnings, /keys may be separated from their rows in store "n"/);
+});
+
+Deno.test("a sink warns once when its keys get another schema", async () => {
+  const declare = () => read("a").to("out", options);
+  const second = { declare, newest: "second" };
+  assert.deepEqual(await restart({ declare }, { declare }), only(1));
+  const { warnings } = await restart({ declare }, second, second);
+  assert.equal(warnings.match(/the keys of "out" have schema \d+, but are now written with/g)?.length, 1);
+  const copy = { declare: () => read("a").to("out"), newest: "second" };
+  assert.deepEqual(await restart(copy, copy), only(1));
+});
+
+Deno.test("state by key warns of equal keys in different partitions of its source", async () => {
+  const texts = (length: number, textOf: (at: number) => string) =>
+    Array.from({ length }, (_, at) => encodeUtf8(textOf(at)));
+  const narrow = schema({ typed: true, reader: withFields("id") });
+  const both = [partitionOfKey, crcPartitionOfKey];
+  const cases = [
+    ["text", { keys: texts(20, String), hashesOf: () => both }],
+    ["json", { keys: texts(12, (at) => `{"id":${at % 2 ? " " : ""}${at >> 1}}`) }],
+    [narrow, { keys: [...await keysOf("wider"), ...await keysOf("wider", { more: ',"region":1' })] }],
+  ] as const;
+  for (const [key, input] of cases) {
+    const source = () => stream<number, unknown>("a", { key } as never);
+    const direct = await restart({ ...input, declare: () => source().groupByKey().count().to("out", out) });
+    assert.equal(direct.warnings.match(/equal keys are in different partitions of "a"/g)?.length, 1);
+    const declare = () => source().repartition().groupByKey().count().to("out", out);
+    assert.deepEqual(await restart({ ...input, declare }), only(2));
+  }
+  // No key comes twice, as for an instance that has only some of the partitions.
+  const declare = () => stream("a").groupByKey().count().to("out");
+  const many = { declare, keys: texts(400, String) };
+  const mixed = await restart({ ...many, hashesOf: (at) => [both[at % 2]!] });
+  assert.match(mixed.warnings, /equal keys are in different partitions of "a"/);
+  assert.deepEqual(await restart({ ...many, hashesOf: (at) => [() => at % 4] }), only(1));
+  assert.deepEqual(await restart({ ...many, hashesOf: () => [crcPartitionOfKey] }), only(1));
 });

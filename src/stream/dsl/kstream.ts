@@ -372,12 +372,13 @@ export class KStream<K, V> {
     const keys = new SinkKeys(serdes.keySerde, (text) => {
       if (program.nodes.some(({ stores }) => stores.length > 0)) program.schemas.warn(text);
     });
+    const copiesKeys = hasSourceKey && serdes.keySerde === keySerde;
     const make = writing(typeof topic === "string" ? { name: topic } : topic as never, {
       ...serdes,
       isTest: () => program.schemas.isTest,
       onKey: (key, bytes, to) => keys.note(key, bytes, to),
       partitioner: partitioner as Partitioner | undefined,
-      hasSourceKey: hasSourceKey && serdes.keySerde === keySerde,
+      hasSourceKey: copiesKeys,
       hasSourceValue: hasSourceValue && serdes.valueSerde === valueSerde,
     });
     program.add([node], {
@@ -385,7 +386,9 @@ export class KStream<K, V> {
       roles: ["sink"],
       make,
       serdes,
-      ...(typeof topic === "string" ? { sink: { name: checkedTopic(topic) } } : {}),
+      ...(typeof topic === "string"
+        ? { sink: { name: checkedTopic(topic), ...!copiesKeys && { keySerde: serdes.keySerde } } }
+        : {}),
       // The schemas of a topic that a record names are loaded when that record arrives.
       ...typeof topic !== "string" && (serdes.keySerde.beforeWriting ?? serdes.valueSerde.beforeWriting) &&
         { waits: true },

@@ -3,6 +3,7 @@
 import { reachable } from "../../core/collections/reachable.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import type { Node } from "./node.ts";
+import { type Role, type Rule, RULES } from "./proof/rules.ts";
 import { readersOf, type Subtopology, topicOf, type Topology } from "./topology.ts";
 
 /** Returns `nodes` and the operators after them in their subtopology. */
@@ -28,6 +29,8 @@ export function mayFailPartly({ nodes }: Subtopology): boolean {
 /** Whether an operator combines records with code of the program, whose result may depend on their order. */
 const isFold = ({ roles }: Node): boolean => roles.includes("fold") || roles.includes("foldInTime");
 
+const NEW_KEYS: readonly Role[] = ["rekey", "rename", "regroup"];
+
 export class Flow {
   readonly #topology: Topology;
   /** All topics that tasks read. */
@@ -47,6 +50,17 @@ export class Flow {
   /** The operators that the records of `topic` pass in the subtopology that reads it. */
   nodesOf(topic: string): Node[] {
     return nodesFrom(readersOf(this.#topology, this.readerOf(topic), topic));
+  }
+
+  /** Whether an operator keeps or looks up state by the keys that the records have in `topic`. */
+  hasStateByKey(topic: string): boolean {
+    const withSameKeys = reachable(
+      readersOf(this.#topology, this.readerOf(topic), topic),
+      ({ roles, children }) => roles.some((role) => NEW_KEYS.includes(role)) ? [] : children,
+    );
+    return [...withSameKeys].some(({ stores, roles }) =>
+      stores.length > 0 && roles.some((role) => (RULES[role] as Rule).needs.includes("together"))
+    );
   }
 
   /** The topics that tasks read, and to which a record of `topic` is written next, in the order of these writes. */

@@ -35,7 +35,7 @@ export interface TopicName {
   readonly name: string;
   /** Set for a repartition topic; its full name contains the application id. */
   readonly repartition?: { readonly partitions: number | null; readonly hasPartitioner?: true };
-  /** For a repartition topic: the serde that chooses the partitions of its keys. */
+  /** For a repartition topic, and a sink that does not copy its keys: the serde that chooses their partitions. */
   readonly keySerde?: AnySerde;
   /** For a repartition topic: the program's own function that chooses the partitions. */
   readonly partitioner?: object | undefined;

@@ -5,7 +5,7 @@ import { KeyForm } from "../serdes/key_form.ts";
 import type { Node, TopicName } from "./node.ts";
 import type { Program } from "./program.ts";
 import type { StoreSpec } from "../stores/store.ts";
-import { type StoreDescription, type Subtopology, topicOf, type Topology } from "./topology.ts";
+import { joinedWith, type StoreDescription, type Subtopology, topicOf, type Topology } from "./topology.ts";
 
 /**
  * Groups the operators in declaration order. Operators are in the same group if they are connected, or if they share a
@@ -93,6 +93,10 @@ export function topologyOf(program: Program, applicationId: string): Topology {
       stores: [...new Set(nodes.flatMap(({ stores }) => stores))].map(describe),
     };
   });
+  const repartitions = subtopologies.flatMap((one) => one.repartitions).map(({ topic }) => topic);
+  const isOwn = (topic: string) =>
+    joinedWith({ subtopologies }, topic).every((one) => repartitions.includes(one));
+  program.schemas.repartitions = new Map(repartitions.map((topic) => [topic, { isOwn: isOwn(topic) }]));
   return {
     applicationId,
     subtopologies,

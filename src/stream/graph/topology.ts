@@ -129,6 +129,15 @@ export function placingSerdeOf(topology: Topology, topic: string): AnySerde | un
   return (repartitionOf(topology, topic) ?? serdesOfSource(topology, topic))?.keySerde;
 }
 
+/** Returns `topic` and the topics that are joined with it. */
+export function joinedWith(
+  { subtopologies }: Pick<Topology, "subtopologies">,
+  topic: string,
+): readonly string[] {
+  return subtopologies.flatMap(({ copartitioned }) => copartitioned).find((one) => one.includes(topic)) ??
+    [topic];
+}
+
 export function hasStores({ subtopologies, globalTables }: Topology): boolean {
   return globalTables.length > 0 || subtopologies.some(({ stores }) => stores.length > 0);
 }

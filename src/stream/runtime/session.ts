@@ -358,7 +358,7 @@ export class Session {
     const running = this.#tasks.of(fetched);
     if (running === undefined) return;
     this.#keySchemas.check(fetched);
-    this.#partitioners.examine(fetched);
+    await this.#partitioners.examine(fetched);
     this.#keySerdes.examine(fetched);
     running.add(fetched);
     // Records can arrive for a task that is still restoring its stores. A fetch may have been in flight when the task's

@@ -17,7 +17,7 @@ import {
 } from "../../schemas/wire_format.ts";
 import type { Header } from "../records.ts";
 import { TaskError } from "../task/task_error.ts";
-import { type AnySerde, jsonSerde, type SchemaChoice, type SchemaText } from "./serde.ts";
+import { type AnySerde, jsonSerde, type SchemaChoice, type SchemaText, storedSerde } from "./serde.ts";
 import { exactValueOf, forSchema, isJson, jsonOf } from "./values.ts";
 
 /** Thrown when the schema registry does not respond. The instance retries from its last commit after a back-off. */
@@ -33,6 +33,20 @@ export interface SchemaRegistry {
   newest(subject: string): Promise<{ readonly id: number; readonly parsed: Schema } | null>;
 }
 
+/** The schema whose bytes choose the partitions of the keys in a repartition topic. */
+export interface PlacingSchema {
+  readonly id: number;
+  readonly message?: string | undefined;
+}
+
+/** Keeps the placement of keys the same from run to run. Its methods reject with a {@link TaskError}. */
+export interface PlacingSchemas {
+  /** The schema that `topic` must go on with, if there is one. */
+  kept(topic: string): Promise<PlacingSchema | undefined>;
+  /** Resolves with the schema to use for `topic`, once that choice is saved. */
+  choose(topic: string, newest: PlacingSchema): Promise<PlacingSchema>;
+}
+
 /** Connects the serdes of a program with the code that runs it, which sets these fields. */
 export interface ProgramSchemas {
   registry: SchemaRegistry | null;
@@ -40,6 +54,9 @@ export interface ProgramSchemas {
   isTest: boolean;
   /** Gets each warning once. */
   warn(text: string): void;
+  /** The program's repartition topics. One is its own if no source is joined with it, so that any placement will do. */
+  repartitions?: ReadonlyMap<string, { readonly isOwn: boolean }>;
+  placing?: PlacingSchemas | undefined;
 }
 
 interface Place {
@@ -78,7 +95,7 @@ export async function parsedText({ type, schema }: SchemaText): Promise<Schema> 
 /** Returns the function that encodes a program's value as data of `schema`. */
 function valueEncoderOf(
   schema: Schema,
-  { typed = false, message }: SchemaChoice,
+  { typed = false, message }: Pick<SchemaChoice, "typed"> & Pick<PlacingSchema, "message">,
   onRounding: OnRounding,
 ): (value: unknown) => Uint8Array {
   const ofJson = dataEncoderOf(schema, message);
@@ -94,6 +111,7 @@ const TYPED_HINT = "choose { typed: true } to get exact values with the names an
   'and run "sluice stream reset" if stores have rows of this topic';
 
 interface Writer {
+  readonly id: number;
   readonly ofValue: (value: unknown) => Uint8Array;
   readonly ofJson: Encode;
 }
@@ -102,7 +120,7 @@ class SchemaSerde {
   readonly #place: Place;
   readonly #choice: SchemaChoice;
   readonly #readers = new Map<SchemaName, (data: Uint8Array) => unknown>();
-  /** By subject. A test has null for a subject without a schema. */
+  /** By {@link #writerName}. A test has null for a subject without a schema. */
   readonly #writers = new Map<string, Writer | null>();
   readonly #warned = new Set<string>();
 
@@ -112,11 +130,11 @@ class SchemaSerde {
   }
 
   get serde(): AnySerde {
-    const { schemas, part, topic } = this.#place;
+    const { schemas, part } = this.#place;
     return {
       inner: jsonSerde,
       reading: this.#choice,
-      writerId: async () => topic === null ? undefined : (await this.#newest(this.#subjectFor(topic)))?.id,
+      writerId: (to) => this.#writerId(to),
       beforeReading: (bytes, from, headers) => {
         const name = schemaDataOf(part, bytes, headers)?.schema;
         return name === undefined || this.#readers.has(name) ? null : this.#loadReader(name, from);
@@ -127,15 +145,17 @@ class SchemaSerde {
         if (!schemas.isTest) throw new UsageError(`the ${part} has no schema id`);
         return (this.#choice.typed ? typedValueOf : exactValueOf)(decodeUtf8(bytes, 0, bytes.length));
       },
-      beforeWriting: (to) => this.#writers.has(this.#subjectFor(to)) ? null : this.#loadWriter(to),
-      jsonEncoderFor: (to) => this.#writers.get(this.#subjectFor(to))?.ofJson ?? encodeUtf8,
+      beforeWriting: (to) => this.#writers.has(this.#writerName(to)) ? null : this.#loadWriter(to),
+      jsonEncoderFor: (to) => this.#writers.get(this.#writerName(to))?.ofJson ?? encodeUtf8,
       serialize: (value, to) => {
         const subject = this.#subjectFor(to);
-        const write = this.#writers.get(subject);
+        const write = this.#writers.get(this.#writerName(to));
         if (write === null) return jsonSerde.serialize(value, to);
         try {
           return write!.ofValue(value);
         } catch (error) {
+          // These bytes only choose a partition. A key of a later version or of another message goes by its value.
+          if (schemas.repartitions?.get(to)?.isOwn) return storedSerde.serialize(value, to);
           throw new UsageError(`the ${part} does not match the schema of "${subject}": ${messageOf(error)}`);
         }
       },
@@ -145,6 +165,31 @@ class SchemaSerde {
   #subjectFor(other: string): string {
     const { topic, part } = this.#place;
     return this.#choice.subject ?? `${topic ?? other}-${part}`;
+  }
+
+  /** Each repartition topic has a writer of its own. All other topics share that of their subject. */
+  #writerName(to: string): string {
+    return this.#place.schemas.repartitions?.has(to) ? to : this.#subjectFor(to);
+  }
+
+  async #writerId(to: string): Promise<number | undefined> {
+    const { schemas, topic } = this.#place;
+    if (topic === null) return undefined;
+    const known = this.#writers.get(this.#writerName(to)) ?? await schemas.placing?.kept(to);
+    return (known ?? await this.#newest(this.#subjectFor(to)))?.id;
+  }
+
+  /** The schema to write with: the newest one, unless `to` is a repartition topic that has begun with another. */
+  async #chosen(to: string, newest: { readonly id: number; readonly parsed: Schema }) {
+    const { placing, repartitions } = this.#place.schemas;
+    const usual = { id: newest.id, message: this.#choice.message };
+    const { id, message } = placing && repartitions?.has(to) ? await placing.choose(to, usual) : usual;
+    const parsed = id === newest.id ? newest.parsed : await this.#find(id, this.#place.topic ?? to);
+    if (parsed !== null) return { id, message, parsed };
+    throw new TaskError(
+      `the registry has no schema ${id}, with which "${to}" places its keys; import it again, or run ` +
+        '"sluice stream reset"',
+    );
   }
 
   async #newest(subject: string) {
@@ -200,7 +245,7 @@ class SchemaSerde {
         to,
         `the test has no schema for "${subject}", so JSON stands for them unchecked`,
       );
-      return void this.#writers.set(subject, null);
+      return void this.#writers.set(this.#writerName(to), null);
     }
     if (newest === null) {
       // If all records use this subject, none can be written, so a `TaskError` ends the task. If the subject depends on
@@ -212,12 +257,14 @@ class SchemaSerde {
     }
     // A test reads what it has written at once, without a chance to wait for the schema.
     if (schemas.isTest) await this.#loadReader(newest.id, to);
+    const { id, message, parsed } = await this.#chosen(to, newest);
     try {
       const onRounding = this.#onRounding(to, "give the field an exact type, or round the number first");
-      const encode = valueEncoderOf(newest.parsed, this.#choice, onRounding);
-      this.#writers.set(subject, {
-        ofValue: (value) => withId(newest.id, encode(value)),
-        ofJson: encoderOf(newest.id, newest.parsed, this.#choice.message),
+      const encode = valueEncoderOf(parsed, { ...this.#choice, message }, onRounding);
+      this.#writers.set(this.#writerName(to), {
+        id,
+        ofValue: (value) => withId(id, encode(value)),
+        ofJson: encoderOf(id, parsed, message),
       });
     } catch (error) {
       blameRegistry(error);

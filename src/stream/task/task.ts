@@ -23,7 +23,14 @@ import { endsTask, TaskError } from "./task_error.ts";
 import type { GlobalRows, Mark, Origin, TaskParts } from "./task_parts.ts";
 import { TaskState } from "./task_state.ts";
 import { Timers } from "./timers.ts";
-import { internalTopics, readersOf, type Subtopology, topicOf, type Topology } from "../graph/topology.ts";
+import {
+  internalTopics,
+  joinedWith,
+  readersOf,
+  type Subtopology,
+  topicOf,
+  type Topology,
+} from "../graph/topology.ts";
 import { getsDelayed } from "../graph/upstream.ts";
 import { unshared } from "../serdes/values.ts";
 
@@ -419,14 +426,11 @@ export class Task implements TaskParts {
   }
 
   keyFor(topic: string, serde: AnySerde): (key: unknown) => unknown {
-    const { subtopologies, keyForm } = this.#topology;
-    const joined = subtopologies.flatMap(({ copartitioned }) => copartitioned).find((one) =>
-      one.includes(topic)
-    );
+    const { keyForm } = this.#topology;
     // Keys that are objects are normalized, for example by sorting their properties. This is safe only if this topic
     // and all topics joined with it are internal. Keys in an external topic are not normalized, so equal keys could
     // land in different partitions and never be joined.
-    const isOwn = (joined ?? [topic]).every((one) => this.#internal.has(one));
+    const isOwn = joinedWith(this.#topology, topic).every((one) => this.#internal.has(one));
     if (isOwn) return (key) => keyInForm(keyForm, serde, key);
     return isOfJson(serde) ? asJson : (key) => key;
   }

@@ -14,6 +14,7 @@ import { UsageError } from "../../../core/errors.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { type KnownStore, knownStores, storeChanges } from "../../graph/store_changes.ts";
 import { changelogsOf, internalTopics, type Topology } from "../../graph/topology.ts";
+import { KeyPlacements } from "./key_placements.ts";
 import { movedKeys, strandedRecords } from "./route_changes.ts";
 import { hasLostGroup, hasPositions, lostTopics, trimmedStarts, warnOfRetention } from "./state_checks.ts";
 
@@ -146,6 +147,8 @@ export class Application {
         await this.#write({ ...next, ids: {} });
         this.#next = next;
       }
+      const own = { topic: applicationTopic(applicationId), formerStores: former?.stores ?? [] };
+      this.#topology.schemas.placing = new KeyPlacements(this.#cluster, this.#topology, own);
     } catch (error) {
       if (!isDenied(error)) throw error;
       keyForm.isSorted = false;

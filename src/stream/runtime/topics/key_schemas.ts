@@ -1,16 +1,17 @@
 /**
  * Notices equal keys that are in different partitions because of their schema ids. Producers hash the bytes of a key,
  * which begin with the id, so a key's partition changes with its schema. Each table of a CDC connector has its own.
+ * The same happens to the readers of a sink whose subject gets a new version.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
 import { fetchOnce } from "../../../client/consumer/fetch_once.ts";
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
 import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
-import { UsageError } from "../../../core/errors.ts";
+import { messageOf, UsageError } from "../../../core/errors.ts";
 import { Flow } from "../../graph/flow.ts";
 import { placingSerdeOf, repartitionOf, serdesOfSource, type Topology } from "../../graph/topology.ts";
-import { idInKey } from "../../serdes/schemas.ts";
+import { idInKey, RegistryOutage } from "../../serdes/schemas.ts";
 import { HASH_NAMES, hashesFitting } from "./partitioners.ts";
 
 /** How many partitions of a topic are sampled at the start, and how much of each end. */
@@ -63,12 +64,47 @@ export class KeySchemas {
   async checkAtStart(): Promise<void> {
     for (const [topic, seen] of this.#seen) {
       const internal = repartitionOf(this.#topology, topic);
-      if (internal === undefined) await this.#sample(topic);
+      if (internal === undefined) await this.#sample(topic, (fetched) => this.#note(fetched));
       else if (!internal.repartition!.hasPartitioner) {
-        seen.ids.add(await internal.keySerde!.writerId?.() ?? null);
+        seen.ids.add(await internal.keySerde!.writerId?.(topic) ?? null);
       }
     }
     this.#judge();
+    const nodes = this.#topology.subtopologies.flatMap((one) => one.nodes);
+    for (const { name, repartition, keySerde } of nodes.flatMap(({ sink }) => sink ?? [])) {
+      if (repartition !== undefined || keySerde?.writerId === undefined) continue;
+      // A program needs no right to read its sinks, and a sink may never get a record.
+      await this.#checkSink(name, keySerde.writerId).catch((error) => {
+        if (error instanceof RegistryOutage) throw error;
+        this.#cluster.options.logger.warn(`cannot tell whether the keys of "${name}" keep their schema`, {
+          reason: messageOf(error),
+        });
+      });
+    }
+  }
+
+  /** Warns if the program is about to write the keys of a sink with a schema that none of its keys has. */
+  async #checkSink(topic: string, writerId: (topic: string) => Promise<number | undefined>): Promise<void> {
+    if (this.#cluster.known(topic) === undefined) return;
+    const ids = new Set<ReturnType<typeof idInKey>>();
+    await this.#sample(topic, (fetched) => {
+      for (const { key, headers } of fetched.records()) {
+        const id = key && idInKey(key, headers);
+        if (id !== null && ids.size < MAX_IDS) ids.add(id);
+      }
+    });
+    const id = ids.size === 0 ? undefined : await writerId(topic);
+    if (id === undefined || ids.has(id)) return;
+    this.#cluster.options.logger.warn(
+      `the keys of "${topic}" have schema ${
+        [...ids].join(" and ")
+      }, but are now written with schema ${id}; ` +
+        "equal keys get other bytes and partitions, so updates and tombstones miss the earlier records",
+      {
+        reason:
+          "to keep the keys, write them with schema({ subject }) and a subject that has only their schema",
+      },
+    );
   }
 
   /** Like {@link checkAtStart}, for records that the program is about to process. */
@@ -79,7 +115,7 @@ export class KeySchemas {
     }
   }
 
-  async #sample(topic: string): Promise<void> {
+  async #sample(topic: string, note: (fetched: FetchedRecords) => void): Promise<void> {
     const cluster = this.#cluster;
     const isolation = "read_committed";
     const places = (await cluster.topic(topic)).partitions.map(({ index }) => ({ topic, partition: index }));
@@ -89,7 +125,7 @@ export class KeySchemas {
     for (const index of filled.slice(0, SAMPLED_PARTITIONS)) {
       // The last offset may be a transaction's marker.
       for (const offset of new Set([starts[index]!, Math.max(starts[index]!, ends[index]! - 2)])) {
-        this.#note(await fetchOnce(cluster, places[index]!, { offset, maxBytes: SAMPLE_BYTES, isolation }));
+        note(await fetchOnce(cluster, places[index]!, { offset, maxBytes: SAMPLE_BYTES, isolation }));
       }
     }
   }

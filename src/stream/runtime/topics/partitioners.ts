@@ -1,6 +1,6 @@
 /**
- * Warns if the producers of joined topics use different hash functions to choose partitions. Equal keys would then go
- * to different tasks, and would never be joined.
+ * Warns if equal keys go to different tasks, where they are never joined or aggregated: because the producers of joined
+ * topics use different hash functions to choose partitions, or because one source has a key in several partitions.
  *
  * This mistake is easy to make, because Kafka clients have different default hash functions. The check infers a topic's
  * hash function from the keys and partitions of its records.
@@ -9,11 +9,22 @@
 import type { Cluster } from "../../../client/cluster.ts";
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
 import { crcPartitionOfKey, partitionOfKey } from "../../../client/partitioner.ts";
-import type { Topology } from "../../graph/topology.ts";
+import { Flow } from "../../graph/flow.ts";
+import { repartitionOf, serdesOfSource, type Topology } from "../../graph/topology.ts";
+import type { Header } from "../../records.ts";
+import { murmur3 } from "../../serdes/murmur3.ts";
+import { RegistryOutage } from "../../serdes/schemas.ts";
+import { type AnySerde, innerOf, keyInForm } from "../../serdes/serde.ts";
+import { shownValue } from "../../serdes/values.ts";
 
-/** How many keys of each topic are examined in total, and how many per fetch. */
+/** How many keys of each topic must fit a hash, and how many keys are examined per fetch until then and later. */
 const MAX_KEYS = 1_000;
-const KEYS_PER_FETCH = 20;
+const KEYS_PER_FETCH = 50;
+const LATER_KEYS_PER_FETCH = 10;
+/** Of how many keys of a topic the partition is remembered. */
+const MAX_REMEMBERED = 10_000;
+/** With fewer different keys, those of a producer's own partitioner may each fit some hash by chance. */
+const MIN_HASHED = 150;
 
 const MURMUR2 = "murmur2 (Java, KafkaJS, Sluice)";
 
@@ -42,37 +53,106 @@ interface Examined {
   keys: number;
 }
 
+/** What is known of a source by whose keys the program keeps state. */
+interface Keyed {
+  readonly serde: AnySerde;
+  /** The partitions of recent keys, by the digests of the keys as a store has them. */
+  readonly partitions: Map<string, number>;
+  /** Whether each key so far is where one of the known hashes puts it. */
+  isHashed: boolean;
+}
+
 export class Partitioners {
   readonly #cluster: Cluster;
-  readonly #applicationId: string;
+  readonly #topology: Topology;
   /** The groups of topics that are joined with each other. A group is removed once a warning has been logged for it. */
   #groups: readonly (readonly string[])[];
   readonly #topics = new Map<string, Examined>();
+  /** A topic is removed once a warning has been logged for it. */
+  readonly #keyed = new Map<string, Keyed>();
 
-  constructor(cluster: Cluster, { applicationId, subtopologies }: Topology) {
-    this.#applicationId = applicationId;
+  constructor(cluster: Cluster, topology: Topology) {
+    const { subtopologies } = topology;
+    this.#topology = topology;
     this.#cluster = cluster;
     this.#groups = subtopologies.flatMap(({ copartitioned }) => copartitioned);
-    for (const topic of this.#groups.flat()) this.#topics.set(topic, { names: HASH_NAMES, keys: 0 });
+    const flow = new Flow(topology);
+    for (const topic of subtopologies.flatMap(({ sources }) => sources)) {
+      const serde = serdesOfSource(topology, topic)?.keySerde;
+      if (serde === undefined || repartitionOf(topology, topic) || !flow.hasStateByKey(topic)) continue;
+      this.#keyed.set(topic, { serde, partitions: new Map(), isHashed: true });
+    }
+    for (const topic of [...this.#groups.flat(), ...this.#keyed.keys()]) {
+      this.#topics.set(topic, { names: HASH_NAMES, keys: 0 });
+    }
     for (const { topic, hasPartitioner } of subtopologies.flatMap(({ repartitions }) => repartitions)) {
       if (hasPartitioner) this.#topics.delete(topic);
       else this.#topics.set(topic, { names: [MURMUR2], keys: MAX_KEYS });
     }
   }
 
-  examine(fetched: FetchedRecords): void {
-    const examined = this.#topics.get(fetched.topic);
-    const count = this.#cluster.known(fetched.topic)?.partitions.length;
-    if (examined === undefined || examined.keys >= MAX_KEYS || count === undefined) return;
-    let left = KEYS_PER_FETCH;
-    for (const { key } of fetched.records()) {
-      examined.keys++;
+  async examine(fetched: FetchedRecords): Promise<void> {
+    const { topic, partition } = fetched;
+    const examined = this.#topics.get(topic);
+    const count = this.#cluster.known(topic)?.partitions.length;
+    if (examined === undefined || count === undefined || count === 1) return;
+    if (examined.keys >= MAX_KEYS && !this.#keyed.has(topic)) return;
+    let left = examined.keys < MAX_KEYS ? KEYS_PER_FETCH : LATER_KEYS_PER_FETCH;
+    for (const { key, headers } of fetched.records()) {
+      const isEarly = examined.keys++ < MAX_KEYS;
       if (key !== null && key.length > 0) {
-        examined.names = hashesFitting(examined.names, { key, count, partition: fetched.partition });
+        const keyed = this.#keyed.get(topic);
+        if (isEarly) {
+          const fitting = hashesFitting(HASH_NAMES, { key, count, partition });
+          examined.names = examined.names.filter((name) => fitting.includes(name));
+          if (keyed !== undefined && fitting.length === 0) keyed.isHashed = false;
+        }
+        if (keyed !== undefined) await this.#follow(keyed, fetched, { key, headers });
       }
       if (--left === 0) break;
     }
     this.#groups = this.#groups.filter((group) => !this.#warnsOf(group));
+  }
+
+  /** Warns if a key was in another partition before, or if the topic's keys are placed by several hashes. */
+  async #follow(
+    { serde, partitions, isHashed }: Keyed,
+    { topic, partition }: FetchedRecords,
+    { key: bytes, headers }: { readonly key: Uint8Array; readonly headers: readonly Header[] },
+  ): Promise<void> {
+    let key: unknown, digest: string;
+    try {
+      await serde.beforeReading?.(bytes, topic, headers);
+      key = serde.deserialize(bytes, topic, headers);
+      const inner = innerOf(serde);
+      digest = murmur3(inner.serialize(keyInForm(this.#topology.keyForm, inner, key), topic));
+    } catch (error) {
+      if (error instanceof RegistryOutage) throw error;
+      // A key that its serde refuses fails its record, which reports the error.
+      return;
+    }
+    const other = partitions.get(digest) ?? partition;
+    if (other !== partition) {
+      return this.#warnOfSplit(topic, `key ${shownValue(key)} is in partitions ${other} and ${partition}`);
+    }
+    if (partitions.size >= MAX_REMEMBERED) partitions.clear();
+    partitions.set(digest, partition);
+    // This also works if other instances have the other partitions.
+    const { names, keys } = this.#topics.get(topic)!;
+    if (isHashed && names.length === 0 && partitions.size >= MIN_HASHED && keys <= MAX_KEYS) {
+      this.#warnOfSplit(topic, "its producers use different hashes");
+    }
+  }
+
+  #warnOfSplit(topic: string, evidence: string): void {
+    this.#keyed.delete(topic);
+    this.#cluster.options.logger.warn(
+      `equal keys are in different partitions of "${topic}", so each partition has its own state for them`,
+      {
+        reason: `${evidence}; let all producers use the same bytes and partitioner for a key, or call ` +
+          `repartition() first; then run "sluice stream reset ${this.#topology.applicationId}"`,
+      },
+    );
   }
 
   #warnsOf(group: readonly string[]): boolean {
@@ -90,7 +170,7 @@ export class Partitioners {
         reason:
           `${each}; use the same partitioner in all producers, or repartition() each side, which copies ` +
           `its records; the stores keep their rows in the former partitions, so then run "sluice stream reset ` +
-          `${this.#applicationId}", which reads all input again`,
+          `${this.#topology.applicationId}", which reads all input again`,
       },
     );
     return true;
