@@ -1053,3 +1053,100 @@ for (const isCopied of [true, false]) {
     assert.equal((await staged.read("t")).size, isCopied ? 3 : 4);
   });
 }
+
+const TWO_IN_SYNC = { ...SMALL_SEGMENTS, "min.insync.replicas": "2" };
+
+async function assertServedByBoth(staged: StagedCluster, from: number, to: number): Promise<void> {
+  const expected = Array.from({ length: to - from }, (_, at) => [from + at, "fill=x"]);
+  await staged.reach(() => staged.cluster.isWhole);
+  const { localId } = await staged.leaderOf("t");
+  // The present leader comes first, so that it cannot learn from the other one as its follower.
+  for (const first of [localId, 3 - localId]) {
+    await reassign(staged, [first, 3 - first]);
+    await staged.wait(500);
+    await staged.preferLeaders();
+    assert.deepEqual([...await staged.read("t")], expected);
+  }
+}
+
+for (const start of [20, 30]) {
+  for (const when of ["stopped", "killed", "restarted", "written to"]) {
+    Deno.test(`an eligible leader learns of a trim at ${start} that it has missed (${when})`, async () => {
+      const staged = await twoReplicas(TWO_IN_SYNC);
+      await fill(staged, 30);
+      await staged.stop(2);
+      await trim(staged, start);
+      if (when === "killed") staged.node(1).crash("process");
+      else await staged.stop(1);
+      await staged.start(2);
+      if (when === "restarted") {
+        await staged.stop(2);
+        await staged.start(2);
+      }
+      const leader = await staged.leaderOf("t");
+      const isWritten = when === "written to";
+      if (isWritten) leader.append(batch([{ key: "fill", value: "x", timestamp: 1 }]));
+      await staged.start();
+      await assertServedByBoth(staged, start, isWritten ? 31 : 30);
+    });
+  }
+}
+
+Deno.test("an eligible leader takes no lost segment for a trim", async () => {
+  const staged = await twoReplicas(TWO_IN_SYNC);
+  await fill(staged, 30);
+  await staged.stop(2, 1);
+  removeSegment(staged, 1, 0);
+  place(logOf(staged.node(1).machine.medium.root), ".sluice_inventory", null);
+  await staged.start(2);
+  await staged.leaderOf("t");
+  await staged.start();
+  await assertServedByBoth(staged, 0, 30);
+});
+
+Deno.test("a replica forgets its trim of records that an unclean election gave up", async () => {
+  const staged = await twoReplicas({ "unclean.leader.election.enable": "true" });
+  await fill(staged, 2);
+  await staged.stop(1);
+  await fill(staged, 10);
+  await trim(staged, 8);
+  await staged.stop(2);
+  await staged.start(1);
+  await fill(staged, 8);
+  await staged.start();
+  await assertServedByBoth(staged, 0, 10);
+});
+
+for (const copied of ["disk", "folder"]) {
+  for (const [tail, start] of [[5, 0], [5, 10], [5, 12], [5, 20], [20, 0], [40, 0], [40, 20]] as const) {
+    Deno.test(`an old ${copied} of the last leader drops ${tail} uncommitted records (start ${start})`, async () => {
+      const staged = await twoReplicas();
+      await fill(staged, 10);
+      await staged.wait(1000);
+      const links = staged.world.fabric.linksBetween("10.0.0.1", "10.0.0.2");
+      for (const link of links) link.cut = true;
+      for (let count = 0; count < tail; count++) {
+        staged.replica(1, "t")!.append(batch([{ key: "k", value: "uncommitted", timestamp: 1 }]));
+      }
+      await staged.wait(10);
+      staged.node(1).crash("process");
+      const backup = staged.backUp(1);
+      await fill(staged, 1);
+      for (const link of links) link.cut = false;
+      await staged.start();
+      await staged.preferLeaders();
+      await fill(staged, 19);
+      if (start > 0) await trim(staged, start);
+      await staged.stop(2, 1);
+      const { machine } = staged.node(1);
+      machine.wasDamaged = true;
+      if (copied === "disk") staged.restore(1, backup);
+      else place(machine.medium.root.get("data") as Directory, "t-0", logOf(backup));
+      await staged.start(1);
+      await staged.wait(2000);
+      await staged.start();
+      await assertServedByBoth(staged, start, 30);
+      assert.deepEqual(reportedMissing(staged.replica(1, "t")!), []);
+    });
+  }
+}

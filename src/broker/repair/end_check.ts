@@ -112,7 +112,11 @@ function continuationOf(partition: Partition, other: ReplicaAnswer): number | nu
   if (partition.role.repeatsEndCheck && common < partition.log.highWatermark) return null;
   // If the other replica has a later leader epoch, its records replace the local records from the offset where the logs
   // diverge. No committed record is lost, because the leader of the later epoch had all committed records.
-  return otherEpoch > ownEpoch && common > 0 ? common : null;
+  if (otherEpoch === ownEpoch) return null;
+  if (common > 0) return common;
+  // Logs that share no record have diverged at or before the later of their starts.
+  const start = Math.max(logStartOffset, other.logStartOffset);
+  return start < other.logEndOffset ? start : null;
 }
 
 /**
@@ -139,7 +143,10 @@ async function takeEnd(
   if (from === null || !isWanted()) return from === null;
   const isRepair = partition.role.predecessor === null || from < log.logEndOffset;
   if (isRepair) log.integrity.repairs++;
-  if (from < (first.deletionsEnd ?? 0) && from > log.logStartOffset) {
+  if (from < log.logEndOffset && from === first.logStartOffset && from > log.logStartOffset) {
+    // The other replica has deleted the records before `from`. The local ones may be uncommitted, so none is kept.
+    await log.truncateFullyAndStartAt(from, log.producers.encodeBefore(from));
+  } else if (from < (first.deletionsEnd ?? 0) && from > log.logStartOffset) {
     // Tombstones or markers after `from` are gone, so the whole log is copied. It must not lead before that is done.
     const expectedEnd = Math.max(log.integrity.expectedEnd, from);
     await log.truncateTo(log.logStartOffset);

@@ -11,6 +11,7 @@
 import { assert } from "../../core/assert.ts";
 import { NO_NODE, type NodeId, type Uuid } from "../../core/ids.ts";
 import type { AppendOptions, AppendResult } from "../../log/append/append_result.ts";
+import { rangeText } from "../../log/damage/integrity.ts";
 import type { EpochEnd } from "../../log/files/leader_epoch_cache.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { MarkerOptions } from "../../log/producers/producer_state.ts";
@@ -51,6 +52,8 @@ export class Partition {
   readonly #deletions = new OffsetWaiters();
   #state: PartitionImage;
   #hasBeenInSync = false;
+  /** The replicas that may know of a trim that this leader has missed, until they have fetched. */
+  #trimWitnesses: readonly NodeId[] = [];
   /**
    * The leader's view of its followers. Null if this broker is a follower, or if the partition has only one replica.
    */
@@ -204,6 +207,7 @@ export class Partition {
       log.integrity.isEndProven = true;
       log.integrity.expectedEnd = Math.min(log.integrity.expectedEnd, log.logEndOffset);
     }
+    if (state.leader !== before.leader) this.#trimWitnesses = trimWitnesses(before, state, localId);
     this.role.onAssigned(before);
     if (this.isLeader && wasLeader) this.#context.counters.onIsr(before.isr, state.isr);
     if (state.leader !== before.leader || state.leaderEpoch !== before.leaderEpoch) this.fetches.finish();
@@ -315,10 +319,23 @@ export class Partition {
         ? ErrorCode.NOT_LEADER_OR_FOLLOWER
         : ErrorCode.UNKNOWN_LEADER_EPOCH;
     }
+    if (this.#trimWitnesses.includes(fetch.replicaId)) this.#takeStart(fetch);
     if (leading.mayExpand(fetch.replicaId, point)) this.#context.onIsrWish(this);
     if (this.#deletions.size > 0) this.#deletions.onReached(this.lowWatermark);
     if (this.highWatermark < fetch.fetchOffset) this.#advance();
     return ErrorCode.NONE;
+  }
+
+  /** Deletes what a follower has deleted while this replica was away. Remote storage knows the start by itself. */
+  #takeStart({ replicaId, logStartOffset }: FollowerFetch): void {
+    this.#trimWitnesses = this.#trimWitnesses.filter((id) => id !== replicaId);
+    const { log } = this;
+    const range = { from: log.logStartOffset, to: Math.min(logStartOffset, this.epochStartOffset) };
+    if (range.to <= range.from || log.config.tier !== null) return;
+    this.raiseLogStart(range.to);
+    this.#onExpired();
+    const message = `deleted ${rangeText(range)}, as broker ${replicaId} did while this replica was away`;
+    log.context.report({ kind: "repaired", log: log.name, message });
   }
 
   /** Whether the high watermark waits for this follower, because the follower is in the ISR or about to join it. */
@@ -519,4 +536,15 @@ export class Partition {
     const nowMs = this.#context.clock.monotonicMs();
     return this.#leading.replicatedOffset(this.localEndOffset, this.log.logEndOffset, nowMs);
   }
+}
+
+/**
+ * Returns the replicas that may have trimmed the log without the new leader `localId`. An eligible leader replica
+ * (KIP-966) has every committed record, but a trim does not wait for it. After an unclean election, the others may have
+ * deleted different records at the same offsets.
+ */
+function trimWitnesses(before: PartitionImage, state: PartitionImage, localId: NodeId): readonly NodeId[] {
+  const wasAway = state.leader === localId && !before.isr.includes(localId) &&
+    state.leaderRecoveryState === 0;
+  return wasAway ? [...before.isr, ...before.elr, ...before.lastKnownElr] : [];
 }

@@ -221,7 +221,8 @@ export class LogRepairs {
    * - The leader has deleted them, so they cannot be compared with the leader's log.
    * - A crash could make them visible again, because the log start offset is saved with a delay.
    *
-   * A compacted log that loses committed records is emptied too.
+   * A compacted log that loses committed records is emptied too. So is a log that starts after `offset`: it has deleted
+   * records of another history, and needs the leader's records at those offsets.
    */
   async #cutAt(
     followed: FollowedPartition,
@@ -246,7 +247,8 @@ export class LogRepairs {
         if (!log.closed) await truncate();
       });
     const isInSync = partition.state.isr.includes(this.#parts.localId);
-    if (offset > leaderLogStartOffset && (isInSync || !cutsCompacted(log, offset))) {
+    const keepsRecords = offset > leaderLogStartOffset && offset >= log.logStartOffset;
+    if (keepsRecords && (isInSync || !cutsCompacted(log, offset))) {
       await cut(() => log.truncateTo(offset));
       return true;
     }

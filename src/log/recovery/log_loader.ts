@@ -194,11 +194,29 @@ function markDamage(
   // A log that ends below its saved high watermark counts as damaged. The check is skipped if the machine may have lost
   // power, because a power cut can remove unflushed records from an undamaged log.
   const written = options.isAllWritten ? options.highWatermark : 0;
-  const damaged = opened.isEndDamaged ? logEndOffset + 1 : 0;
+  const missed = missedEpoch(log, options);
+  if (missed !== undefined) {
+    log.reportDamage(
+      `it is an older copy, without leader epoch ${missed.epoch} from offset ${missed.startOffset} on`,
+    );
+  }
+  const damaged = opened.isEndDamaged || missed !== undefined ? logEndOffset + 1 : 0;
   const { expectedEnd } = integrity;
   integrity.expectedEnd = 0;
   log.expectEnd(Math.max(expectedEnd, options.recoveryPoint, findings.endOffset, written, damaged));
   if (log.isShort) options.onLoss?.();
+}
+
+/**
+ * Returns a committed epoch in whose place the log has records of an older one. Such a log lacks its last records,
+ * however long it is. It is not truncated here, because the saved epochs may be wrong: another replica decides.
+ */
+function missedEpoch(
+  { epochs: { latestEpoch }, logEndOffset }: PartitionLog,
+  { committedEpochs = [] }: OpenLogOptions,
+): EpochEntry | undefined {
+  if (latestEpoch < 0) return undefined;
+  return committedEpochs.find(({ epoch, startOffset }) => epoch > latestEpoch && startOffset < logEndOffset);
 }
 
 /**
