@@ -6,7 +6,7 @@
  * check that the client is a group member or has these partitions assigned.
  *
  * Kafka's clients get their response when its acknowledgements are stored. Sluice's workers get new records at once, and
- * the result of those acknowledgements with the next response. So they work while the state is written and replicated.
+ * the result of those acknowledgements with a later response. So they work while the state is written and replicated.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -79,7 +79,8 @@ export function shareFetchHandler(broker: BrokerContext): Handler {
     const own = hasAcknowledgements(request) ? acknowledge(broker, request, asked) : [];
     const fetched = epoch === CLOSE_EPOCH || request.isRenewAck ? [] : await fetch(broker, asked);
     const mayPostpone = request.isSluiceWorker && fetched.some((one) => one.fetched.byteLength > 0);
-    const acknowledged = await confirm(session, own, { mayPostpone });
+    const nowMs = broker.platform.clock.monotonicMs();
+    const acknowledged = await confirm(session, own, { mayPostpone, nowMs });
     if (epoch === CLOSE_EPOCH) sessions.close(session);
     return respond(broker, asked, { acknowledged, fetched });
   });

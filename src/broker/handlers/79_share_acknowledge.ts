@@ -26,8 +26,9 @@ export function shareAcknowledgeHandler(broker: BrokerContext): Handler {
     const session = sessions.advance(request.groupId!, request.memberId!, request.shareSessionEpoch);
     if (typeof session === "number") return { errorCode: session, ...NOTHING };
     const own = acknowledge(broker, request, { session, context });
+    const atOnce = { mayPostpone: false, nowMs: broker.platform.clock.monotonicMs() };
     // The result of a renewal must not be mixed with earlier ones.
-    const all = await (request.isRenewAck ? Promise.all(own) : confirm(session, own, { mayPostpone: false }));
+    const all = await (request.isRenewAck ? Promise.all(own) : confirm(session, own, atOnce));
     const results = hasAcknowledgements(request) ? all : all.filter(({ error }) => error !== NO_ERROR);
     if (request.shareSessionEpoch === CLOSE_EPOCH) sessions.close(session);
     const answers = results.map(({ topicId, index, error }) => ({ topicId, index, ...error }));

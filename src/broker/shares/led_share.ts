@@ -46,6 +46,8 @@ const NOT_LEADER: RequestError = { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, 
 
 /** The minimum delay of the timer, so that deadlines that are close together are handled in one tick. */
 const MIN_TICK_MS = 5;
+/** The least time between two state writes while no response waits for one, so that quick jobs share a write. */
+export const LINGER_MS = 5;
 /**
  * How long a share partition stays in memory after its last session ends, in addition to the group's longest retry
  * back-off.
@@ -85,6 +87,7 @@ export class LedShare {
   #loadedWith: Pick<ShareConfig, "delays" | "ordersKeys"> | null = null;
   /** Resolves when the running write has ended; null if no write is running. */
   #writing: Promise<void> | null = null;
+  #lingerEndMs = 0;
   #isReading = false;
   /** One callback for each acknowledgement that waits to be stored by the next state write. */
   #unsent: ((error: RequestError) => void)[] = [];
@@ -180,6 +183,7 @@ export class LedShare {
     if (this.#phase === "loading") return this.close(NOT_LEADER);
     if (this.#phase === "idle") return;
     this.#phase = "idle";
+    this.hurry();
     this.#parts.broker.shares.openBatches.forget(this);
     const { backoffMs, maxBackoffMs } = this.config;
     const idleMs = Math.min(IDLE_MS + (backoffMs > 0 ? Math.max(backoffMs, maxBackoffMs) : 0), 0x7fffffff);
@@ -206,11 +210,18 @@ export class LedShare {
   /** Lets a fetch wait after its first attempt, which may itself have made records ready. */
   addWaiter(waiter: ShareWaiter): void {
     this.#waiters.add(waiter);
+    this.hurry();
     if (this.#hasNews) this.#wakeWaiters();
   }
 
   removeWaiter(waiter: ShareWaiter): void {
     this.#waiters.delete(waiter);
+  }
+
+  /** Lets the next state write begin without lingering, because somebody waits for it. */
+  hurry(): void {
+    this.#lingerEndMs = 0;
+    if (this.#writing === null && this.#state?.hasWrite) this.flush();
   }
 
   release(member: string): void {
@@ -227,7 +238,10 @@ export class LedShare {
     if (state === null) return;
     const now = this.now();
     this.#parts.broker.shares.counters.expiredLocks += state.tick(now);
-    if (!this.#isReading && state.hasWrite) this.#writing ??= this.#write(state);
+    if (!this.#isReading && state.hasWrite && this.#writing === null) {
+      if (now.monotonicMs < this.#lingerEndMs && this.#mayLinger) this.#alarm.set(this.#lingerEndMs);
+      else this.#writing = this.#write(state);
+    }
     if (this.#phase === "serving" && this.isOutdated) {
       const { acquired: running } = state.counts;
       if (running > 0) {
@@ -335,10 +349,16 @@ export class LedShare {
     return written.errorCode === ErrorCode.NONE ? startOffset : clientError(written);
   }
 
+  /** A waiting fetch may need the records that a write sets free, and a load must find all changes stored. */
+  get #mayLinger(): boolean {
+    return this.#waiters.size === 0 && this.#phase === "serving" && !this.isOutdated;
+  }
+
   async #write(state: SharePartition): Promise<void> {
     // A worker's next jobs leave first, so that it runs them while the write is made.
     await this.#parts.broker.platform.timers.yield(true);
     if (this.error !== null) return void (this.#writing = null);
+    this.#lingerEndMs = this.#parts.broker.platform.clock.monotonicMs() + LINGER_MS;
     const write = state.takeWrite()!;
     const waiting = this.#unsent.splice(0);
     const epochs = { stateEpoch: this.#stateEpoch, leaderEpoch: this.#leaderEpoch };

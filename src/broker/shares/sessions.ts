@@ -47,8 +47,8 @@ export interface ShareSession {
   nextEpoch: number;
   /** The session's ShareFetch request that is still waiting for its response; null if there is none. */
   fetch: { finish(): void } | null;
-  /** The acknowledgements of the last request, if its response has left before they were stored. */
-  postponed: Acknowledging[];
+  /** The acknowledgements whose response has left before they were stored, oldest first, with the time of that response. */
+  readonly postponed: { readonly result: Promise<AcknowledgeResult>; readonly sinceMs: number }[];
   /** Stops watching the connection. */
   unwatch: () => void;
 }
@@ -99,6 +99,11 @@ class SessionGroup {
     }
     share.use();
     return share;
+  }
+
+  /** Ends the lingering of the group's state writes. */
+  hurry(): void {
+    for (const share of this.shares.values()) share.hurry();
   }
 }
 

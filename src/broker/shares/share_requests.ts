@@ -17,7 +17,7 @@ import type { ReplicaManager } from "../replica/replica_manager.ts";
 import type { Shares } from "./shares.ts";
 import type { AddressParts } from "../broker_address.ts";
 import { CurrentLeaders } from "../current_leaders.ts";
-import { NO_ERROR } from "./led_share.ts";
+import { LINGER_MS, NO_ERROR } from "./led_share.ts";
 import { type AcknowledgeResult, type Acknowledging, partitionKey, type ShareSession } from "./sessions.ts";
 
 interface ShareRequestParts extends AddressParts {
@@ -27,6 +27,8 @@ interface ShareRequestParts extends AddressParts {
 }
 
 const MAX_MEMBER_ID_LENGTH = 36;
+/** For how long a worker may run ahead of what is stored. This bounds the work that a crash of the broker repeats. */
+const POSTPONED_MS = 2 * LINGER_MS;
 /**
  * The default value of a response's `currentLeader` field. It is used when the client need not be redirected to another
  * leader.
@@ -140,17 +142,22 @@ export function hasAcknowledgements({ topics }: Pick<ShareAcknowledgeRequest, "t
 }
 
 /**
- * Waits for the results that a response confirms: those that the session's last response has postponed, and then `own`.
- * With `mayPostpone`, the acknowledgements that are still being stored are left for the next response.
+ * Waits for the results that a response confirms: those that earlier responses have postponed, and then `own`. With
+ * `mayPostpone`, the acknowledgements of the last {@link POSTPONED_MS} are left for a later response.
  */
 export async function confirm(
-  session: Pick<ShareSession, "postponed">,
+  { postponed, group }: Pick<ShareSession, "postponed"> & { readonly group: { hurry(): void } },
   own: readonly Acknowledging[],
-  { mayPostpone }: { readonly mayPostpone: boolean },
+  { mayPostpone, nowMs }: { readonly mayPostpone: boolean; readonly nowMs: number },
 ): Promise<AcknowledgeResult[]> {
-  const due = session.postponed;
-  session.postponed = [];
-  for (const one of own) (mayPostpone && one instanceof Promise ? session.postponed : due).push(one);
+  const due: Acknowledging[] = [];
+  const dueMs = mayPostpone ? nowMs - POSTPONED_MS : Infinity;
+  while (postponed.length > 0 && postponed[0]!.sinceMs <= dueMs) due.push(postponed.shift()!.result);
+  for (const result of own) {
+    if (mayPostpone && result instanceof Promise) postponed.push({ result, sinceMs: nowMs });
+    else due.push(result);
+  }
+  if (!mayPostpone && due.length > 0) group.hurry();
   const results = new Map<string, AcknowledgeResult>();
   for (const one of due) {
     const result = await one;

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { NO_ERROR } from "../../../src/broker/shares/led_share.ts";
-import type { AcknowledgeResult, Acknowledging } from "../../../src/broker/shares/sessions.ts";
+import type { AcknowledgeResult, ShareSession } from "../../../src/broker/shares/sessions.ts";
 import { confirm, failure } from "../../../src/broker/shares/share_requests.ts";
 import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
 import { ErrorCode } from "../../../src/protocol/error_codes.ts";
@@ -13,13 +13,33 @@ const resultOf = (index: number, error = NO_ERROR): AcknowledgeResult => ({
   error,
 });
 
-Deno.test("a postponed acknowledgement holds up the next response, which reports its failure", async () => {
-  const session = { postponed: [] as Acknowledging[] };
+function newSession() {
+  const group = { hurried: 0, hurry: () => void group.hurried++ };
+  return { postponed: [] as ShareSession["postponed"], group };
+}
+
+Deno.test("a worker runs 10 ms ahead of what is stored, and then waits", async () => {
+  const session = newSession();
+  const write = Promise.withResolvers<AcknowledgeResult>();
+  for (const nowMs of [0, 9]) {
+    assert.deepEqual(await confirm(session, [write.promise], { mayPostpone: true, nowMs }), []);
+  }
+  const late = confirm(session, [], { mayPostpone: true, nowMs: 10 });
+  write.resolve(resultOf(0));
+  assert.deepEqual(await late, [resultOf(0)]);
+  assert.deepEqual(session.postponed.map(({ sinceMs }) => sinceMs), [9]);
+  assert.equal(session.group.hurried, 0);
+});
+
+Deno.test("a response that postpones nothing hurries the write, and reports the failure of an earlier one", async () => {
+  const session = newSession();
   const write = Promise.withResolvers<AcknowledgeResult>();
   const refused = resultOf(1, failure(ErrorCode.INVALID_RECORD_STATE));
-  assert.deepEqual(await confirm(session, [write.promise, refused], { mayPostpone: true }), [refused]);
+  const first = confirm(session, [write.promise, refused], { mayPostpone: true, nowMs: 0 });
+  assert.deepEqual(await first, [refused]);
 
-  const next = confirm(session, [Promise.resolve(resultOf(0))], { mayPostpone: false });
+  const next = confirm(session, [Promise.resolve(resultOf(0))], { mayPostpone: false, nowMs: 0 });
+  assert.equal(session.group.hurried, 1);
   const failed = resultOf(0, failure(ErrorCode.COORDINATOR_NOT_AVAILABLE));
   write.resolve(failed);
   assert.deepEqual(await next, [failed], "a later success of the partition does not hide the failure");
