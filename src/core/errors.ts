@@ -20,11 +20,19 @@ export function asError(thrown: unknown): Error {
 /** The text of anything that was thrown. An error without a message gives that of its parts, or else its name. */
 export function messageOf(error: unknown): string {
   try {
-    if (!(error instanceof Error)) return String(error);
+    if (!(error instanceof Error)) return textOf(error);
     const parts = error instanceof AggregateError && error.message === "" ? error.errors.map(messageOf) : [];
     return String(error.message) || parts.join("; ") || String(error.name);
   } catch {
-    // An object may have no `toString`, or one that throws.
+    // An object may have no `toString`, or one that throws, or contain itself.
     return "an object that cannot be converted to text";
   }
+}
+
+/** An object without a text of its own gives its `message`, or else its JSON. */
+function textOf(thrown: unknown): string {
+  const text = String(thrown);
+  if (text !== "[object Object]") return text;
+  const { message } = thrown as { message?: unknown };
+  return typeof message === "string" && message !== "" ? message : JSON.stringify(thrown).slice(0, 1000);
 }

@@ -1,4 +1,4 @@
-/** Workers whose locks or group have gone, although no response has said so, and their letters in a power cut. */
+/** Workers in situations that need exact timing: locks and groups that go unannounced, power cuts, slow closes. */
 
 import assert from "node:assert/strict";
 import { Cluster } from "../../src/client/cluster.ts";
@@ -7,7 +7,11 @@ import { CoordinatorClient } from "../../src/client/group/coordinator_client.ts"
 import { Producer } from "../../src/client/producer/producer.ts";
 import { storeRecords } from "../../src/client/producer/store_records.ts";
 import { ShareWorker, type WorkerOptions } from "../../src/client/share/worker.ts";
+import { sum } from "../../src/core/collections/lists.ts";
 import { silentLogger } from "../../src/core/logger.ts";
+import { SHARE_STATE_TOPIC } from "../../src/core/topic_names.ts";
+import type { ClientAccess } from "../../src/package/client/access.ts";
+import { connectWith } from "../../src/package/client/client.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { deleteGroups } from "../../src/protocol/messages/42_delete_groups.ts";
 import { alterPartitionReassignments } from "../../src/protocol/messages/45_alter_partition_reassignments.ts";
@@ -39,7 +43,14 @@ async function newQueue() {
     admin,
     connect,
     wait: (ms: number) => world.runFor(ms * 1000),
-    send: () => small.until(storeRecords(producer, "jobs", [{ key: null, value: new Uint8Array(1) }])),
+    send: (length = 1) =>
+      small.until(
+        storeRecords(
+          producer,
+          "jobs",
+          Array.from({ length }, () => ({ key: null, value: new Uint8Array(1) })),
+        ),
+      ),
     work(host: string, handle: WorkerOptions["handle"]) {
       const { life, client } = connect(host);
       void new ShareWorker(client, { topic: "jobs", parallel: 1, stopsWhenEmpty: false, handle }).run();
@@ -127,4 +138,49 @@ Deno.test("a power cut on all brokers takes no dead letter", async () => {
     { offset: 0, maxBytes: 100_000, isolation: "read_uncommitted" },
   ));
   assert.equal(highWatermark, LETTERS);
+});
+
+Deno.test("quick jobs share a state write, and the last of them is stored too", async () => {
+  const { small, wait, send, work } = await newQueue();
+  const JOBS = 200;
+  const writes = () =>
+    Math.max(
+      ...small.cluster.nodes.map(({ partitions }) =>
+        sum(partitions.filter(({ topic }) => topic === SHARE_STATE_TOPIC).map(({ log }) => log.logEndOffset))
+      ),
+    );
+  await send(JOBS + 1);
+  const runs: number[] = [];
+  const start = (host: string) =>
+    work(host, ({ offset }) => {
+      runs.push(offset);
+      return offset < JOBS ? Promise.resolve({ type: "accept" }) : new Promise(() => {});
+    });
+  const first = start("10.0.3.1");
+  await small.reach(() => runs.length > JOBS);
+  await wait(100);
+  assert.ok(writes() < JOBS / 3, `${writes()} writes for ${JOBS} jobs`);
+  first.pauseUntil(small.world.scheduler.nowUs + 3600e6);
+  for (const broker of small.cluster.nodes.slice(1)) broker.crash("process"), broker.start();
+  start("10.0.3.2");
+  await small.reach(() => runs.length > JOBS + 1);
+  assert.deepEqual(runs.slice(JOBS), [JOBS, JOBS]);
+});
+
+Deno.test("a worker says so when its close waits for a job that awaits that close", async () => {
+  const { small, connect, wait, send } = await newQueue();
+  const warnings: string[] = [];
+  const logger = { ...silentLogger, warn: (message: string) => void warnings.push(message) };
+  const cluster = { ...connect("10.0.3.1").client.options, logger };
+  const kafka = await small.until(connectWith({ cluster, flags: {} as ClientAccess["flags"] }, {}));
+  const closed = Promise.withResolvers<void>();
+  let isRunning = false;
+  const worker = kafka.work("jobs", { value: "bytes" }, () => (isRunning = true, closed.promise));
+  await send();
+  await small.reach(() => isRunning);
+  closed.resolve(worker.close());
+  await wait(29_000);
+  assert.deepEqual(warnings, []);
+  await wait(2000);
+  assert.deepEqual(warnings, ["a worker that closes still waits for its running jobs"]);
 });

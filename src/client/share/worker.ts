@@ -131,6 +131,11 @@ export class ShareWorker {
     });
   }
 
+  /** Whether no job runs or waits for a slot. */
+  get isIdle(): boolean {
+    return this.#slots.isIdle;
+  }
+
   /**
    * Runs until {@link stop} is called, and resolves when the last record is acknowledged.
    *

@@ -10,6 +10,7 @@ import { type JobLock, MAX_PARALLEL, ShareWorker } from "../../client/share/work
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { checkOptions, checkValue } from "../../core/input/options.ts";
 import { ANY, FUNCTION, integer, type Rule, TEXT } from "../../core/input/rules.ts";
+import { Alarm } from "../../platform/time/alarm.ts";
 import { msOf } from "../../stream/dsl/groups/windows.ts";
 import type { Serdes } from "../../stream/serdes/serde.ts";
 import { onAbort, SIGNAL, throwPublic } from "./calls.ts";
@@ -25,6 +26,9 @@ const WORK_OPTIONS: Readonly<Record<keyof WorkOptions, Rule>> = {
   value: ANY,
   signal: SIGNAL,
 };
+
+/** How long a worker that closes waits for its jobs in silence. */
+const SLOW_STOP_MS = 30_000;
 
 interface WorkerParts<V, K> {
   readonly cluster: ClusterOptions;
@@ -44,6 +48,7 @@ export function startWorker<V, K>(
   const serdes = parts.formats.serdes(options, "deserialize");
   const timeoutMs = options.timeout === undefined ? null : msOf(options.timeout, "work: timeout", 1);
   const timeouts = timeoutMs === null ? null : new JobTimeouts(parts.cluster, timeoutMs);
+  const { clock, logger } = parts.cluster;
   const cluster = new Cluster(parts.cluster);
   const member: ShareWorker = new ShareWorker(cluster, {
     topic,
@@ -53,16 +58,24 @@ export function startWorker<V, K>(
     handle: (delivery, lock) => runJob(delivery, lock, runner),
   });
   const runner: JobRunner<V, K> = {
-    ...{ serdes, timeouts, member, handle: parts.handle, logger: parts.cluster.logger },
+    ...{ serdes, timeouts, member, handle: parts.handle, logger },
     owners: [member, parts.open],
   };
+  const slowStop = new Alarm(parts.cluster, () => {
+    if (member.isIdle) return;
+    logger.warn("a worker that closes still waits for its running jobs", {
+      reason: `topic "${topic}", for ${SLOW_STOP_MS / 1000} s; a job that awaits this close never ends`,
+    });
+  });
   const stop = () => {
     member.stop();
     timeouts?.stop();
+    if (!member.isIdle) slowStop.set(clock.monotonicMs() + SLOW_STOP_MS);
   };
   const stopListening = onAbort(options.signal, stop);
   const ended = member.run().finally(() => {
     stopListening();
+    slowStop.cancel();
     cluster.close();
     parts.open.delete(worker);
   });

@@ -1,0 +1,17 @@
+/** The text of what a program throws. */
+
+import assert from "node:assert/strict";
+import { messageOf } from "../../../src/core/errors.ts";
+
+Deno.test("a thrown object that is no error gives its message, or else its JSON", () => {
+  const circular: { self?: unknown } = {};
+  circular.self = circular;
+  const thrown = [{ message: "no such user" }, { status: 404 }, { toString: () => "own" }, circular, null];
+  assert.deepEqual(thrown.map(messageOf), [
+    "no such user",
+    '{"status":404}',
+    "own",
+    "an object that cannot be converted to text",
+    "null",
+  ]);
+});
