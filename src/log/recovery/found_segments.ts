@@ -50,7 +50,9 @@ interface SavedStart {
 }
 
 /** What is known about the files of a log, apart from its inventory. */
-type Facts = Omit<FoundFiles, "names" | "sizeOf"> & Pick<OpenLogOptions, "isAdopted" | "isStartComplete">;
+type Facts =
+  & Omit<FoundFiles, "names" | "sizeOf">
+  & Pick<OpenLogOptions, "isAdopted" | "isStartComplete" | "isStartUnknown">;
 
 /** The files of a log. */
 export class FoundSegments {
@@ -154,6 +156,9 @@ export class FoundSegments {
     if (facts.isAdopted === true || holdings === null && facts.isStartComplete === true) {
       const gaps = yield* this.#gapsAfter(findings.listedTo, facts);
       findings = checkOffsets(files, gaps, { listed: findings, known: holdings?.ranges ?? [] });
+    } else if (holdings === null && facts.isStartUnknown === true) {
+      // Only the leader epochs still tell where the log began. Gaps may be those of Kafka's compaction.
+      findings = checkOffsets(files, [], { listed: findings, known: [] });
     }
     for (const baseOffset of findings.absent) {
       if (baseOffset > (this.list.at(-1)?.baseOffset ?? -1) && baseOffset === holdings?.open?.baseOffset) {

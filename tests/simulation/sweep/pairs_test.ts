@@ -37,6 +37,12 @@ function* pairsOf({ disks, older }: UsedDisks): Generator<readonly [name: string
         ];
       }
     }
+    const startNotes = paths.filter((path) => /(inventory|log-start-offset-checkpoint)$/.test(path));
+    const all = damaged([...startNotes, paths.find((path) => path.endsWith(".log"))!], ["removed"]);
+    yield [
+      `${topic}: the first segment and both notes of the start`,
+      new Map(all.map(({ path, content }) => [path, content])),
+    ];
   }
 }
 
