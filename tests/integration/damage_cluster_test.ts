@@ -161,6 +161,11 @@ Deno.test("damage: a leader takes back a lost log that begins in the middle of a
   await sluice(cluster.bootstrap, "topic trim t --before 165");
   await cluster.kill(3);
   await untilInSync(cluster, "t", [2]);
+  const { stderr } = await runCommand([
+    ..."topic trim t --before 166 --dry-run -b".split(" "),
+    cluster.bootstrap,
+  ]);
+  assert.match(stderr, /the replica on broker 3 is out of sync, and would serve these records/);
   await cluster.stop(2);
   Deno.removeSync(logOf(cluster, 2, "t"), { recursive: true });
   await cluster.start(2);

@@ -8,6 +8,7 @@ import type { Cluster } from "../../client/cluster.ts";
 import { startingPoints } from "../../client/consumer/positions.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
+import type { TopicPartition } from "../../client/leaders.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
 import { type Change, offsetsText } from "../change.ts";
@@ -82,6 +83,17 @@ export const deleteTopics = changeOperation({
   plan: (cluster, input) => planDeletion(cluster, input.topics, input),
 });
 
+/** A trim does not wait for a replica that is out of sync. */
+function missedTrimWarning(cluster: Cluster, { topic, partition }: TopicPartition): Pick<Change, "warning"> {
+  const { replicas = [], isr = [] } = cluster.known(topic)?.partitions[partition] ?? {};
+  const away = replicas.filter((id) => !isr.includes(id));
+  return away.length === 0 ? {} : {
+    warning:
+      `the replica on broker ${away.join(" and ")} is out of sync, and would serve these records if it led ` +
+      "before it has heard from another one",
+  };
+}
+
 export const trimTopic = changeOperation({
   name: "trimTopic",
   route: "POST /topics/{topic}/trim",
@@ -129,7 +141,7 @@ export const trimTopic = changeOperation({
     const changes = limits.map(({ offset, startOffset, ...one }): Change => ({
       ...{ action: "delete", kind: "records", name: keyOf(one) },
       ...offset > startOffset
-        ? { details: [offsetsText(startOffset, offset)], risk: "data" }
+        ? { details: [offsetsText(startOffset, offset)], risk: "data", ...missedTrimWarning(cluster, one) }
         : { details: ["none"] },
     }));
     const starts = limits.map(({ offset }) => offset);
