@@ -166,6 +166,26 @@ Deno.test("with a login each user acts as themselves, whatever login the command
   await eventually(() =>
     assert.match(dashboard.said(), /mine": change topic mine retention.ms: 604800000 -> 2592000000$/m)
   );
+
+  // Brokers leave the offsets of hidden topics out without an error.
+  const topics = [{ topic: "mine" }, { topic: "secret" }];
+  await as("admin:a").done("POST", "/consumer-groups/both/reset", { to: "earliest", topics });
+  await as("admin:a").done("POST", "/acls", {
+    user: "alice",
+    operations: ["read"],
+    resources: ["group:both"],
+  });
+  for (
+    const [login, mayHideTopics] of [['"admin" password="a"', false], [
+      '"alice" password="new"',
+      true,
+    ]] as const
+  ) {
+    const own = jaas.replace('"admin" password="a"', login);
+    await using one = await startDashboard(["-b", bootstrapOf(broker.address), "--set", own]);
+    const { data } = await eventWhere(`${one.url}/dashboard/events`, ({ data }) => data.groups?.length > 0);
+    assert.equal(data.groups[0].mayHideTopics, mayHideTopics);
+  }
 });
 
 Deno.test("a cluster that checks no passwords lets nobody log in", async () => {

@@ -187,7 +187,7 @@ async function configsChange({ page }: WatchedPage): Promise<void> {
   await page.waitForFunction(() => document.querySelectorAll("tbody tr").length === 4);
 }
 
-async function groupsShowLagAndMove({ page }: WatchedPage, url: string): Promise<void> {
+async function groupsShowLagAndMove({ page, complaints }: WatchedPage, url: string): Promise<void> {
   await go(page, "#/groups");
   await page.getByRole("link", { name: "analytics" }).click();
   await shows(page, ".page-head", "Stable");
@@ -215,10 +215,32 @@ async function groupsShowLagAndMove({ page }: WatchedPage, url: string): Promise
   await dialog(page).getByLabel("Type nobody to confirm").fill("nobody");
   await move.click();
   await page.waitForFunction(() => /^[1-9]/.test(document.querySelector(".figures dd")?.textContent ?? ""));
+  await staleShiftFollowsTheForm(page, url);
+  complaints.splice(0, complaints.length, ...complaints.filter((one) => !one.includes("409")));
   await page.getByRole("button", { name: "Delete" }).click();
   await dialog(page).getByLabel("Type nobody to confirm").fill("nobody");
   await dialog(page).getByRole("button", { name: "Delete permanently" }).click();
   await page.getByRole("heading", { name: "Groups", level: 1 }).waitFor();
+}
+
+/** The new plan of a stale shift starts at the group's new offset, and does not keep the old target. */
+async function staleShiftFollowsTheForm(page: Page, url: string): Promise<void> {
+  const post = async (path: string, body: object) => {
+    const headers = { "content-type": "application/json" };
+    const response = await fetch(url + path, { method: "POST", headers, body: JSON.stringify(body) });
+    assert.equal(response.status, 200, await response.text());
+  };
+  await post("topics/made-here/produce", { records: Array(30).fill({ value: "v", partition: 0 }) });
+  await page.getByRole("button", { name: "Reset offsets" }).click();
+  await dialog(page).getByLabel("To", { exact: true }).selectOption("shift");
+  await dialog(page).getByLabel("Shift by").fill("7");
+  await shows(page, "dialog td", /\b0 -> 7\b/);
+  await post("consumer-groups/nobody/reset", { offsets: [{ topic: "made-here", partition: 0, offset: 20 }] });
+  await dialog(page).getByLabel("Type nobody to confirm").fill("nobody");
+  await dialog(page).getByRole("button", { name: "Reset", exact: true }).click();
+  await shows(page, "dialog td", /20 -> 27/);
+  await dialog(page).getByRole("button", { name: "Reset", exact: true }).click();
+  await dialog(page).waitFor({ state: "detached" });
 }
 
 async function topicsAreDeletedByName({ page }: WatchedPage): Promise<void> {

@@ -89,6 +89,8 @@ export interface GroupPicture {
   /** The end offset and the lag for each entry of `committed`; null when the leader does not respond. */
   readonly ends: readonly (number | null)[];
   readonly lags: readonly (number | null)[];
+  /** Whether `committed` may leave out topics that ACLs hide from the user. */
+  readonly mayHideTopics?: boolean;
 }
 
 export type QuorumPicture = Quorum;

@@ -66,6 +66,7 @@ export class Sight {
       committed: group.committed.filter(isKept),
       ends: group.ends.filter(isKept),
       lags: group.lags.filter(isKept),
+      ...!group.committed.every(this.#seesTopic) && { mayHideTopics: true },
     };
   }
 }

@@ -119,7 +119,7 @@ export function plural(amount: number, one: string, many = `${one}s`): string {
   return `${whole.format(amount)} ${amount === 1 ? one : many}`;
 }
 
-/** Formats a total lag. If some partitions are unavailable, the total is marked as a lower bound. */
+/** Formats a total lag. If some partitions are unavailable or hidden, the total is marked as a lower bound. */
 export function lagText(
   { lag, isLagComplete }: { readonly lag: number | null; readonly isLagComplete: boolean },
   format = count,

@@ -4,6 +4,7 @@
  * value.
  */
 
+import { mayMissTopics } from "../../../admin/access/hidden_topics.ts";
 import { openTransactions } from "../../../admin/open_transactions.ts";
 import { describeQuorum } from "../../../admin/cluster/quorum.ts";
 import { Cluster } from "../../../client/cluster.ts";
@@ -37,6 +38,8 @@ const INTERVALS = {
   layout: { everyMs: 900, perItemMs: 0.5 },
   offsets: { everyMs: 900, perItemMs: 2 },
   groups: { everyMs: 1_900, perItemMs: 2 },
+  // Rarely, because the brokers log each denial.
+  hiddenTopics: { everyMs: 60_000 },
   storage: { everyMs: 4_900, perItemMs: 20 },
   quorum: { everyMs: 900 },
   local: { everyMs: 900, perItemMs: 1 },
@@ -107,10 +110,22 @@ export class Sampler {
       { ...INTERVALS.offsets, itemsOf: partitions },
       () => this.#sampleOffsets(),
     );
+    // A node's own client sees all topics, and `Sight` hides them for each user.
+    const hidesTopics = new Part(
+      clock,
+      INTERVALS.hiddenTopics,
+      async () => node === null && await mayMissTopics(cluster),
+    );
     this.#groups = new Part<readonly GroupPicture[]>(
       clock,
       { ...INTERVALS.groups, itemsOf: positions },
-      () => groupsOf(cluster, this.#groups.value ?? []),
+      async () => {
+        const groups = await groupsOf(cluster, this.#groups.value ?? []);
+        if (groups.length === 0) return groups;
+        if (hidesTopics.isFailing) hidesTopics.expire();
+        await hidesTopics.refresh((error) => this.#onFailure(error));
+        return groups.map((one) => ({ ...one, mayHideTopics: hidesTopics.value ?? true }));
+      },
     );
     this.#storage = new Part(
       clock,

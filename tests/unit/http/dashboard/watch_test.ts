@@ -73,6 +73,9 @@ Deno.test("a user with few rights gets nothing about other topics, or about the 
     ends: [3],
   }]]);
   assert.deepEqual([seen.groups![0]!.lags, seen.transactions, seen.isQuorumHidden], [[2], [], true]);
+  assert.equal(seen.groups![0]!.mayHideTopics, true);
+  const own = { ...group, committed: places.slice(1), ends: [3], lags: [2] };
+  assert.equal(sight.pulse({ ...pulse, groups: [own] }).groups![0]!.mayHideTopics, undefined);
   assert.doesNotMatch(JSON.stringify([sight.layout, seen]), /"a"|77/);
 });
 

@@ -31,6 +31,8 @@ interface Shown {
   /** The results of a run that has failed in part. */
   readonly results?: readonly ChangeResult[];
   readonly problem?: string;
+  /** Whether an earlier run may have made a part of the change, so that `plan` is its rest. */
+  readonly hasBegun?: boolean;
 }
 
 const withQuery = (address: string, query: string) =>
@@ -85,13 +87,23 @@ export function usePlan(change: ChangeRequest | null, { isAutomatic = false } = 
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       const { plan: newer, changes = [] } = error.problem;
-      // A second try runs the same offsets: a shift must not move those that are done again.
-      const rest = newer ??
-        await planned({ method, address, body: plan.input ?? body }).catch(() => undefined);
+      const hasBegun = shown?.hasBegun === true || error.status === 0 || error.status >= 500 ||
+        changes.some(({ outcome }) => outcome === "done" || outcome === "unknown");
+      // A change that has begun keeps its offsets: a shift must not move those that are done again. Any other change is
+      // planned from the form again, because its pinned input may no longer be what the form says.
+      const input = hasBegun ? plan.input ?? body : body;
+      const rest = (input === (plan.input ?? body) ? newer : undefined) ??
+        await planned({ method, address, body: input }).catch(() => undefined);
       const problem = error.status === 0
         ? `${error.message} It is unknown whether the change was made.`
         : error.message;
-      last.value = { key, problem, ...rest && { plan: rest }, ...changes.length > 1 && { results: changes } };
+      last.value = {
+        key,
+        problem,
+        hasBegun,
+        ...rest && { plan: rest },
+        ...changes.length > 1 && { results: changes },
+      };
     }
     return false;
   };
@@ -101,12 +113,17 @@ export function usePlan(change: ChangeRequest | null, { isAutomatic = false } = 
 /** A rebalance reports refused moves in its response. */
 type Answer = { readonly moves?: readonly { readonly problem?: { readonly detail: string } }[] } | null;
 
-function PlanView({ shown: { plan, results, problem } }: { shown: Shown }) {
+function PlanView({ shown: { plan, results, problem, hasBegun } }: { shown: Shown }) {
   const changes = results ?? plan?.changes;
   const warnings = new Set(changes?.flatMap(({ warning }) => warning ?? []));
   return (
     <>
       {problem !== undefined && <Note tone="bad">{problem}</Note>}
+      {hasBegun && plan?.input !== undefined && (
+        <Note>
+          Another try keeps the targets of the first, which may have been made in part. Preview plans anew.
+        </Note>
+      )}
       {[...warnings].map((text) => <Note key={text} tone="warn">{`Warning: ${text}.`}</Note>)}
       {changes?.length === 0 && <p role="status">Nothing would change.</p>}
       {changes !== undefined && changes.length > MAX_ROWS && (

@@ -62,7 +62,7 @@ export interface TopicView {
 export interface GroupView extends GroupPicture {
   /** The group's total lag, in records. */
   readonly lag: number;
-  /** False if `lag` leaves out partitions that are unavailable. */
+  /** False if `lag` leaves out partitions that are unavailable, or may leave out hidden topics. */
   readonly isLagComplete: boolean;
   readonly topics: readonly string[];
 }
@@ -171,7 +171,7 @@ function groupsOf(known: readonly GroupPicture[] | null): readonly GroupView[] {
   return (known ?? []).map((group) => ({
     ...group,
     lag: totalLag(group.lags) ?? 0,
-    isLagComplete: isLagComplete(group.lags),
+    isLagComplete: isLagComplete(group.lags) && !group.mayHideTopics,
     topics: [...new Set(group.committed.map(({ topic }) => topic))].sort(),
   }));
 }

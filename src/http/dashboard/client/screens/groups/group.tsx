@@ -127,7 +127,12 @@ function GroupBody({ group }: { group: GroupView }) {
           { label: "Coordinator", value: `Broker ${coordinator}` },
         ]}
       />
-      <Panel title="Lag over all partitions" aside={<SpanChoice />}>
+      <Panel
+        title={group.mayHideTopics
+          ? "Lag over the topics that you are authorized to see"
+          : "Lag over all partitions"}
+        aside={<SpanChoice />}
+      >
         <Chart
           title={`Lag of ${groupId}`}
           format={(value) => compact(value)}

@@ -54,6 +54,9 @@ export function Groups() {
         {mayMissGroups.value && (
           <Note>Groups may be missing: a partition of __consumer_offsets has no leader.</Note>
         )}
+        {all.some(({ mayHideTopics }) => mayHideTopics) && (
+          <Note>The lag covers only the topics that you are authorized to see.</Note>
+        )}
         {all.length > 0 && (
           <TextField label="Find" type="search" value={filter} placeholder="part of a name" />
         )}
