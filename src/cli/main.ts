@@ -46,8 +46,12 @@ async function runLeaf(leaf: Leaf, { rest }: Route, context: CliContext): Promis
     return await command.run(options as never, { ...context, ...printing }) ?? ExitCode.DONE;
   } catch (error) {
     // A change that fails while it is planned has changed nothing. Its error has its items, if any are known.
-    if (isJson && options.dryRun === false && report.plans.length === 0 && !(error instanceof UsageError)) {
-      report.plans.push((error as { readonly changes?: JsonReport["plans"][number] }).changes ?? []);
+    // A dry run leaves out the refused items.
+    if (
+      isJson && options.dryRun !== undefined && report.plans.length === 0 && !(error instanceof UsageError)
+    ) {
+      const { changes = [] } = error as { readonly changes?: JsonReport["plans"][number] };
+      report.plans.push(options.dryRun ? [] : changes);
     }
     throw error;
   } finally {

@@ -4,11 +4,9 @@ import assert from "node:assert/strict";
 import { freePort } from "../../scripts/testing/free_ports.ts";
 import { addAcls } from "../../src/admin/access/acls.ts";
 import { parseResource } from "../../src/admin/access/resource.ts";
-import { type ChangeResult, loggedText } from "../../src/admin/change.ts";
-import { anybody } from "../../src/admin/operation.ts";
 import { carryOut } from "../../src/admin/plan.ts";
-import { alterTopic } from "../../src/admin/topics/change.ts";
 import { deleteTopic } from "../../src/admin/topics/delete.ts";
+import { Cluster } from "../../src/client/cluster.ts";
 import { connect } from "../../src/package/client/client.ts";
 import { createPartitions } from "../../src/protocol/messages/37_create_partitions.ts";
 import { AclOperation } from "../../src/security/acl/names.ts";
@@ -277,24 +275,54 @@ Deno.test("a refused number of partitions stops the change of configs, and the l
 
 Deno.test("a change that is made in part says and logs what was done", async () => {
   await done("topic create raced -p 2 -c retention.ms=1000");
-  using cluster = clientOf([node.address]);
-  const send = cluster.sendToController.bind(cluster);
+  const send = Cluster.prototype.sendToController;
   // Somebody else adds the partitions between the check and the change.
-  cluster.sendToController = async (api, request) => {
-    const isGrowth = api.key === createPartitions.key;
-    if (isGrowth && !(request as { validateOnly?: boolean }).validateOnly) {
+  Cluster.prototype.sendToController = async function (this: Cluster, api, request) {
+    if (api.key === createPartitions.key && !(request as { validateOnly?: boolean }).validateOnly) {
+      Cluster.prototype.sendToController = send;
       await done("topic alter raced -p 3");
     }
-    return await send(api, request);
-  };
-  const logged: string[] = [];
-  const noteChange = (changes: readonly ChangeResult[] = []) => void logged.push(...changes.map(loggedText));
-  const input = { topic: "raced", partitions: 3, configs: { "retention.ms": 2000 } };
-  await assert.rejects(
-    alterTopic.run(cluster, input, { ...anybody, noteChange }),
-    /of 2 changes, 1 was made/,
-  );
-  assert.deepEqual(logged, ["change topic raced retention.ms: 1000 -> 2000"]);
+    return await send.call(this, api, request);
+  } as typeof send;
+  try {
+    const body = { partitions: 3, configs: { "retention.ms": 2000 } };
+    const { body: problem } = await node.rest.ask("PATCH", "/topics/raced", { body });
+    assert.match(problem.detail, /of 2 changes, 1 was made/);
+  } finally {
+    Cluster.prototype.sendToController = send;
+  }
+  const logged = node.log.filter((line) => line.includes("change topic raced")).join("\n");
+  assert.match(logged, /"change topic raced retention.ms: 1000 -> 2000"/);
+  assert.doesNotMatch(logged, /partitions/);
+});
+
+Deno.test("a refused file and a refused dry run print an empty list as JSON", async () => {
+  await done("topic create wide -p 3");
+  for (const line of ["apply -", "apply - --plan", "topic trim absent --before end --dry-run"]) {
+    const { code, stdout, stderr } = await sluice(`${line} -o json`, "topics: { wide: { partitions: 1 } }");
+    assert.notEqual(code, 0);
+    assert.equal(stdout.trim(), "[]", stderr);
+  }
+});
+
+Deno.test("a password of several lines is warned of, and an escaped star is not", async () => {
+  const warnings = async (file: string) => (await done("apply - --plan", file)).stderr;
+  const folder = Deno.makeTempDirSync();
+  try {
+    for (const [text, isWarned] of [["secret\r\nurl: x\r\n", true], ["secret\r\n\r\n", false]] as const) {
+      Deno.writeTextFileSync(`${folder}/pw`, text);
+      const said = await warnings(`users: { erin: { password: { file: "${folder}/pw" } } }`);
+      assert.equal(said.includes("users.erin: the password has several lines"), isWarned, said);
+    }
+  } finally {
+    Deno.removeSync(folder, { recursive: true });
+  }
+  const acl = (resource: string) =>
+    warnings(`acls: [{ user: erin, operations: read, resources: '${resource}' }]`);
+  assert.equal(await acl("group:x\\*"), "");
+  for (const one of ["topic:x\\*", "group:x**", "group:a*b\\*"]) {
+    assert.match(await acl(one), /can never match/);
+  }
 });
 
 Deno.test("a command that is refused in part tells a script what was done", async () => {

@@ -1,18 +1,22 @@
 /** Finds ACLs that brokers accept although no request can ever match them. */
 
 import type { Acl } from "../../security/acl/acl.ts";
-import { AclOperation, nameOf, ResourceType, WILDCARD } from "../../security/acl/names.ts";
+import { AclOperation, nameOf, PatternType, ResourceType, WILDCARD } from "../../security/acl/names.ts";
 import { operationsOf } from "../../security/acl/rights.ts";
 
 /** Returns why an ACL can never match; null if it can. */
-export function whyUnmatchable({ principal, operation, resourceType, resourceName }: Acl): string | null {
+export function whyUnmatchable(
+  { principal, operation, resourceType, resourceName, patternType }: Acl,
+): string | null {
   const user = principal.slice(principal.indexOf(":") + 1);
   const operations: readonly number[] = operationsOf[resourceType] ?? [];
   if (operation !== AclOperation.ALL && !operations.includes(operation)) {
     const resource = nameOf(ResourceType, resourceType).toLowerCase().replace("_", " ");
     return `a ${resource} has no operation ${nameOf(AclOperation, operation)}`;
   }
-  if (resourceName !== WILDCARD && resourceName.includes("*")) {
+  // A literal name ends in a star only if its author has escaped it.
+  const unescaped = patternType === PatternType.LITERAL ? resourceName.replace(/\*$/, "") : resourceName;
+  if (resourceName !== WILDCARD && unescaped.includes("*")) {
     return 'a "*" is a wildcard only at the end of a name; elsewhere it stands for itself';
   }
   if (resourceType === ResourceType.TOPIC && !/^(\*|[\w.-]{1,249})$/.test(resourceName)) {

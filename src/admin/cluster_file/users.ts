@@ -69,6 +69,13 @@ async function planUser(
   const before = now === undefined ? DEFAULT_ITERATIONS : iterationsOf(now);
   const { name: user, iterations = before } = wanted;
   wanted.password?.warn(options);
+  // Reading only the first line would change the passwords that such files have already set.
+  if (wanted.password?.value?.includes("\n")) {
+    options.note(
+      `warning: ${wanted.field.place}: the password has several lines, and all of them count; ` +
+        "--password-file reads only the first line, so it cannot log in with this password",
+    );
+  }
   const details = iterations === before ? [] : [`iterations: ${before} -> ${iterations}`];
   if (now !== undefined && details.length === 0) {
     if (!wanted.password || !await needsPassword(wanted.password, now, options)) return [];

@@ -52,6 +52,8 @@ export async function runApply(options: ApplyOptions, context: CliContext): Prom
   const { file, prune, resetSecrets, force } = options;
   if (options.yes && !prune) throw new UsageError("--yes requires --prune");
   if (options.scopes.length > 0 && !prune) throw new UsageError("--scope requires --prune");
+  // With JSON, a failure before the first change prints this empty list.
+  context.report?.plans.push([]);
   const matchers = options.scopes.map((pattern) => ({ pattern, matches: matcherOf(pattern) }));
   const unmatched = new Set(options.scopes);
   const scope = matchers.length === 0 ? null : (name: string) => {
