@@ -43,7 +43,10 @@ integration("a topic is copied whole into one with fewer partitions", async () =
     await done(["consume", from, "--format", "json", "--exit"]),
   );
   assert.equal(code, 0, stderr);
-  assert.match(stderr, /^warning: in 11 records, the field "partition" is not [^\n]*\n$/);
+  assert.match(
+    stderr,
+    /^warning: in 11 records, the field "partition" is not .*\nwarning: the offsets differ .*\n$/,
+  );
   const copied = await done(["consume", to, "--exit", "--format", "%k:%v"]);
   assert.deepEqual(copied.trim().split("\n").toSorted(), lines.toSorted());
 });
@@ -75,6 +78,7 @@ integration(
       `{"key":"k","value":null,"timestamp":1767225600001}`,
       `{"keyBase64":"/wA=","valueBase64":"gIA=","timestamp":1767225600002}`,
     ];
+    await done(["topic", "create", from, to, "-c", "retention.ms=-1"]);
     await done(["produce", from, "--format", "json"], records.join("\n"));
     const printed = await done(["consume", from, "--exit", "--format", "json"]);
     await done(["produce", to, "--format", "json"], printed);

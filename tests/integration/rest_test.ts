@@ -59,6 +59,8 @@ async function newTopic(options: object = {}): Promise<string> {
   return name;
 }
 
+const EXPIRED = "the timestamp is older than the topic's retention.ms, so the record may be deleted at once";
+
 Deno.test("a topic is created, described, changed and deleted", async () => {
   const created = await done("POST", "/topics/orders", {
     partitions: 2,
@@ -113,7 +115,13 @@ Deno.test("a record is stored and read again as it was", async () => {
     partition: 1,
   };
   const stored = await done("POST", `/topics/${topic}/produce`, sent);
-  assert.deepEqual(stored, { topic, partition: 1, offset: 0, timestamp: 1_700_000_000_000 });
+  assert.deepEqual(stored, {
+    topic,
+    partition: 1,
+    offset: 0,
+    timestamp: 1_700_000_000_000,
+    warning: EXPIRED,
+  });
   const { records, nextOffset } = await done("GET", `/topics/${topic}/partitions/1/consume?format=json`);
   assert.equal(nextOffset, 1);
   assert.deepEqual(records, [{ ...sent, topic, offset: 0 }]);
@@ -173,7 +181,7 @@ Deno.test("every way to send one record gives the same answer", async () => {
   ];
   ways.forEach(({ status, body }, offset) => {
     assert.equal(status, 200);
-    assert.deepEqual(body, { topic, partition: 0, offset, timestamp: 5 });
+    assert.deepEqual(body, { topic, partition: 0, offset, timestamp: 5, warning: EXPIRED });
   });
   const unheard = await rest.ask("POST", `${path}?acks=0`, { text });
   assert.equal(unheard.body.offset, null);

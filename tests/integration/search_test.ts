@@ -213,8 +213,50 @@ Deno.test("consume says how many records its filter could not test", async () =>
   await rest().done("POST", "/topics/undecoded/produce", { valueBase64: "AAAAY2MC" });
   const { stdout, stderr } = await sluice(["consume", "undecoded", "--exit", "--filter", "value.n != 1"]);
   assert.deepEqual(
-    [stdout, /1 record could not be decoded, and may match too/.test(stderr)],
+    [stdout, /1 record could not be read, and may match too/.test(stderr)],
     ["", true],
     stderr,
   );
+});
+
+Deno.test("produce warns exactly if a copy has other offsets than its original", async () => {
+  await rest().done("POST", "/topics/placed", { partitions: 1 });
+  const warns = async (topic: string, ...offsets: number[]) => {
+    const lines = offsets.map((offset) => `${JSON.stringify({ partition: 0, offset, value: "v" })}\n`);
+    const { code, stderr } = await sluice(["produce", topic, "--format", "json"], lines.join(""));
+    assert.equal(code, 0, stderr);
+    return /offsets differ from the input in (\d+) record/.exec(stderr)?.[1];
+  };
+  assert.equal(await warns("placed", 0, 1), undefined);
+  assert.equal(await warns("placed", 2, 3), undefined, "the next part of a copy");
+  assert.equal(await warns("placed", 4, 6, 8), "2", "markers, or compaction");
+  assert.equal(await warns("placed", 0, 1), "2", "a target that is not empty");
+  assert.equal(await warns("placed-trimmed", 5), "1", "a trimmed start");
+});
+
+Deno.test("every way to send a record warns if retention may delete it at once", async () => {
+  const old = { key: "k", value: "v", timestamp: Date.now() - 30 * 86_400_000 };
+  const records = [old, { ...old, timestamp: Date.now() - 3_600_000 }, { key: "k", value: "v" }];
+  const cases = [
+    [{}, true],
+    [{ "cleanup.policy": "compact,delete" }, true],
+    [{ "cleanup.policy": "compact" }, false],
+    [{ "retention.ms": -1 }, false],
+    [{ "retention.ms": 40 * 86_400_000 }, false],
+    [{ "message.timestamp.type": "LogAppendTime" }, false],
+  ] as const;
+  const warned = ({ warning = "" }: { warning?: string }) => warning.includes("the topic's retention.ms");
+  for (const [index, [configs, expires]] of cases.entries()) {
+    const topic = `expiring-${index}`;
+    await rest().done("POST", `/topics/${topic}`, { partitions: 1, configs });
+    const lines = records.map((one) => JSON.stringify(one)).join("\n");
+    const { stderr } = await sluice(["produce", topic, "--format", "json"], lines);
+    assert.equal(/(\d+) records? may be deleted at once/.exec(stderr)?.[1], expires ? "1" : undefined, topic);
+    assert.equal(warned(await rest().done("POST", `/topics/${topic}/produce`, old)), expires, topic);
+    const many = await rest().done("POST", `/topics/${topic}/produce`, { records });
+    const atomic = await rest().done("POST", "/transactions", { topics: { [topic]: records } });
+    for (const places of [many.records, atomic.topics[topic]]) {
+      assert.deepEqual(places.map(warned), [expires, false, false], topic);
+    }
+  }
 });

@@ -34,7 +34,8 @@ const LONG_NUMBER_COST = 100;
 
 export interface Filter {
   /**
-   * Returns whether the record matches the filter; null if that depends on a key or value that could not be decoded.
+   * Returns whether the record matches the filter; null if that depends on a key or value that could not be decoded,
+   * or on a time that could not be read.
    * Throws {@link UsageError} if testing the record exceeds the cost limit.
    */
   matches(record: ReadableRecord, partition: number): boolean | null;
@@ -84,11 +85,12 @@ export async function parseFilter(text: string): Promise<Filter> {
     );
   }
   const patterns = text.includes("/") ? (await import("re2js")).RE2JS : null;
-  const evaluate = new Compiler(patterns, text.length).compile(root);
+  const evaluate = new Compiler(patterns, text.length).condition(root);
   return {
     matches(record, partition) {
       const scope = new Scope(record, partition);
       const isMatch = Boolean(evaluate(scope));
+      if (!isMatch && scope.hasUnreadTime) return null;
       return scope.undecoded === "unused" || (isMatch && scope.undecoded === "read") ? isMatch : null;
     },
     exactKey: exactKeyOf(root),
@@ -130,10 +132,17 @@ class Compiler {
   readonly #elementCost: number;
   /** The parameters of the enclosing arrow functions. */
   readonly #parameters: string[] = [];
+  readonly #conditions = new Set<Node>();
 
   constructor(patterns: Patterns | null, filterLength: number) {
     this.#patterns = patterns;
     this.#elementCost = ELEMENT_COST * filterLength;
+  }
+
+  /** Compiles a node whose truth is tested. There, `Date.parse` asks whether a text is a time. */
+  condition(node: Node): Evaluate {
+    this.#conditions.add(node);
+    return this.compile(node);
   }
 
   compile(node: Node): Evaluate {
@@ -152,7 +161,11 @@ class Compiler {
         return this.#binary(node as jsep.BinaryExpression);
       case "ConditionalExpression": {
         const { test, consequent, alternate } = node as jsep.ConditionalExpression;
-        const [condition, yes, no] = [this.compile(test), this.compile(consequent), this.compile(alternate)];
+        const [condition, yes, no] = [
+          this.condition(test),
+          this.compile(consequent),
+          this.compile(alternate),
+        ];
         return (scope) => condition(scope) ? yes(scope) : no(scope);
       }
       case "ArrayExpression": {
@@ -194,7 +207,7 @@ class Compiler {
   }
 
   #unary({ operator, argument }: jsep.UnaryExpression): Evaluate {
-    const operand = this.compile(argument);
+    const operand = operator === "!" ? this.condition(argument) : this.compile(argument);
     return lookUp<Evaluate>(
       {
         "!": (scope) => !operand(scope),
@@ -219,6 +232,10 @@ class Compiler {
   }
 
   #binary(node: jsep.BinaryExpression): Evaluate {
+    if (node.operator === "&&" || node.operator === "||") {
+      this.#conditions.add(node.left);
+      if (this.#conditions.has(node)) this.#conditions.add(node.right);
+    }
     const left = this.#operand(node.left, node.operator, node.right);
     const right = this.#operand(node.right, node.operator, node.left);
     if (node.operator === "&&") return (scope) => left(scope) && right(scope);
@@ -234,7 +251,8 @@ class Compiler {
     };
   }
 
-  #call({ callee, arguments: given }: jsep.CallExpression): Evaluate {
+  #call(node: jsep.CallExpression): Evaluate {
+    const { callee, arguments: given } = node;
     if (callee.type !== "MemberExpression" || callee["computed"]) {
       throw invalid('only methods can be called, as in key.startsWith("eu-")');
     }
@@ -248,7 +266,7 @@ class Compiler {
     if (given.length !== expected) {
       throw invalid(`${name} has ${given.length} arguments; expected ${expected}`);
     }
-    if (name === "parse") return this.#time(object, given[0]!);
+    if (name === "parse") return this.#time(object, given[0]!, this.#conditions.has(node));
     if (name === "test") return this.#test(object, given[0]!);
     const owner = this.compile(object);
     if (method === null) return this.#quantifier(name as "some" | "every", owner, given[0]!);
@@ -265,7 +283,7 @@ class Compiler {
   }
 
   /** Compiles `Date.parse(text)`. A time without a time zone is read as UTC. */
-  #time(owner: Node, argument: Node): Evaluate {
+  #time(owner: Node, argument: Node, isTested = false): Evaluate {
     if (owner["name"] !== "Date") throw invalid("parse can be called only on Date, as in Date.parse(text)");
     if (argument.type === "Literal") {
       const ms = parseTime(String(argument["value"]));
@@ -275,7 +293,13 @@ class Compiler {
       return () => ms;
     }
     const text = this.compile(argument);
-    return (scope) => parseTime(scope.textOf(text(scope)) ?? "") ?? NaN;
+    return (scope) => {
+      // A missing or empty field has no time, so it hides no match.
+      const given = scope.textOf(text(scope)) ?? "";
+      const ms = parseTime(given);
+      if (ms === null && given !== "" && !isTested) scope.hasUnreadTime = true;
+      return ms ?? NaN;
+    };
   }
 
   /** Compiles `/pattern/.test(text)`. Uses RE2, whose run time is linear in the length of the text. */
@@ -312,7 +336,7 @@ class Compiler {
       throw invalid(`${name} expects a function, as in value.items.${name}(item => item.price > 5)`);
     }
     const depth = this.#parameters.push(parameter["name"] as string) - 1;
-    const condition = this.compile(callback["body"] as Node);
+    const condition = this.condition(callback["body"] as Node);
     this.#parameters.pop();
     return (scope) => {
       const list = owner(scope);

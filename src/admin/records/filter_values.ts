@@ -32,6 +32,8 @@ export class Scope {
    * Whether the filter has read a key or value that could not be decoded, and whether it has asked for a field of it.
    */
   undecoded: "unused" | "read" | "field" = "unused";
+  /** Whether `Date.parse` has got a text that is no time, at a place where the filter does not test for that. */
+  hasUnreadTime = false;
   /** The stored texts that stand in for such keys and values. */
   #standIns: string[] | null = null;
   #key: unknown;
@@ -188,11 +190,29 @@ export const textMethods: Readonly<Record<string, (text: string, argument: strin
 const OTHER_DATE = /\b(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\b.*\d{4}|\d\/\d+\/\d/i;
 const ZONE = /\b(GMT|UTC?|[ECMP][SD]T)\b|\dZ|:\d\d ?[+-]\d/i;
 const MAX_TIME_LENGTH = 100;
+/** The zones that `Date.parse` knows by name (RFC 5322). */
+const ZONE_OFFSETS: Readonly<Record<string, string>> = {
+  EDT: "-04",
+  EST: "-05",
+  CDT: "-05",
+  CST: "-06",
+  MDT: "-06",
+  MST: "-07",
+  PDT: "-07",
+  PST: "-08",
+};
 
 /** Reads a time as `Date.parse` does, but in UTC unless the text names a zone. Returns null for any other text. */
 export function parseTime(text: string): number | null {
   if (text.length > MAX_TIME_LENGTH) return null;
-  if (!OTHER_DATE.test(text)) return parseMoment(text.replace(/ ?(UTC|GMT)(?=$|[+-])/i, ""));
+  if (!OTHER_DATE.test(text)) {
+    return parseMoment(
+      // Java writes the region after the offset (RFC 9557).
+      text.replace(/(?<=Z|[+-]\d\d:\d\d)\[[^\]]+\]$/, "")
+        .replace(/ ?(UTC|GMT)(?=$|[+-])/i, "")
+        .replace(/[ECMP][SD]T$/, (zone) => ZONE_OFFSETS[zone]!),
+    );
+  }
   const ms = Date.parse(ZONE.test(text) ? text : `${text} UTC`);
   return Number.isNaN(ms) ? null : ms;
 }

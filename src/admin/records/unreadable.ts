@@ -1,4 +1,4 @@
-/** Records that a search could not test, because their key or value could not be decoded. */
+/** Records that a search could not test, because their key, their value or a time in them could not be read. */
 
 import type { ReadableRecord } from "../../registry/reading/readable_records.ts";
 import { counted } from "../../core/text/amounts.ts";
@@ -17,7 +17,9 @@ export function unreadableOf(record: ReadableRecord, partition: number): Unreada
     count: 1,
     partition,
     offset: record.offset,
-    problem: decoded?.problem ?? "it could not be decoded",
+    problem: decoded === undefined
+      ? "Date.parse cannot read its text as a time"
+      : decoded.problem ?? "it could not be decoded",
   };
 }
 
@@ -30,6 +32,6 @@ export function addUnreadable(
 }
 
 export function unreadableText({ count, partition, offset, problem }: UnreadableRecords): string {
-  return `${counted(count, "record")} could not be decoded, and may match too; ` +
+  return `${counted(count, "record")} could not be read, and may match too; ` +
     `the first is at offset ${offset} of partition ${partition}: ${problem}`;
 }

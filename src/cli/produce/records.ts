@@ -43,6 +43,10 @@ export type Oddities = Record<TransactionState | RecordPart, number> & {
   readonly unused: Map<string, number>;
   /** The number of records that name another partition than their key selects. */
   misplaced: number;
+  /** The number of exported records that were stored at another place than their originals. */
+  moved: number;
+  /** The number of records that retention may delete at once, and the limit that they are older than. */
+  readonly expired: { count: number; limit: string };
 };
 
 export const noOddities = (): Oddities => ({
@@ -52,6 +56,8 @@ export const noOddities = (): Oddities => ({
   value: 0,
   unused: new Map(),
   misplaced: 0,
+  moved: 0,
+  expired: { count: 0, limit: "" },
 });
 
 export function recordMaker(

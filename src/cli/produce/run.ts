@@ -1,9 +1,10 @@
 /** Reads lines and sends them as records. */
 
 import { readableTopicConfigs } from "../../admin/configs/operations.ts";
+import { type Expiry, expiryOf } from "../../admin/records/expiry.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { crcPartitionOfKey, partitionOfKey } from "../../client/partitioner.ts";
-import type { DeliveryReport, ProducerRecord } from "../../client/producer/options.ts";
+import type { DeliveryReport, ProducerRecord, RecordCallback } from "../../client/producer/options.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { Delays } from "../../client/share/due_time.ts";
 import { counted, humanBytes, withCommas } from "../../core/text/amounts.ts";
@@ -165,6 +166,7 @@ async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<bo
       maxLineBytes,
       make: recordMaker(options, schemas, oddities),
       needsKeys: configs.get("cleanup.policy")?.includes("compact") ?? false,
+      expiry: expiryOf(configs),
       oddities,
       writer,
       interrupts,
@@ -177,7 +179,7 @@ async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<bo
 }
 
 async function warnOfOddities(
-  { aborted, pending, unused, misplaced, ...unencoded }: Oddities,
+  { aborted, pending, unused, misplaced, moved, expired, ...unencoded }: Oddities,
   context: CliContext,
 ): Promise<void> {
   for (const [part, flag] of [["key", "--key-schema"], ["value", "--schema"]] as const) {
@@ -201,6 +203,22 @@ async function warnOfOddities(
         "so later records with that key may go to another one; remove the field to place records by key",
     );
   }
+  if (moved > 0) {
+    await sayLine(
+      context,
+      `warning: the offsets differ from the input in ${counted(moved, "record")}, ` +
+        'so the positions of groups do not fit this copy; see "sluice help backup"',
+    );
+  }
+  if (expired.count > 0) {
+    await sayLine(
+      context,
+      `warning: ${
+        counted(expired.count, "record")
+      } may be deleted at once, because the field "timestamp" is ` +
+        `older than ${expired.limit}; raise the retention, or remove the field`,
+    );
+  }
   if (aborted > 0) {
     await sayLine(context, `warning: left out ${counted(aborted, "record")} of aborted transactions`);
   }
@@ -219,6 +237,7 @@ interface Input {
   readonly make: RecordMaker;
   /** Whether the topic is compacted. A broker then refuses the whole batch of a record without a key. */
   readonly needsKeys: boolean;
+  readonly expiry: Expiry;
   readonly oddities: Oddities;
   /** Encodes keys and values with their schemas; null if no schema is used. */
   readonly writer: RecordWriter | null;
@@ -266,26 +285,36 @@ async function sendLines(sending: Sending, maxRecordBytes: number, input: Input)
 async function feed(
   { cluster, options, context, tally }: Sending,
   producer: Producer,
-  { lines, maxLineBytes, make, needsKeys, oddities, writer, interrupts }: Input,
+  { lines, maxLineBytes, make, needsKeys, expiry, oddities, writer, interrupts }: Input,
 ): Promise<void> {
   const { clock, timers } = context.platform;
   const { topic, rate, delayMs } = options;
   const startMs = clock.monotonicMs();
   const delays = new Delays(cluster);
-  const send = (record: ProducerRecord) => {
+  const send = (record: ProducerRecord, origin: Draft["origin"]) => {
     const timed = delayMs === undefined ? record : delays.delayed(record, delayMs);
     tally.underWay++;
-    return producer.send(topic, placed(timed, { options, cluster, oddities }));
+    if (timed.timestamp !== undefined && expiry.isExpired(timed.timestamp, clock.wallMs())) {
+      oddities.expired.count++;
+      oddities.expired.limit = expiry.limit;
+    }
+    return producer.send(
+      topic,
+      placed(timed, { options, cluster, oddities }),
+      origin && countIfMoved(origin, oddities),
+    );
   };
   /** The records that still have to be encoded with a schema, by line number. They are encoded together. */
   const drafts = new Map<number, Draft>();
   const sendDrafts = async () => {
-    const numbers = [...drafts.keys()];
-    const written = await interrupts.orAsked(writer!.write([...drafts.values()]));
+    const [numbers, given] = [[...drafts.keys()], [...drafts.values()]];
+    const written = await interrupts.orAsked(writer!.write(given));
     drafts.clear();
     for (const [index, record] of (written ?? []).entries()) {
       if (typeof record === "string") tally.onFailure(`${lines.unit} ${numbers[index]}: ${record}`);
-      const taken = typeof record === "string" || interrupts.asked ? undefined : send(record);
+      const taken = typeof record === "string" || interrupts.asked
+        ? undefined
+        : send(record, given[index]!.origin);
       if (taken !== undefined) await interrupts.orAsked(taken);
     }
   };
@@ -323,7 +352,7 @@ async function feed(
         if (drafts.set(number, record).size === LINES_PER_TURN || rate !== undefined) await sendDrafts();
         continue;
       }
-      const taken = send(record as ProducerRecord);
+      const taken = send(record as ProducerRecord, record.origin);
       if (taken !== undefined) await interrupts.orAsked(taken);
       if (number % LINES_PER_TURN === 0) await timers.yield();
     }
@@ -331,6 +360,19 @@ async function feed(
     // overwrites that buffer.
     if (drafts.size > 0) await sendDrafts();
   }
+}
+
+/**
+ * Counts a copy that is stored at another place than its original. The input cannot tell this: a gap may be a marker, an
+ * aborted or a deleted record, and the topic may have other records.
+ */
+function countIfMoved(origin: NonNullable<Draft["origin"]>, oddities: Oddities): RecordCallback {
+  return ({ partition, offset, error }) => {
+    if (error !== null) return;
+    const isMoved = (origin.partition ?? partition) !== partition ||
+      (offset >= 0 && offset !== origin.offset);
+    if (isMoved) oddities.moved++;
+  };
 }
 
 /**

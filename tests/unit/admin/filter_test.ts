@@ -156,3 +156,34 @@ Deno.test("decimals keep their digits", async () => {
   for (const filter of filters) assert.equal(await matches(filter, record), true, filter);
   assert.equal(await matches("value[0] > 12345678.12345678", recordOf("", "[12345678.123456780001]")), true);
 });
+
+Deno.test("a text that is no time makes a record unreadable, unless the filter tests for that", async () => {
+  const at = (text: unknown) => recordOf("k", JSON.stringify({ at: text }));
+  const isNoon = 'Date.parse(value.at) == "2026-01-31T12:00"';
+  for (
+    const text of [
+      "Jan 31 2026 7:00 EST",
+      "2026-01-31 07:00:00 EST",
+      "2026-01-31T13:00:00+01:00[Europe/Berlin]",
+    ]
+  ) {
+    assert.equal(await matches(isNoon, at(text)), true, text);
+  }
+  for (const none of [undefined, null, ""]) assert.equal(await matches(isNoon, at(none)), false);
+  for (
+    const text of ["Sat Jan 31 13:00:00 CET 2026", "2026-01-31T13:00[Europe/Berlin]", "soon", 1769860800]
+  ) {
+    const outcomes = {
+      [isNoon]: null,
+      [`${isNoon} || key == "k"`]: true,
+      [`key == "other" && ${isNoon}`]: false,
+      "!Date.parse(value.at)": true,
+      'key == "k" && Date.parse(value.at)': false,
+      [`Date.parse(value.at) && ${isNoon}`]: false,
+      "(Date.parse(value.at) || 0) > 5": false,
+    };
+    for (const [filter, outcome] of Object.entries(outcomes)) {
+      assert.equal(await matches(filter, at(text)), outcome, `${filter} for ${text}`);
+    }
+  }
+});

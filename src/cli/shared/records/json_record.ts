@@ -37,7 +37,11 @@ export class JsonPart {
 /** A record whose key and value may still be in JSON, waiting to be encoded with a schema. */
 export type Draft =
   & Omit<ProducerRecord, RecordPart>
-  & Readonly<Record<RecordPart, Uint8Array | JsonPart | null>>;
+  & Readonly<Record<RecordPart, Uint8Array | JsonPart | null>>
+  & {
+    /** The place of the original, if the record was exported. */
+    readonly origin?: { readonly partition: number | undefined; readonly offset: number };
+  };
 
 /** Whether keys and values are written with a schema. */
 export type WithSchemas = Readonly<Record<RecordPart, boolean>>;
@@ -108,7 +112,9 @@ export function jsonRecord(
   }
   const partition = wholeNumber(fields, "partition");
   const timestamp = timestampOf(fields["timestamp"]);
+  const offset = plainNumber(fields["offset"]);
   const record = {
+    ...(typeof offset === "number" ? { origin: { partition, offset } } : {}),
     key: schemas.key ? jsonPartOf(fields, "key") : bytesOf(fields, "key"),
     value: schemas.value ? jsonPartOf(fields, "value") : bytesOf(fields, "value"),
     headers: headersOf(fields["headers"]).filter(({ key }) => !isOutdated(key, schemas)),

@@ -19,10 +19,12 @@ import {
   struct,
   withDefault,
 } from "../../../../admin/schema.ts";
-import { acksNames, type Producers, type ProduceTarget } from "./producers.ts";
+import { acksNames, type ProduceTarget } from "./producers.ts";
 import { newRecords, recordsOf, recordsOfLines } from "../read_records.ts";
 import { newRecord, type SentRecord } from "../record_json.ts";
 import { produceRecords } from "../../../../admin/records/operations.ts";
+import type { RestContext } from "../../context.ts";
+import { withExpiryWarnings } from "./expired_records.ts";
 import { declaredBy } from "../../mount.ts";
 
 const JSON_TYPE = "application/json";
@@ -88,20 +90,25 @@ export const produceRoute = route({
     const records = contentTypeOf(request) === LINES_TYPE
       ? recordsOfLines(text, to)
       : recordsOf(await parseLargeJson(text, rest.http), to);
-    return await produceAll(rest.producers, { topic, acks }, await records);
+    return await produceAll(rest, { topic, acks }, await records);
   },
 });
 
 /** Stores one or more records and returns the result of each. Throws when none was stored. */
 export async function produceAll(
-  producers: Producers,
+  rest: RestContext,
   target: ProduceTarget,
   records: SentRecord | readonly SentRecord[],
 ) {
   const { topic } = target;
   const all = isList(records) ? records : [records];
-  const results = await producers.use(target, all, (producer) => produceRecords.run(producer, topic, all));
-  if (!isList(records)) return { status: 200, body: { topic, ...placeOf(results[0]!, records) } };
+  const results = await rest.producers.use(
+    target,
+    all,
+    (producer) => produceRecords.run(producer, topic, all),
+  );
+  const sent = await withExpiryWarnings(rest, topic, all);
+  if (!isList(records)) return { status: 200, body: { topic, ...placeOf(results[0]!, sent[0]!) } };
   const failed = results.filter(({ outcome }) => outcome !== "done").length;
   return {
     status: failed === 0 ? 200 : 207,
@@ -111,7 +118,7 @@ export async function produceAll(
       failed,
       records: results.map((result, index) =>
         result.outcome === "done"
-          ? placeOf(result, records[index]!)
+          ? placeOf(result, sent[index]!)
           : { problem: problemBody(problemOf(result.error)) }
       ),
     },

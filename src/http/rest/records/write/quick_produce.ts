@@ -64,7 +64,7 @@ async function answer(request: Request, target: ProduceTarget, to: Destination):
   try {
     rest.checkServing();
     const records = await recordsOf(parseJson(await rest.bodies.read(request, MAX_BYTES)), to);
-    const { status, body } = await produceAll(rest.producers, target, records);
+    const { status, body } = await produceAll(rest, target, records);
     return new Response(jsonText(body), { status, headers: HEADERS });
   } catch (error) {
     return problemAnswer(rest, "produce", error, request.url);

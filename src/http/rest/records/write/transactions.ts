@@ -1,6 +1,6 @@
 /** `POST /transactions`: stores records of several topics, all or none. */
 
-import { addTo, sum } from "../../../../core/collections/lists.ts";
+import { sum } from "../../../../core/collections/lists.ts";
 import { repeatedName } from "../../../../core/text/exact_json.ts";
 import type { Sender } from "../../../sender.ts";
 import { parseLargeJson } from "../../body/body.ts";
@@ -23,6 +23,7 @@ import {
 import { readValue } from "../../serve.ts";
 import { MAX_RECORD_BYTES } from "./producers.ts";
 import { newRecord, recordOf, type SentRecord } from "../record_json.ts";
+import { withExpiryWarnings } from "./expired_records.ts";
 import { writerFor } from "./schema_writer.ts";
 import { produceAtomically } from "../../../../admin/records/operations.ts";
 import { declaredBy } from "../../mount.ts";
@@ -82,17 +83,20 @@ export const transactionRoute = route({
       })
         .finally(() => rest.transactionalIds.giveBack(transactionalId));
     }, rest.waiting);
-    const topics = new Map<string, Infer<typeof place>[]>();
-    results.forEach(({ partition, offset, logAppendTimeMs }, index) => {
-      const { topic, record } = records[index]!;
-      const timestamp = logAppendTimeMs < 0 ? record.timestamp : logAppendTimeMs;
-      addTo(topics, topic, {
-        partition,
-        offset,
-        timestamp,
-        ...record.warning && { warning: record.warning },
+    const byTopic = Map.groupBy(records.keys(), (index) => records[index]!.topic);
+    const topics = await Promise.all([...byTopic].map(async ([topic, indexes]) => {
+      const sent = await withExpiryWarnings(rest, topic, indexes.map((index) => records[index]!.record));
+      const places = sent.map(({ timestamp, warning }, at): Infer<typeof place> => {
+        const { partition, offset, logAppendTimeMs } = results[indexes[at]!]!;
+        return {
+          partition,
+          offset,
+          timestamp: logAppendTimeMs < 0 ? timestamp : logAppendTimeMs,
+          ...warning && { warning },
+        };
       });
-    });
+      return [topic, places] as const;
+    }));
     return { body: { topics: Object.fromEntries(topics) } };
   },
 });
