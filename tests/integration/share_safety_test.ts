@@ -460,4 +460,30 @@ for (const kind of ["whole", "copy"]) {
     const logged = new RegExp(`a dead letter is too large.*${queue.groupId}`);
     await until(() => logged.test(shared.broker.stderr), "the broker's warning");
   });
+
+  const refusals = {
+    "segment.bytes": { "segment.bytes": "1048576", "max.message.bytes": "5000000" },
+    compaction: { "cleanup.policy": "compact" },
+  };
+  for (const [what, configs] of Object.entries(refusals)) {
+    test(`${what} of the dead-letter topic costs no ${kind} letter that the topic takes alone`, async (wire) => {
+      const letters = `dlq.${freshTopic()}`;
+      await createTopic(wire, letters, {
+        configs: { "errors.deadletterqueue.group.enable": "true", ...configs },
+      });
+      const queue = await newQueue(wire, {
+        "errors.deadletterqueue.topic.name": letters,
+        [`errors.deadletterqueue.${kind}.record.enable`]: true,
+      });
+      const value = "x".repeat(what === "compaction" ? 1 : 400_000);
+      for (const key of ["a", "b", null, "c"]) await send(wire, queue, [{ key, value }]);
+      const member = new ShareMember(wire, queue);
+      await member.take({ maxBytes: 2_000_000 });
+      assert.equal(await member.acknowledge([[0, 3, REJECT]]), "NONE");
+      await becomes(
+        async () => (await readAll(wire, { topic: letters })).map(({ key }) => text(key) ?? "none").join(),
+        what === "compaction" ? "a,b,c" : "a,b,none,c",
+      );
+    });
+  }
 }

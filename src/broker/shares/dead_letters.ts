@@ -4,8 +4,8 @@
  * When a record is rejected or reaches the delivery limit, an entry about it goes to the group's dead-letter topic.
  * That entry is called a dead letter.
  *
- * A letter that is too large for the topic holds up no other. A copy is then written without the record's content; a
- * whole letter is set aside and tried again.
+ * A letter that the topic refuses holds up no other. A whole letter is then set aside and tried again. A copy that is
+ * too large is written without the record's content.
  *
  * A record may get two dead letters, because a new leader repeats the unfinished writes of the previous leader.
  */
@@ -48,8 +48,8 @@ const RETRY = { firstMs: 1_000, maxMs: 30_000 };
 const MAX_LETTERS = 1_000;
 const MAX_BYTES = 4 * 1024 * 1024;
 const READ_BYTES = 16 * 1024;
-/** How long letters that are too large wait for their next attempt. */
-const TOO_LARGE_RETRY_MS = 10_000;
+/** How long whole letters that were refused wait for their next attempt. */
+const REFUSED_RETRY_MS = 10_000;
 const TOO_LARGE: ReadonlySet<number> = new Set([
   ErrorCode.MESSAGE_TOO_LARGE,
   ErrorCode.RECORD_LIST_TOO_LARGE,
@@ -69,7 +69,7 @@ export class DeadLetterWriter {
   readonly #broker: DeadLetterParts;
   readonly #share: LedShare;
   readonly #work: Work;
-  /** The records whose whole letter was too large, by offset. Their next attempt comes with `#retry`. */
+  /** The records whose whole letter was refused, by offset. Their next attempt comes with `#retry`. */
   readonly #setAside = new Set<number>();
   #retry: Timer | null = null;
   #isRunning = false;
@@ -129,33 +129,27 @@ export class DeadLetterWriter {
     this.#share.flush();
   }
 
-  /**
-   * Writes the next dead letters to the dead-letter topic. If one batch is rejected permanently, the other batches are
-   * still written.
-   */
+  /** Writes the next dead letters. Throws `LetterError` if the topic takes none for now. */
   async #writeSome(pending: readonly GivenUp[]): Promise<void> {
     const topic = await this.#topic();
     const letters = await runSteps(this.#letters(pending), this.#work);
-    let failure: LetterError | null = null;
-    for (const pack of packed(letters, this.#maxBatchBytes(topic))) {
-      failure = await this.#write(topic, pack, pending) ?? failure;
-      if (failure?.isRetriable) break;
+    for (const pack of packed(letters, this.#batchLimit(topic).bytes)) {
+      await this.#write(topic, pack, pending);
     }
-    if (failure !== null) throw failure;
   }
 
-  /** Writes one batch, and finishes its records. */
-  async #write(
-    topic: TopicImage,
-    pack: readonly Letter[],
-    pending: readonly GivenUp[],
-  ): Promise<LetterError | null> {
+  /** Writes one batch, and finishes its records. A batch that is refused is halved, to find the letters at fault. */
+  async #write(topic: TopicImage, pack: readonly Letter[], pending: readonly GivenUp[]): Promise<void> {
     const { shares } = this.#broker;
     const share = this.#share;
-    const batch = await packedBatch(pack, this.#maxBatchBytes(topic), this.#work);
+    const limit = this.#batchLimit(topic);
+    const batch = await packedBatch(pack, limit.bytes, this.#work);
     const index = share.key.partition % topic.partitions.length;
-    const { errorCode, errorMessage } = batch.length > this.#maxBatchBytes(topic)
-      ? { errorCode: ErrorCode.MESSAGE_TOO_LARGE, errorMessage: null }
+    const { errorCode, errorMessage } = batch.length > limit.bytes
+      ? {
+        errorCode: ErrorCode.MESSAGE_TOO_LARGE,
+        errorMessage: `it has ${batch.length} bytes; raise ${limit.config} of that topic`,
+      }
       : await shares.leaders.append(topic, index, batch);
     if (errorCode === ErrorCode.NONE) {
       shares.counters.deadLetters += pack.length;
@@ -163,34 +157,37 @@ export class DeadLetterWriter {
         share.warn("a dead letter has no copy, because its record was deleted", { offset });
         share.onDeleted(1, "compaction, retention or a trim");
       }
-      this.#archive(pack.map(({ offset }) => offset));
-      return null;
+      return this.#archive(pack.map(({ offset }) => offset));
+    }
+    const { name, retriable } = errorInfo(errorCode);
+    const reason = `cannot produce to "${topic.name}": ${errorMessage ?? name}`;
+    if (retriable) throw new LetterError(reason, true);
+    if (pack.length > 1) {
+      const half = pack.length >> 1;
+      await this.#write(topic, pack.slice(0, half), pending);
+      return await this.#write(topic, pack.slice(half), pending);
     }
     const { offset, record: { key, value } } = pack[0]!;
-    const { hasWholeLetters } = share.config;
-    if (!TOO_LARGE.has(errorCode) || pack.length > 1 || !(hasWholeLetters || key || value)) {
-      const { name, retriable } = errorInfo(errorCode);
-      return new LetterError(`cannot produce to "${topic.name}": ${errorMessage ?? name}`, retriable);
-    }
+    const isTooLarge = TOO_LARGE.has(errorCode);
+    const warn = (outcome: string) =>
+      share.warn(`a dead letter is ${isTooLarge ? "too large" : "refused"}; ${outcome}`, { offset, reason });
     shares.counters.deadLetterFailures++;
-    const outcome = hasWholeLetters ? "the write will be retried" : "it is written without the key and value";
-    const reason = `it has ${batch.length} bytes; raise max.message.bytes of topic "${topic.name}"`;
-    share.warn(`a dead letter is too large; ${outcome}`, { offset, reason });
-    if (!hasWholeLetters) {
-      return await this.#write(
-        topic,
-        [letterOf(share, pending.find(({ first }) => first === offset)!)],
-        pending,
-      );
+    if (share.config.hasWholeLetters) {
+      warn("the write will be retried");
+      this.#putAside(offset);
+    } else if (isTooLarge && (key !== null || value !== null)) {
+      warn("it is written without the key and value");
+      await this.#write(topic, [letterOf(share, pending.find(({ first }) => first === offset)!)], pending);
+    } else {
+      warn("the record is dropped");
+      this.#archive([offset]);
     }
-    this.#putAside(offset);
-    return null;
   }
 
   #putAside(offset: number): void {
     this.#setAside.add(offset);
     if (this.#share.error !== null) return;
-    this.#retry ??= this.#broker.platform.timers.after(TOO_LARGE_RETRY_MS, () => {
+    this.#retry ??= this.#broker.platform.timers.after(REFUSED_RETRY_MS, () => {
       this.#retry = null;
       this.#setAside.clear();
       this.start();
@@ -225,9 +222,14 @@ export class DeadLetterWriter {
     );
   }
 
-  #maxBatchBytes(topic: TopicImage): number {
-    return Number(this.#topicConfig(topic, "max.message.bytes")) ||
-      this.#broker.config.get("message.max.bytes");
+  /** The config that limits the size of a batch in the topic, and its value. */
+  #batchLimit(topic: TopicImage): { readonly config: string; readonly bytes: number } {
+    const limitOf = (config: string, fallback: "message.max.bytes" | "log.segment.bytes") => (
+      { config, bytes: Number(this.#topicConfig(topic, config)) || this.#broker.config.get(fallback) }
+    );
+    const message = limitOf("max.message.bytes", "message.max.bytes");
+    const segment = limitOf("segment.bytes", "log.segment.bytes");
+    return segment.bytes < message.bytes ? segment : message;
   }
 
   /** Builds the dead letters for the first records in `pending`, up to the limit on their size. */

@@ -54,6 +54,8 @@ export async function ensureLetterTopic(cluster: Cluster, name: string, topic: s
   const messageBytes = Number(
     await topicConfigValue(cluster, topic, "max.message.bytes") ?? DEFAULT_MESSAGE_BYTES,
   );
+  const letterBytes = Math.min(2 * messageBytes + HEADER_BYTES, 0x7fffffff);
+  const segmentBytes = Number(await anyBrokerConfigValue(cluster, "log.segment.bytes") ?? Infinity);
   const configs = Object.entries({
     [DeadLetterConfig.enabled]: "true",
     "cleanup.policy": "delete",
@@ -61,7 +63,8 @@ export async function ensureLetterTopic(cluster: Cluster, name: string, topic: s
     "flush.messages": "1",
     "retention.ms": "-1",
     "retention.bytes": "-1",
-    "max.message.bytes": String(Math.min(2 * messageBytes + HEADER_BYTES, 0x7fffffff)),
+    "max.message.bytes": String(letterBytes),
+    ...segmentBytes < letterBytes && { "segment.bytes": String(letterBytes) },
   });
   // The letters are as safe as the jobs, as far as the running brokers allow.
   const { factors } = await replicationFactors(cluster, [await cluster.topic(topic)]);
