@@ -6,7 +6,13 @@ import { messageOf } from "../../../src/core/errors.ts";
 Deno.test("a thrown object that is no error gives its message, or else its JSON", () => {
   const circular: { self?: unknown } = {};
   circular.self = circular;
-  const thrown = [{ message: "no such user" }, { status: 404 }, { toString: () => "own" }, circular, null];
+  const thrown: unknown[] = [
+    { message: "no such user" },
+    { status: 404 },
+    { toString: () => "own" },
+    circular,
+    null,
+  ];
   assert.deepEqual(thrown.map(messageOf), [
     "no such user",
     '{"status":404}',
