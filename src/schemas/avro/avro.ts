@@ -42,7 +42,7 @@ export function parseAvro(text: string, references: ReadonlyMap<string, string>)
     incompatibilitiesWith: (writer) => findIncompatibilities(root, writer.model),
     writeJson: decoderOf(root),
     encode: (json, onRounding) => encode(root, json, onRounding),
-    encodeMixed: (value, onRounding) => encodeValue(root, value, "json", onRounding),
+    encodeMixed: (value, onRounding) => encodeValue(root, value, "mixed", onRounding),
     readTyped: (data) => readTyped(root, data),
     typedEncoderOf: () => (value, onRounding) => encodeValue(root, value, "typed", onRounding),
     converterFrom: (writer) => (data, onRounding) =>

@@ -101,10 +101,13 @@ function valueEncoderOf(
   const ofJson = dataEncoderOf(schema, message);
   const ofTyped = typed ? schema.typedEncoderOf?.(message) : undefined;
   if (ofTyped !== undefined) return (value) => ofTyped(forSchema(value, true), onRounding);
-  return (value) =>
-    schema.encodeMixed && !isJson(value)
-      ? schema.encodeMixed(forSchema(value, false), onRounding)
-      : ofJson(jsonOf(value), onRounding);
+  return (value) => {
+    const json = schema.encodeMixed && !isJson(value) ? null : jsonOf(value);
+    // The digits of a large number in JSON may differ from its value.
+    return json === null || (schema.encodeMixed && /\d{16}/.test(json))
+      ? schema.encodeMixed!(forSchema(value, false), onRounding)
+      : ofJson(json, onRounding);
+  };
 }
 
 const TYPED_HINT = "choose { typed: true } to get exact values with the names and types of the schema, " +

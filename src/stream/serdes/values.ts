@@ -20,6 +20,7 @@ import {
 import { Decimal } from "../../schemas/decimal.ts";
 import { typeOf } from "../../schemas/typed.ts";
 import { refusePromise } from "../promises.ts";
+import { extraFieldOf, extrasOf } from "./built_ins.ts";
 
 /** The prefix that marks a text as a value with type tags. Valid JSON never begins with this prefix. */
 const TYPED = "~";
@@ -45,9 +46,9 @@ const isJsonNumber = (value: number, isExact: boolean) =>
 
 /**
  * Whether a value survives a round trip through JSON. An undefined field counts as missing, and -0 as 0 unless
- * `isExact` is set.
+ * `isExact` is set. Only with `isStored` do the fields and methods of arrays count.
  */
-export function isJson(value: unknown, depth = 0, isExact = false): boolean {
+export function isJson(value: unknown, depth = 0, isExact = false, isStored = false): boolean {
   if (typeof value === "string" || typeof value === "boolean" || value === null) return true;
   if (typeof value === "number") return isJsonNumber(value, isExact);
   if (typeof value !== "object") return false;
@@ -56,21 +57,21 @@ export function isJson(value: unknown, depth = 0, isExact = false): boolean {
   }
   if (Array.isArray(value)) {
     for (let index = 0; index < value.length; index++) {
-      if (!isJson(value[index], depth + 1, isExact)) return false;
+      if (!isJson(value[index], depth + 1, isExact, isStored)) return false;
     }
-    return true;
+    return !isStored || extrasOf(value, "Array") === null;
   }
   if (!isFields(value)) return false;
   for (const name in value) {
     const field = value[name];
-    if (field !== undefined && !isJson(field, depth + 1, isExact)) return false;
+    if (field !== undefined && !isJson(field, depth + 1, isExact, isStored)) return false;
   }
   return true;
 }
 
 /**
  * Returns a deep copy of a value that is needed again after a function of the program has had it, because that
- * function may modify it. Objects of a class with methods cannot be copied, and stay shared.
+ * function may modify it. Objects that cannot be stored cannot be copied either, and stay shared.
  */
 export function unshared<T>(value: T): T {
   if (typeof value !== "object" || value === null) return value;
@@ -92,12 +93,13 @@ function deepCopy(value: unknown, copies: Map<object, unknown>): unknown {
   if (typeof value !== "object" || value === null) return value;
   if (copies.has(value)) return copies.get(value);
   const noted = <T>(copy: T): T => (copies.set(value, copy), copy);
+  const type = typeOf(value);
+  if (extrasOf(value, type) !== null) return value;
   if (Array.isArray(value)) {
     const copy = noted(value.slice());
     value.forEach((one, index) => copy[index] = deepCopy(one, copies));
     return copy;
   }
-  const type = typeOf(value);
   if (type === "Date") return noted(new Date(value as Date));
   if (type === "Uint8Array") return noted(Uint8Array.prototype.slice.call(value));
   if (type === "Set") {
@@ -140,6 +142,8 @@ function typed(value: unknown, depth: number, isExact: boolean): unknown {
   refusePromise(value, "a key or value");
   const inner = (one: unknown) => typed(one, depth + 1, isExact);
   const type = typeOf(value);
+  const extras = extrasOf(value, type);
+  if (extras !== null) throw unstorable(value, extras);
   if (type === "Date") return [type, String((value as Date).getTime())];
   if (type === "Uint8Array") {
     return isExact && Buffer.isBuffer(value) ? [type, base64Of(value), "Buffer"] : [type, base64Of(value)];
@@ -147,8 +151,12 @@ function typed(value: unknown, depth: number, isExact: boolean): unknown {
   if (type === "SluiceDecimal") return ["Decimal", String(value)];
   if (["Array", "Set", "Map"].includes(type)) return [type, Array.from(value as Iterable<unknown>, inner)];
   if (isFields(value)) return mapFields(value, inner);
-  throw new UsageError(
-    `an object of class ${value.constructor?.name} cannot be stored, because its methods would be lost; ` +
+  throw unstorable(value, "methods");
+}
+
+function unstorable(value: object, lost: string): UsageError {
+  return new UsageError(
+    `an object of class ${value.constructor?.name} cannot be stored, because its ${lost} would be lost; ` +
       'use plain objects, arrays, Date, Set, Map, Uint8Array or bigint, or set a serde in the option "value"',
   );
 }
@@ -173,7 +181,9 @@ function untyped(json: unknown): unknown {
  * type tags otherwise. Only `isExact` keeps -0 and the class `Buffer`, which must not make keys differ.
  */
 export function storedText(value: unknown, isExact = false): string {
-  return isJson(value, 0, isExact) ? JSON.stringify(value) : TYPED + JSON.stringify(typed(value, 0, isExact));
+  return isJson(value, 0, isExact, true)
+    ? JSON.stringify(value)
+    : TYPED + JSON.stringify(typed(value, 0, isExact));
 }
 
 export function valueOfStored(text: string): unknown {
@@ -223,6 +233,9 @@ function nearestJson(value: unknown, depth: number, onLoss?: (warning: string) =
   if (type === "SluiceDecimal") return String(value);
   if (type === "Date" && Number.isNaN(Number(value))) onLoss?.("an invalid Date is written as null in JSON");
   if (typeof (value as Fields)["toJSON"] === "function") return JSON.stringify(value);
+  if (type !== "Array" && extraFieldOf(value, type) !== undefined) {
+    onLoss?.(`an object of type ${type} is written without its own fields in JSON; convert it to plain data`);
+  }
   if (type === "Uint8Array") return `"${base64Of(value)}"`;
   if (OPAQUE_BYTES.has(type)) {
     throw new UsageError(

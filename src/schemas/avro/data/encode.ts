@@ -18,6 +18,8 @@ import { choicesOf, closestChoice, defaultChoice, givenFields, typedChoice } fro
 /** The maximum length of a list of names in an error message, in characters. */
 const MAX_SHOWN = 100;
 
+type Form = "json" | "mixed" | "typed" | "default";
+
 /** Encodes a JSON text in Avro's binary encoding. Throws {@link SchemaError} if the JSON does not match `type`. */
 export function encode(type: AvroType, json: string, onRounding?: OnRounding): Uint8Array {
   let value: unknown;
@@ -31,15 +33,16 @@ export function encode(type: AvroType, json: string, onRounding?: OnRounding): U
 
 /**
  * Encodes a value. Any form may have bytes, dates and decimals among its parts. In the form "typed", the class of a
- * value also chooses its union branch. "default" is for the default of a field.
+ * value also chooses its union branch. "mixed" is a program's value in the shape of JSON. "default" is for the default
+ * of a field.
  */
 export function encodeValue(
   type: AvroType,
   value: unknown,
-  form: "json" | "typed" | "default",
+  form: Form,
   onRounding?: OnRounding,
 ): Uint8Array {
-  const encoder = new Encoder(form === "typed", onRounding);
+  const encoder = new Encoder(form, onRounding);
   encoder.value(type, value, form === "default");
   return encoder.writer.toBytes();
 }
@@ -48,11 +51,14 @@ class Encoder {
   readonly writer = new ByteWriter();
   readonly #path = new Path();
   readonly #isTyped: boolean;
+  /** Whether numbers are those of a program. In JSON, they stand for the digits that were written. */
+  readonly #hasDoubles: boolean;
   readonly #onRounding: OnRounding | undefined;
 
-  constructor(isTyped: boolean, onRounding: OnRounding | undefined) {
+  constructor(form: Form, onRounding: OnRounding | undefined) {
     this.#onRounding = onRounding;
-    this.#isTyped = isTyped;
+    this.#isTyped = form === "typed";
+    this.#hasDoubles = form === "typed" || form === "mixed";
   }
 
   /**
@@ -125,6 +131,13 @@ class Encoder {
     if (this.#onRounding && !isDefault && (type.kind === "int" || type.kind === "long")) {
       const mistake = unitMistakeOf(type, value, this.#isTyped);
       if (mistake !== null) this.#onRounding(this.#path.describe(mistake), UNIT_HINT);
+      if (
+        this.#hasDoubles && typeof value === "number" && typeof stored === "bigint" &&
+        BigInt(value) !== stored
+      ) {
+        const rounding = `the number ${BigInt(value)} is rounded to ${stored} in a long`;
+        this.#onRounding(this.#path.describe(rounding), "use a bigint for an integer beyond 2^53");
+      }
     }
     switch (type.kind) {
       case "null":

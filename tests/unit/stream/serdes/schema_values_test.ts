@@ -179,6 +179,14 @@ Deno.test("a number that loses digits in a float or double is told once, with it
       }
     }
   }
+  for (const typed of [true, false]) {
+    const text = avro({ name: "a", type: "long" });
+    assert.match(
+      await warningsOf(text, typed, 2 ** 60),
+      /1152921504606846976 is rounded to \d+7000 in a long/,
+    );
+    for (const value of [2n ** 60n, 1e18]) assert.equal(await warningsOf(text, typed, value), "");
+  }
   assert.match(await warningsOf(proto("float"), true, 16_777_217), /a: the number 16777217 is rounded/);
   assert.match(await warningsOf(proto("repeated double"), false, [String(long)]), /a: .* is rounded/);
   assert.match(await warningsOf(proto("google.protobuf.Value"), false, [long]), /a: .* is rounded/);

@@ -6,7 +6,7 @@ import { stream, testStream } from "../../../../src/stream/index.ts";
 import { storedSerde } from "../../../../src/stream/serdes/serde.ts";
 import { bytesOfHeld, ValueCodec } from "../../../../src/stream/stores/rows/cell.ts";
 import { KeyForm } from "../../../../src/stream/serdes/key_form.ts";
-import { jsonOf, storedText, valueOfStored } from "../../../../src/stream/serdes/values.ts";
+import { jsonOf, storedText, unshared, valueOfStored } from "../../../../src/stream/serdes/values.ts";
 
 Deno.test("dates, sets, maps, bytes, big integers and numbers that are not finite come back as they were", () => {
   const { value } = fc.letrec((tie) => ({
@@ -104,4 +104,27 @@ Deno.test("a set or map in a key is told unless its entries are in ascending ord
     await app.send("in", { value: [10, 2] });
     assert.match(app.warnings.join(), /entries are not in ascending order/);
   }
+});
+
+Deno.test("a built-in value with methods or fields of its own is refused, also after a copy", () => {
+  for (const Base of [Map, Set, Date, Array, Uint8Array] as (new () => object)[]) {
+    class WithMethod extends Base {
+      sum() {}
+    }
+    class WithField extends Base {
+      total = 0;
+    }
+    assert.throws(
+      () => storedText(unshared([new WithMethod()])),
+      /class WithMethod .* its methods would be lost/,
+    );
+    assert.throws(() => storedText(unshared([new WithField()])), /its field "total" would be lost/);
+    if (Base !== Uint8Array) {
+      assert.throws(() => storedText(Object.assign(new Base(), { n: 1 })), /field "n"/);
+    }
+  }
+  assert.equal(storedText("ab".match(/(b)/)), '["b","b"]');
+  const warnings: string[] = [];
+  jsonOf(Object.assign(new Map(), { n: 1 }), (warning) => warnings.push(warning));
+  assert.match(warnings.join(), /Map is written without its own fields/);
 });
