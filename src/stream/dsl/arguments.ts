@@ -1,5 +1,6 @@
 /** How many arguments each method of streams and tables takes. The types require a row for every method. */
 
+import { noteMistake } from "../graph/mistakes.ts";
 import { Branches } from "./branches.ts";
 import { CogroupedStream } from "./groups/cogrouped_stream.ts";
 import { GroupedStream } from "./groups/grouped_stream.ts";
@@ -11,13 +12,34 @@ import { checkArguments } from "./options.ts";
 
 type Most = number | ((given: readonly unknown[]) => number);
 
-function limit<T>({ prototype }: { readonly prototype: T }, counts: Record<keyof T & string, Most>): void {
+/** For each method, the positions of the arguments that must be functions. The simple operators of streams refuse others themselves. */
+type Functions = Readonly<Record<string, readonly number[]>>;
+
+const USUAL_FUNCTIONS: Functions = {
+  ...Object.fromEntries([
+    ...["filter", "filterNot", "mapValues", "mapAsync", "mapValuesAsync"],
+    ...["groupBy", "branch", "reduce", "cogroup"],
+    ...["process", "processValues", "transformValues"],
+  ].map((name) => [name, [0]])),
+  ...Object.fromEntries(["aggregate", "join", "leftJoin", "outerJoin"].map((name) => [name, [1]])),
+};
+
+function limit<T>(
+  { prototype }: { readonly prototype: T },
+  counts: Record<keyof T & string, Most>,
+  functions: Functions = {},
+): void {
   const methods = prototype as Record<string, (...given: unknown[]) => unknown>;
   for (const [name, most] of Object.entries<Most>(counts)) {
     const method = methods[name]!;
     methods[name] = function (...given) {
       checkArguments(name, given, typeof most === "number" ? most : most(given));
-      return method.apply(this, given);
+      const made = method.apply(this, given);
+      for (const at of functions[name] ?? USUAL_FUNCTIONS[name] ?? []) {
+        if (typeof given[at] === "function") continue;
+        noteMistake(`${name}: argument ${at + 1} has the type ${typeof given[at]}; expected a function`);
+      }
+      return made;
     };
   }
 }
@@ -25,7 +47,7 @@ function limit<T>({ prototype }: { readonly prototype: T }, counts: Record<keyof
 /** A join by a foreign key has a second function. */
 const ofTableJoin: Most = (given) => typeof given[2] === "function" ? 4 : 3;
 
-/** Makes all methods warn of arguments that they would ignore. */
+/** Makes all methods warn of arguments that they would ignore, and of missing functions. */
 export function limitArguments(): void {
   limit(KStream, {
     filter: 1,
@@ -67,8 +89,8 @@ export function limitArguments(): void {
   });
   limit(Branches, { branch: 1, defaultBranch: 0 });
   limit(GroupedStream, { count: 1, reduce: 3, aggregate: 3, window: 2, windowedBy: 1, cogroup: 1 });
-  limit(GroupedTable, { count: 1, reduce: 3, aggregate: 4 });
+  limit(GroupedTable, { count: 1, reduce: 3, aggregate: 4 }, { reduce: [0, 1], aggregate: [1, 2] });
   limit(WindowedStream, { count: 1, reduce: 3, aggregate: 3 });
   limit(SessionWindowedStream, { count: 1, reduce: 2, aggregate: 4 });
-  limit(CogroupedStream, { cogroup: 2, aggregate: 2, windowedBy: 1 });
+  limit(CogroupedStream, { cogroup: 2, aggregate: 2, windowedBy: 1 }, { cogroup: [1], aggregate: [] });
 }

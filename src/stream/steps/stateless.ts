@@ -4,7 +4,7 @@ import type { MakeStep } from "../graph/node.ts";
 import type { Habits } from "../graph/proof/habits.ts";
 import { NULL_KEY } from "../task/record_problems.ts";
 import { settled } from "../promises.ts";
-import { checkedPair } from "./pairs.ts";
+import { checkedList, checkedPair } from "./pairs.ts";
 import { unshared } from "../serdes/values.ts";
 
 // deno-lint-ignore no-explicit-any -- The types are those of the stream that the step is for.
@@ -48,7 +48,7 @@ export const flatMapping =
   (mapper: Code<Iterable<readonly [unknown, unknown]>>, habits: Habits): MakeStep =>
   (_, next) =>
   (key, value, timestamp, headers) => {
-    for (const one of settled(mapper(value, key), "flatMap")) {
+    for (const one of checkedList(mapper(value, key), "flatMap")) {
       const pair = checkedPair(one, "flatMap");
       habits.noteKey("newKeys", pair[0] ?? null, key);
       next(pair[0] ?? null, unshared(pair[1] ?? null), timestamp, headers);
@@ -57,7 +57,7 @@ export const flatMapping =
 
 export const flatMappingValues =
   (mapper: Code<Iterable<unknown>>): MakeStep => (_, next) => (key, value, timestamp, headers) => {
-    for (const one of settled(mapper(value, key), "flatMapValues")) {
+    for (const one of checkedList(mapper(value, key), "flatMapValues")) {
       next(key, unshared(one ?? null), timestamp, headers);
     }
   };

@@ -82,3 +82,24 @@ Deno.test("subscriptions have the partitions of the other table, and answers tho
     ["visits-grouped", 5],
   ]);
 });
+
+Deno.test("a row whose joiner throws is the dead letter, and loses its result", async () => {
+  const run = await tolerantRun(() =>
+    table<number>("a").join(
+      table<number>("b"),
+      () => "f",
+      (one, other) => one < 0 ? assert.fail() : one + other,
+    )
+      .to("out")
+  );
+  await run.give("b", "f", 4);
+  for (const value of [1, -1]) await run.give("a", "k", value);
+  assert.deepEqual(run.written("out"), ["k 5", "k null"]);
+  const text = new TextDecoder();
+  assert.deepEqual(
+    run.failures.map(({ record }) => [record.key!, record.value!].map((one) => text.decode(one))),
+    [
+      ['"k"', "-1"],
+    ],
+  );
+});

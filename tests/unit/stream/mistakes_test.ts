@@ -1,7 +1,7 @@
 /** Mistakes that a compiler would find: nothing checks the types of a program that is run. */
 
 import assert from "node:assert/strict";
-import { stream, table } from "../../../src/stream/index.ts";
+import { session, stream, table, testStream } from "../../../src/stream/index.ts";
 import { tolerantRun } from "./tolerant_run.ts";
 
 /** What a program without types may pass. */
@@ -47,4 +47,33 @@ Deno.test("options and functions that would be without effect are refused when t
     () => void orders().process(untyped(() => {})),
     /process\(\) did not return a function/,
   );
+});
+
+Deno.test("an aggregate of sessions without a merger is refused", async () => {
+  const sessions = () => stream<number>("a").groupByKey().windowedBy(session(10));
+  await assert.rejects(
+    testStream(() => void sessions().aggregate(() => 0, (sum, one) => sum + one, undefined as never)),
+    /sessions need a merger/,
+  );
+});
+
+Deno.test("a function that returns no list is named", async () => {
+  for (const operator of ["flatMap", "flatMapValues"] as const) {
+    const app = await testStream(() => untyped(stream("a"))[operator](() => undefined).to("out"));
+    await assert.rejects(
+      app.send("a", { key: "k", value: 1 }),
+      RegExp(`${operator}: the function returned undefined`),
+    );
+  }
+});
+
+Deno.test("an argument that must be a function is named when the program starts", async () => {
+  const app = await testStream(() => {
+    table("a").mapValues(untyped("name")).to("out");
+    table<number>("b").groupBy((value) => ["all", value]).reduce((sum, one) => sum + one, untyped(undefined));
+  });
+  assert.deepEqual(app.warnings, [
+    "mapValues: argument 1 has the type string; expected a function",
+    "reduce: argument 2 has the type undefined; expected a function",
+  ]);
 });

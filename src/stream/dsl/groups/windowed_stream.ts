@@ -1,5 +1,6 @@
 /** The records of a stream, grouped by key and window for aggregates. */
 
+import { UsageError } from "../../../core/errors.ts";
 import type { MakeStep } from "../../graph/node.ts";
 import { innerOf, jsonSerde } from "../../serdes/serde.ts";
 import { type Aggregation, checkedInitializer, firstOf } from "../../steps/aggregates.ts";
@@ -234,6 +235,12 @@ export class SessionWindowedStream<K, V> {
     merger: (one: A, other: A, key: K) => A,
     options: StoreOptions<K, NoInfer<A>> = {},
   ): KTable<Windowed<K>, A> {
+    if (typeof merger !== "function") {
+      throw new UsageError(
+        "aggregate: sessions need a merger after the aggregator; pass a function that combines the aggregates " +
+          "of two sessions, such as (one, other) => one + other",
+      );
+    }
     return this.#aggregate("aggregate", {
       initial: checkedInitializer(initializer),
       add: aggregator,

@@ -12,7 +12,7 @@ export class RecordFailure extends Error {
   override readonly name = "RecordFailure";
 
   constructor({ topic, record, error }: Failure, partition: number) {
-    const what = (record.key ?? record.value) === null ? "a timer" : "a delayed result";
+    const what = (record.key ?? record.value) === null ? "a timer" : "a delayed result or a joined row";
     const place = topic === ""
       ? `${what} of partition ${partition}`
       : `${topic}-${partition} at offset ${record.offset}`;

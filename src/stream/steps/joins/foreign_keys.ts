@@ -99,6 +99,8 @@ interface AnswerOptions {
  * A stale response is dropped, except one that removes the result of an inner join. No other response may ever do that,
  * because the newer subscription is answered only if its row exists. If that row does exist, its response may have come
  * first, so the left row subscribes again.
+ *
+ * If the program throws, the left row fails, and has no result. Whether it had one before depends on timing.
  */
 export const joiningAnswers =
   (view: View, { join, isLeft, foreignKeyOf }: ForeignKeyJoin, options: AnswerOptions): MakeStep =>
@@ -112,8 +114,13 @@ export const joiningAnswers =
       const isRemoval = value === null && !isLeft;
       if (hash !== askedHash && (!isRemoval || row === null)) return;
       const foreignKey = hash === askedHash ? null : foreignKeyOf(row, key) ?? null;
-      const joined = row === null || isRemoval ? null : settled(join(row, value, key), "join");
-      next(key, joined ?? null, timestamp, headers);
+      let hasResult = false;
+      const joining = task.separate(() => {
+        next(key, settled(join(row, value, key), "join") ?? null, timestamp, headers);
+        hasResult = true;
+      });
+      if (row !== null && !isRemoval) joining(key, row, timestamp, headers);
+      if (!hasResult) next(key, null, timestamp, headers);
       if (foreignKey === null) return;
       const again: Subscription = { key, partition: task.partition, hash, isMade: true, needsAnswer: false };
       subscribe(foreignKey, again, timestamp, headers);
