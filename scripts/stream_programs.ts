@@ -1,5 +1,6 @@
 /**
- * Compares generated stream programs with the reference model, and prints each failure as a short program.
+ * Compares generated stream programs with the reference model, and their runs over input that is out of order with each
+ * other. Prints each failure as a short program.
  *
  * `deno run -A scripts/stream_programs.ts [--programs N] [--from SEED] [--local] [--shrink RUNS]`: `--local` runs the
  * programs without a broker only.
@@ -8,8 +9,9 @@
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { judgeInCluster } from "../tests/simulator/streams/cluster_trial.ts";
+import { generateDisorder, judgeDisorder } from "../tests/simulator/streams/disorder_trial.ts";
 import { judgeLocally } from "../tests/simulator/streams/local_trial.ts";
-import { generateTrial, shrunk } from "../tests/simulator/streams/trial.ts";
+import { generateTrial, type Judge, shrunk, type Trial } from "../tests/simulator/streams/trial.ts";
 import { realHost } from "./simulation/simulation_host.ts";
 
 const { values } = parseArgs({
@@ -24,8 +26,13 @@ const [from, count] = [Number(values.from), Number(values.programs)];
 
 let failures = 0;
 for (let seed = from; seed < from + count; seed++) {
-  const trial = generateTrial(seed);
-  for (const judge of values.local ? [judgeLocally] : [judgeLocally, judgeInCluster(realHost)]) {
+  const [ordered, disordered] = [generateTrial(seed), generateDisorder(seed)];
+  const cases: [Trial, Judge][] = [
+    [ordered, judgeLocally],
+    [disordered, judgeDisorder(values.local ? null : realHost)],
+  ];
+  if (!values.local) cases.push([ordered, judgeInCluster(realHost)]);
+  for (const [trial, judge] of cases) {
     const problem = await judge(trial);
     if (problem === null) continue;
     failures++;

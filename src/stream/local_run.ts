@@ -138,7 +138,13 @@ export class LocalRun {
         if (this.#waiting.size === 0 && !this.#time.raise(this.#tasks)) return;
         continue;
       }
-      if (this.#globalTopics.has(next.topic)) await this.#globals.update(next.topic, next.record);
+      if (this.#globalTopics.has(next.topic)) {
+        await this.#globals.update(
+          next.topic,
+          next.record,
+          (problem) => this.#options.warn?.({ ...next, problem }),
+        );
+      }
       for (const task of this.#readersOf(next.topic)) await task.process(next.topic, next.record);
     }
   }

@@ -473,9 +473,14 @@ for (const [times, stepMs] of [["increase", 1], ["are equal", 0], ["go back", -1
   );
 }
 
-for (const [topic, warnings] of [["a", /^a record arrived after newer records/], ["b", /^$/]] as const) {
+for (
+  const [topic, warnings] of [["a", /a record arrived after newer records/], [
+    "b",
+    /^the results of leftJoin .* order of its times$/,
+  ]] as const
+) {
   test(
-    `after a restart, an old record is told unless its own partition has the newer one: topic ${topic}`,
+    `after a restart, an old record is told, whichever partition has the newer one: topic ${topic}`,
     () => stream("a").leftJoin(table("b"), () => 1).to("out"),
     async ({ lab, produce, start, results }) => {
       await produce("b", [["k", 1, OLD_MS + HOUR_MS]]);

@@ -3,12 +3,13 @@
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import { judgeInCluster } from "../simulator/streams/cluster_trial.ts";
+import { generateDisorder, judgeDisorder } from "../simulator/streams/disorder_trial.ts";
 import { judgeLocally } from "../simulator/streams/local_trial.ts";
 import { generateTrial, type Judge, shrunk } from "../simulator/streams/trial.ts";
 
-async function agree(judge: Judge, count: number): Promise<void> {
+async function agree(judge: Judge, count: number, generate = generateTrial): Promise<void> {
   for (let seed = 1; seed <= count; seed++) {
-    const trial = generateTrial(seed);
+    const trial = generate(seed);
     const problem = await judge(trial);
     if (problem !== null) assert.fail(await shrunk(trial, problem, judge, 30));
   }
@@ -18,6 +19,12 @@ Deno.test("generated programs agree with the model without a broker", () => agre
 
 Deno.test("generated programs agree with the model whenever and wherever they run", () =>
   agree(judgeInCluster(realHost), 20));
+
+Deno.test("runs without a broker over input that is out of order agree, or warn", () =>
+  agree(judgeDisorder(null), 600, generateDisorder));
+
+Deno.test("runs anywhere over input that is out of order agree, or warn", () =>
+  agree(judgeDisorder(realHost), 10, generateDisorder));
 
 Deno.test("a failure is shrunk to a short program and a few records", async () => {
   const judge: Judge = ({ input }) => Promise.resolve(input.some(({ key }) => key === "a") ? "wrong" : null);

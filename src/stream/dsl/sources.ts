@@ -164,8 +164,11 @@ export function globalTable(
     view: () => ({
       stores: [],
       open: (task) => {
-        const { rows, removals } = task.global(spec.name);
+        const { rows, removals, lookedUp } = task.global(spec.name);
+        // The task may have joined records before a restart or a move.
+        lookedUp.ms = Math.max(lookedUp.ms, task.streamTimeMs);
         return (key, asOfMs = Infinity) => {
+          if (asOfMs > lookedUp.ms && asOfMs < Infinity) lookedUp.ms = asOfMs;
           const row = rows.get(key);
           const changedMs = row?.timestamp ?? removals.timeOf(key);
           if (changedMs > asOfMs + TOLERANCE_MS) task.warn(NEWER_GLOBAL_ROW);

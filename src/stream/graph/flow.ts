@@ -31,6 +31,9 @@ const isFold = ({ roles }: Node): boolean => roles.includes("fold") || roles.inc
 
 const NEW_KEYS: readonly Role[] = ["rekey", "rename", "regroup"];
 
+/** The roles for which each change of a table counts, and not only its last rows. */
+const OF_EVENTS: readonly Role[] = ["select", "expand", "rekey", "rename", "count", "window", "joinStreams"];
+
 export class Flow {
   readonly #topology: Topology;
   /** All topics that tasks read. */
@@ -95,7 +98,10 @@ export class Flow {
     const merged = this.behind(
       nodes.filter(({ roles, source }) => roles.includes("merge") || source?.pattern),
     );
-    const combines = (node: Node) => isFold(node) || (node.roles.includes("table") && merged.includes(node));
+    const joined = this.behind(nodes.filter(({ roles }) => roles.includes("joinTables")));
+    const combines = (node: Node) =>
+      isFold(node) || (node.roles.includes("table") && merged.includes(node)) ||
+      (node.roles.some((role) => OF_EVENTS.includes(role)) && joined.includes(node));
     return nodes.some(({ looksUp }) => looksUp) ||
       this.behind(nodes).some((node) =>
         (node.looksUp || combines(node)) && reached.filter((all) => all.includes(node)).length > 1

@@ -325,6 +325,7 @@ export class Session {
     const reader = this.#globalReader = new GlobalReader(this.#clusters.reads.options, {
       tables: this.#globals,
       failed: (failure, partition) => this.#onGlobalFailure(new RecordFailure(failure, partition)),
+      warn: (problem, partition) => this.#parts.problems.add(problem, partition),
       metadataMaxAgeMs: this.#options.metadataMaxAgeMs,
     });
     await reader.begin(globalTables);

@@ -4,6 +4,7 @@ import { UsageError } from "../../core/errors.ts";
 import type { SourceRecord } from "../records.ts";
 import { missingFor } from "../serdes/serde.ts";
 import { StateMemory } from "../stores/rows/memory.ts";
+import { OLDER_GLOBAL_ROW, TOLERANCE_MS } from "./record_problems.ts";
 import { Removals } from "./removals.ts";
 import type { GlobalRows } from "./task_parts.ts";
 import { TaskState } from "./task_state.ts";
@@ -33,20 +34,21 @@ export class GlobalTables {
     this.state = new TaskState(stores, memory, { keyForm });
     for (const { name } of stores) {
       const rows = this.state.store(name) as GlobalRows["rows"];
-      this.#byName.set(name, { rows, removals: new Removals(rows.keys) });
+      this.#byName.set(name, { rows, removals: new Removals(rows.keys), lookedUp: { ms: -1 } });
     }
   }
 
   /**
    * Applies a record of `topic` to the global tables that read it. If this returns a promise, the caller must await it
-   * before the next record.
+   * before the next record. `warn` gets the problem of a record that arrives after its time.
    */
-  update(topic: string, record: SourceRecord): Promise<void> | undefined {
+  update(topic: string, record: SourceRecord, warn: (problem: string) => void): Promise<void> | undefined {
     const { key, value, timestamp } = record;
     if (key === null) return undefined;
     const later: Promise<void>[] = [];
     for (const table of this.#byTopic.get(topic) ?? []) {
-      const { rows, removals } = this.table(table.spec.name);
+      const { rows, removals, lookedUp } = this.table(table.spec.name);
+      if (Number(timestamp) + TOLERANCE_MS < lookedUp.ms) warn(OLDER_GLOBAL_ROW);
       const isSame = table.keySerde.inner === undefined && table.valueSerde.inner === undefined;
       if (isSame) {
         rows.restore(key, value, Number(timestamp));
@@ -69,7 +71,7 @@ export class GlobalTables {
  */
 async function translate(
   table: GlobalTable,
-  { rows, removals }: Table,
+  { rows, removals }: Omit<Table, "lookedUp">,
   record: SourceRecord,
 ): Promise<void> {
   const { topic, keySerde, valueSerde } = table;

@@ -18,6 +18,9 @@ export const NEWER_GLOBAL_ROW =
   "a record was joined with a row of a global table that is newer than the record, or that was deleted " +
   "after it, so the result depends on when the program ran; join with table() to get " +
   "the row of the record's time";
+export const OLDER_GLOBAL_ROW =
+  "a row of a global table arrived after newer records had been joined with that table, so the results " +
+  "may differ from those of a run that finds all input at its start";
 export const OVERTAKEN =
   "a record arrived after newer records of another topic or partition had been processed, so the results " +
   "may differ from those of a run that finds all input at its start";
@@ -34,7 +37,7 @@ export const TIME_BEHIND =
   "stream time stays behind the records of a repartition topic, because a partition before it has older ones, " +
   "so timers and window stores may act later than in a test";
 export const SPLIT_SESSION =
-  "a record is within the gap of a session that has already closed, so it begins another session; " +
+  "a record may be within the gap of a session that has already closed, and then begins another session; " +
   "give the sessions a longer grace";
 export const TRANSFORMED_AGAIN =
   "transformValues with stores has run again for a row, because a later operator needs that row, so its " +

@@ -14,6 +14,7 @@ import { GlobalTables } from "./global_tables.ts";
 import { asJson } from "../serdes/key_form.ts";
 import type { Node, Step, TopicName } from "../graph/node.ts";
 import { OperatorTime } from "./operator_time.ts";
+import { TOLERANCE_MS } from "./record_problems.ts";
 import { heldRecord, ownedRecord, type SinkRecord, type SourceRecord } from "../records.ts";
 import { type AnySerde, isOfJson, keyInForm, missingFor } from "../serdes/serde.ts";
 import { StateMemory } from "../stores/rows/memory.ts";
@@ -117,8 +118,11 @@ interface TaskInput {
   readonly timed: Node | undefined;
   /** The source operators, if the task gives the records of the topic their places in the order. */
   readonly placed: readonly Node[];
-  /** The offset and the place of the last record. Until there is one, the place that the task had before. */
-  readonly last: { offset: number; orderMs: number };
+  /**
+   * The offset and the place of the last record, and the largest time so far. Until there is a record, the place and
+   * the time that the task had before.
+   */
+  readonly last: { offset: number; orderMs: number; timeMs: number };
 }
 
 export class Task implements TaskParts {
@@ -132,6 +136,8 @@ export class Task implements TaskParts {
   readonly #host: TaskHost;
   readonly #state: TaskState;
   readonly #time: OperatorTime;
+  /** The stream time that the task had reached before this run. */
+  readonly #formerTimeMs: number;
   /** The stream times of the operators, by name. The map is ordered from downstream to upstream. */
   /** Set by {@link watchTime}. */
   isTimeWatched = false;
@@ -188,6 +194,7 @@ export class Task implements TaskParts {
     const hasLoop = this.subtopology.sources.some((topic) => order?.of(topic).isInLoop);
     this.#loopOrder = hasLoop ? this.mark("loopOrder") : { ms: -1 };
     this.#time = this.time("time");
+    this.#formerTimeMs = this.#time.ms;
     this.#time.onAdvance = () => this.#timers.stream.run(this.#time.ms);
   }
 
@@ -256,7 +263,7 @@ export class Task implements TaskParts {
     this.#isFromLoop = isInLoop;
     this.#reach(orderMs ?? -1);
     // Such a tombstone has no time for `see`.
-    if (timed !== undefined && record.value === null) this.#notePlace();
+    if (timed !== undefined && record.value === null) this.#notePlace(null);
     this.#attempts.run(() => step(record.key, record.value, timestamp, headers), this.#blameSource);
     this.#timers.stream.run(this.streamTimeMs);
     return this.work.isFull ? this.work.untilReady(this.#check) : undefined;
@@ -399,17 +406,21 @@ export class Task implements TaskParts {
     if (this.#isFromLoop) this.#loopOrder.ms = Math.max(this.#loopOrder.ms, timestamp);
     else if (!this.#hasOrder) {
       this.#reach(timestamp);
-      this.#notePlace();
+      this.#notePlace(timestamp);
     }
   }
 
-  /** Tells the proof if the current record has the same place in the order as the one before it in its partition. */
-  #notePlace(): void {
-    if (this.#host.order === undefined) return;
+  /** Tells the proof if the current record has no place of its own in the order. `timeMs` is null if it has no time. */
+  #notePlace(timeMs: number | null): void {
     const { placed, last } = this.#inputOf(this.sourceTopic);
-    if (this.#orderMs === last.orderMs && this.source.offset !== last.offset) {
-      for (const { habits } of placed) habits?.note("twins");
+    const isTwin = this.#host.order !== undefined && this.#orderMs === last.orderMs &&
+      this.source.offset !== last.offset;
+    for (const { habits } of placed) {
+      if (timeMs === null) habits?.note("untimed");
+      else if (timeMs + TOLERANCE_MS < last.timeMs) habits?.note("behind");
+      if (isTwin) habits?.note("twins");
     }
+    if (timeMs !== null && timeMs > last.timeMs) last.timeMs = timeMs;
     last.offset = this.source.offset;
     last.orderMs = this.#orderMs;
   }
@@ -533,7 +544,7 @@ export class Task implements TaskParts {
       isInLoop: this.#host.order?.of(topic).isInLoop ?? false,
       timed: readers.find(({ timeOf }) => timeOf !== undefined),
       placed: this.#internal.has(topic) ? [] : readers,
-      last: { offset: -1, orderMs: this.#order.ms },
+      last: { offset: -1, orderMs: this.#order.ms, timeMs: this.#formerTimeMs },
     };
     this.#inputs.set(topic, input);
     return input;

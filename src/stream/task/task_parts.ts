@@ -29,6 +29,8 @@ export interface Origin {
 export interface GlobalRows {
   readonly rows: KeyValueStore<unknown, unknown>;
   readonly removals: { timeOf(key: unknown): number };
+  /** The largest time of the records that have looked up a row. */
+  readonly lookedUp: Mark;
 }
 
 export interface TaskParts {

@@ -12,6 +12,7 @@ import {
   differenceOf,
   extractsTime,
   type Judge,
+  type Outcome,
   passedTopicsOf,
   sinksOf,
   sourcesOf,
@@ -22,7 +23,7 @@ import {
 /** Longer than stream time takes to get through one subtopology of a program whose input has ended. */
 const QUIET_MS = 2_000;
 
-async function runTrial(lab: StreamLab, trial: Trial): Promise<string | null> {
+async function runTrial(lab: StreamLab, trial: Trial): Promise<Outcome> {
   const { tree, schedule } = trial;
   const prng = new Prng(trial.seed);
   const topology = await topologyOfTrial(trial);
@@ -38,10 +39,10 @@ async function runTrial(lab: StreamLab, trial: Trial): Promise<string | null> {
     );
   };
   const input = trial.input.filter(({ topic }) => topics.includes(topic));
-  const isBacklog = (one: InputRecord, index: number) =>
-    one.topic === "global" || index < schedule.backlog * input.length;
+  const first = input.findIndex(({ topic }) => topic !== "global");
+  const isBacklog = (index: number) => index < Math.max(first, schedule.backlog * input.length);
   for (const topic of prng.chance(0.5) ? topics : topics.toReversed()) {
-    const records = input.filter((one, index) => isBacklog(one, index) && one.topic === topic);
+    const records = input.filter((one, index) => isBacklog(index) && one.topic === topic);
     while (records.length > 0) await produce(topic, records.splice(0, 1 + prng.below(12)));
   }
 
@@ -58,7 +59,7 @@ async function runTrial(lab: StreamLab, trial: Trial): Promise<string | null> {
     }
   };
   const feed = async () => {
-    for (const record of input.filter((one, index) => !isBacklog(one, index))) {
+    for (const record of input.filter((_, index) => !isBacklog(index))) {
       if (prng.chance(0.3)) await lab.sleep(prng.below(200));
       await produce(record.topic, [record]);
     }
@@ -71,10 +72,13 @@ async function runTrial(lab: StreamLab, trial: Trial): Promise<string | null> {
 
   const results = new Map<string, Written[]>();
   for (const topic of sinksOf(tree)) results.set(topic, (await lab.read(topic)).map(writtenOf));
-  return differenceOf(trial, results, lab.warnings);
+  return { results, warnings: lab.warnings };
 }
 
-export const judgeInCluster = (host: Host): Judge => (trial) => {
+export function runInCluster(host: Host, trial: Trial): Promise<Outcome> {
   const lab = new StreamLab(host, trial.seed);
-  return lab.run(() => runTrial(lab, trial)).catch(messageOf);
-};
+  return lab.run(() => runTrial(lab, trial));
+}
+
+export const judgeInCluster = (host: Host): Judge => (trial) =>
+  runInCluster(host, trial).then((outcome) => differenceOf(trial, outcome), messageOf);

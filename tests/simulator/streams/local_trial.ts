@@ -11,10 +11,10 @@ import type { SinkRecord } from "../../../src/stream/records.ts";
 import { watchResults } from "../../../src/stream/graph/proof/warnings.ts";
 import type { InputRecord } from "./model/model.ts";
 import { declareTree } from "./programs.ts";
-import { differenceOf, type Judge, type Trial, type Written } from "./trial.ts";
+import { differenceOf, type Judge, type Outcome, type Trial, type Written } from "./trial.ts";
 
-export async function topologyOfTrial({ tree }: Trial): Promise<Topology> {
-  return topologyOf(await declared(() => declareTree(tree, library)), "app");
+export async function topologyOfTrial({ tree, unitMs }: Trial): Promise<Topology> {
+  return topologyOf(await declared(() => declareTree(tree, library, unitMs)), "app");
 }
 
 export const writtenOf = ({ key, value }: Pick<SinkRecord, "key" | "value">): Written => ({
@@ -29,18 +29,23 @@ export const recordOf = ({ key, value, time }: InputRecord): SinkRecord => ({
   headers: [],
 });
 
-export const judgeLocally: Judge = async (trial) => {
+/** `partitions` is the number for which the run tries to prove its results. */
+export async function runLocally(trial: Trial, partitions = 1): Promise<Outcome> {
   const results = new Map<string, Written[]>();
   const topology = await topologyOfTrial(trial);
   const warnings: string[] = [];
-  watchResults(topology, (text) => void warnings.push(text));
+  watchResults(topology, (text) => void warnings.push(text), () => partitions);
   const run = new LocalRun(topology, {
     wallMs: 0,
     written: (topic, record) => addTo(results, topic, writtenOf(record)),
     failed: ({ record }) => addTo(results, "failed", writtenOf(record)),
+    late: ({ store }) => void warnings.push(`late for ${store}`),
+    warn: ({ problem }) => void warnings.push(problem),
   });
   for (const record of trial.input) {
     if (run.reads(record.topic)) await run.process(record.topic, recordOf(record));
   }
-  return differenceOf(trial, results, warnings);
-};
+  return { results, warnings };
+}
+
+export const judgeLocally: Judge = async (trial) => differenceOf(trial, await runLocally(trial));

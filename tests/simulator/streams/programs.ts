@@ -64,20 +64,31 @@ const refusing = (salt: number) => (value: unknown) => {
   return value;
 };
 const windowKey = (_: unknown, { key, start, end }: Any) => `${key}@${start}-${end}`;
-const joinWindows = (salt: number) => ({ within: 20 + salt, grace: salt % 2 * 30 });
+const joinWindows = (salt: number, { unitMs }: Any) => ({
+  within: (20 + salt) * unitMs,
+  grace: (salt % 2 * 30 + extraGrace(salt, unitMs)) * unitMs,
+});
+/** Input that is out of order has long units. Some of its programs have a grace that covers the disorder. */
+const extraGrace = (salt: number, unitMs: number) => unitMs > 1 && salt % 3 > 0 ? 150 : 0;
 
 /** Values of a source begin with their time. */
 const text = { value: "text" } as const;
 const extracted = { ...text, timestamp: (value: string) => parseInt(value) };
 export const topicOf = ({ salt }: Pick<Tree, "salt">) => `in${salt}`;
 
-function windowed(records: Any, salt: number, emit: { readonly emit?: "onClose" } = {}): Any {
-  const size = 40 + salt;
+function windowed(
+  records: Any,
+  salt: number,
+  { unitMs }: Any,
+  emit: { readonly emit?: "onClose" } = {},
+): Any {
+  const size = (40 + salt) * unitMs;
+  const options = { grace: extraGrace(salt, unitMs) * unitMs, ...emit };
   const windows = [
-    tumbling(size, emit),
-    hopping(size, 25, { grace: 10, ...emit }),
-    session(size, emit),
-    sliding(size, emit),
+    tumbling(size, options),
+    hopping(size, 25 * unitMs, { ...options, grace: options.grace + 10 * unitMs }),
+    session(size, options),
+    sliding(size, options),
   ][salt % 4];
   return records.groupByKey().windowedBy(windows).aggregate(() => "", mix, ...salt % 4 === 2 ? [mix] : []);
 }
@@ -113,7 +124,11 @@ const operators: Readonly<Record<string, Operator>> = {
   timedStream: of("stream", "", (_, salt, { stream }) => stream(topicOf({ salt }), extracted)),
   table: of("table", "", (_, salt, { table }) => table(topicOf({ salt }), text)),
   timedTable: of("table", "", (_, salt, { table }) => table(topicOf({ salt }), extracted)),
-  historyTable: of("table", "", (_, salt, { table }) => table(topicOf({ salt }), { ...text, history: 200 })),
+  historyTable: of(
+    "table",
+    "",
+    (_, salt, { table, unitMs }) => table(topicOf({ salt }), { ...text, history: 200 * unitMs }),
+  ),
 
   filter: of("stream", "stream", ([one], salt) => one.filter(passes(salt))),
   mapValues: of("stream", "stream", ([one], salt) => one.mapValues(mapper(salt))),
@@ -202,10 +217,15 @@ const operators: Readonly<Record<string, Operator>> = {
     return one.selectKey(keyOf(salt + salt % 2)).repartition().leftJoin(rows.toTable(), mix);
   }, { rekeys, groups, forks }),
   globalLookUp: of("stream", "stream", ([one], salt, { global }) => one.leftJoin(global(), keyOf(salt), mix)),
-  streamJoin: of("stream", "stream stream", ([one, other], salt) => one.join(other, mix, joinWindows(salt)), {
-    groups,
-    fansOut,
-  }),
+  streamJoin: of(
+    "stream",
+    "stream stream",
+    ([one, other], salt, all) => one.join(other, mix, joinWindows(salt, all)),
+    {
+      groups,
+      fansOut,
+    },
+  ),
   changes: of("stream", "table", ([rows]) => rows.toStream().filter((value: unknown) => value !== null)),
 
   toTable: of("table", "stream", ([one]) => one.toTable(), { groups }),
@@ -280,30 +300,33 @@ const operators: Readonly<Record<string, Operator>> = {
     { groups, isOpen },
   ),
   twoSinks: of("final", "stream stream", ([one, other]) => (one.to("out", text), other), { isOpen }),
-  windows: of("final", "stream", ([one], salt) => windowed(one, salt).toStream(windowKey), { groups }),
+  windows: of("final", "stream", ([one], salt, all) => windowed(one, salt, all).toStream(windowKey), {
+    groups,
+  }),
   closedWindows: of(
     "final",
     "stream",
-    ([one], salt) => windowed(one, salt).suppress(untilWindowCloses()).toStream(windowKey),
+    ([one], salt, all) => windowed(one, salt, all).suppress(untilWindowCloses()).toStream(windowKey),
     { groups },
   ),
   windowsOnClose: of(
     "final",
     "stream",
-    ([one], salt) => windowed(one, salt, { emit: "onClose" }).toStream(windowKey),
+    ([one], salt, all) => windowed(one, salt, all, { emit: "onClose" }).toStream(windowKey),
     { groups },
   ),
   ...Object.fromEntries(["leftJoin", "outerJoin"].map((join) => [
     `${join}Streams`,
-    of("final", "stream stream", ([one, other], salt) => one[join](other, mix, joinWindows(salt)), {
+    of("final", "stream stream", ([one, other], salt, all) => one[join](other, mix, joinWindows(salt, all)), {
       groups,
     }),
   ])),
 };
 
-export function declareTree(tree: Tree, sources: Sources): void {
+/** `unitMs` stretches the windows and histories of the programs with one answer. */
+export function declareTree(tree: Tree, sources: Sources, unitMs = 1): void {
   let rows: unknown;
-  const all = { ...sources, global: () => rows ??= sources.globalTable("global", text) };
+  const all = { ...sources, unitMs, global: () => rows ??= sources.globalTable("global", text) };
   const declare = ({ operator, salt, inputs }: Tree): Any =>
     operators[operator]!.declare(inputs.map(declare), salt, all);
   const result = declare(tree);

@@ -36,6 +36,8 @@ export interface Trial {
   /** In the order of time, except that a record may be followed by others of its partition that are not newer. */
   readonly input: readonly InputRecord[];
   readonly schedule: Schedule;
+  /** Set for input in any order; see disorder_trial.ts. */
+  readonly unitMs?: number;
 }
 
 export type Written = Pick<Event, "key" | "value">;
@@ -43,7 +45,13 @@ export type Written = Pick<Event, "key" | "value">;
 /** The records of each topic that a run has written. Those that failed are in the topic "failed". */
 export type Results = ReadonlyMap<string, readonly Written[]>;
 
-const WEEK_MS = 604_800_000;
+export interface Outcome {
+  readonly results: Results;
+  /** The warnings of the run, including those of late records. */
+  readonly warnings: readonly string[];
+}
+
+export const WEEK_MS = 604_800_000;
 
 export const sourcesOf = (tree: Tree): Tree[] => nodesOf(tree).filter(({ inputs }) => inputs.length === 0);
 
@@ -97,9 +105,9 @@ function withTwins(input: readonly InputRecord[], tree: Tree, prng: Prng): Input
 const hasTwins = (input: readonly InputRecord[]): boolean =>
   input.some(({ time }, index) => index > 0 && time <= input[index - 1]!.time);
 
-const lineOf = ({ key, value }: Written) => `${key} ${value}`;
+export const lineOf = ({ key, value }: Written) => `${key} ${value}`;
 
-function lastRows<W extends Written>(records: readonly W[]): W[] {
+export function lastRows<W extends Written>(records: readonly W[]): W[] {
   return [...new Map(records.map((one) => [one.key, one])).values()].filter(({ value }) => value !== null);
 }
 
@@ -110,7 +118,7 @@ export const passedTopicsOf = (tree: Tree): string[] =>
 const isOfResults = (warning: string): boolean => warning.startsWith("the results of ");
 
 /** Returns the sink of a warning that doubts only the order of its records. */
-const unorderedSinkOf = (warning: string): string | undefined =>
+export const unorderedSinkOf = (warning: string): string | undefined =>
   /^the results of to\("(out|side\d+)"\).*needs the records of each key/.exec(warning)?.[1];
 
 /** Returns a key whose records are in another order than in `right`, which may have more. */
@@ -123,11 +131,7 @@ function misorderedKey(written: readonly Written[], right: readonly Written[]): 
 }
 
 /** Returns how `results` differ from those of the model in a way that no warning has told; null if they do not. */
-export function differenceOf(
-  { tree, input }: Trial,
-  results: Results,
-  warnings: readonly string[],
-): string | null {
+export function differenceOf({ tree, input }: Trial, { results, warnings }: Outcome): string | null {
   const unordered = warnings.filter(isOfResults).map(unorderedSinkOf);
   if (unordered.includes(undefined)) {
     const isOfTwins = hasTwins(input) && warnings.some((one) => one.includes("times that do not increase"));

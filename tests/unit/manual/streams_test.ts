@@ -41,7 +41,8 @@ async function linesOf(file: string, lines: readonly string[]): Promise<string[]
       headers: [],
     });
   }
-  assert.equal(warnings.length > 0, Deno.readTextFileSync(file).includes("schedule("), warnings.join());
+  // The page says why these two are warned.
+  assert.equal(warnings.length > 0, /schedule\(|"spent"/.test(Deno.readTextFileSync(file)), warnings.join());
   return seen;
 }
 

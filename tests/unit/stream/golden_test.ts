@@ -35,9 +35,10 @@ const comparedValue = (name: string, value: string | null) =>
 
 /**
  * Kafka Streams may emit an unmatched record some records after its window has closed. We emit it at once, so that the
- * order does not depend on other keys.
+ * order does not depend on other keys. And it emits a record that comes behind its window at once, where we wait for
+ * the end of the grace.
  */
-const mayBeEarlier = (name: string, [, , value]: Line) =>
+const isUnmatched = (name: string, [, , value]: Line) =>
   /^stream-(left|outer)Join/.test(name) && /null/.test(value ?? "");
 
 const all = Object.entries(goldenCases).flatMap(([name, declare]) => [
@@ -80,6 +81,8 @@ for (const { name, declare, how, Run } of all) {
       name.includes("-final") && topic === "out" && !emitted.has(key);
     /** What we have written, and Kafka Streams has yet to. */
     let earlier: Line[] = [];
+    /** What Kafka Streams has written, and we have yet to. */
+    let later: Line[] = [];
     for (const [index, [[topic, key, value, timestamp], ...expected]] of lines.entries()) {
       written.length = 0;
       if (topic === null) await run.tick(run.wallMs + timestamp);
@@ -102,16 +105,20 @@ for (const { name, declare, how, Run } of all) {
         ) => one < other ? -1 : one > other ? 1 : 0);
       const without = (lines: Line[], others: Line[]) =>
         lines.filter((line) => !others.some((other) => isSameList(other, line)));
-      const ahead = without(written, expected).filter((line) => mayBeEarlier(name, line));
-      const due = without(expected, earlier);
+      const waiting = without(expected, [...written, ...earlier])
+        .filter((line) => isUnmatched(name, line) && line[3] === timestamp && line[2]!.includes(value!));
+      const apart = without(written, expected).filter((line) => isUnmatched(name, line));
+      const ahead = without(apart, later);
+      const due = without(expected, [...earlier, ...waiting]);
+      later = [...without(later, written), ...waiting];
       earlier = [...without(earlier, expected), ...ahead];
       assert.deepEqual(
-        ofTopic(without(written, ahead).filter((line) => !isLostThere(line))),
+        ofTopic(without(written, apart).filter((line) => !isLostThere(line))),
         ofTopic(due),
         `record ${index} of ${name}: ${topic} ${key} ${value}`,
       );
     }
-    assert.deepEqual(earlier, []);
+    assert.deepEqual([...earlier, ...later], []);
   });
 }
 

@@ -1,7 +1,12 @@
 /** What the program's functions and sources turn out to do. A declaration cannot show it, so a run reports it. */
 
-/** "twins" are records of one partition that have the same place in the order, because their times do not increase. */
-export type Habit = "twins" | "newKeys" | "otherRows" | "streamTime" | "wallClock";
+/**
+ * The habits of a source:
+ * - "twins" are records of one partition that have the same place in the order, because their times do not increase.
+ * - "behind" is a record that is older than an earlier one of its partition, beyond the tolerance.
+ * - "untimed" is a tombstone of a topic whose times are in its values.
+ */
+export type Habit = "twins" | "behind" | "untimed" | "newKeys" | "otherRows" | "streamTime" | "wallClock";
 
 export interface HabitWatch {
   /** Called when an operator shows a habit for the first time. */

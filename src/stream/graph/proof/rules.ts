@@ -30,6 +30,12 @@ const FOREIGN: Doubt =
   "a foreign-key join comes at its own pace and skips outdated results, so only its last rows are certain; " +
   "go on with operators of tables, or give the first part a program of its own";
 const WAITED: Doubt = "the task reads on while records wait in an asynchronous step; put it before that step";
+const BEHIND: Doubt =
+  "the input has records that are more than a second older than earlier ones, so their places depend on " +
+  "which keys share a partition; write the input in the order of its times";
+const UNTIMED: Doubt =
+  'a tombstone has no value for the "timestamp" function, so its time depends on the records around it; ' +
+  "use the timestamps of the records, or send deletions as values with a time and map them to null";
 
 const same = (input: Proof) => input;
 const fannedOut = (input: Proof): Proof => ({ ...input, ties: Math.max(input.ties, Ties.TOGETHER) });
@@ -128,6 +134,8 @@ export const RULES = {
   },
 
   // The rules of habits.
+  behind: { needs: [], gives: (input) => without(input, ["place"], BEHIND) },
+  untimed: { needs: [], gives: (input) => without(input, ["place", "timely"], UNTIMED) },
   otherRows: { needs: ["records", "place", "turn", "alone"], gives: same },
   streamTime: { needs: ["records", "place", "time"], gives: same },
 } as const satisfies Record<string, Rule>;

@@ -130,9 +130,11 @@ class Prover {
     const topics = subtopology.sources.filter((topic) =>
       readersOf(this.#topology, subtopology, topic).includes(node)
     );
+    const habits = (["behind", "untimed"] as const).filter((habit) => node.habits?.seen.has(habit));
     const read = mixed(topics.map((topic) => {
       const written = proofsOf(this.#nodes.filter((one) => this.#sinkOf(one) === topic));
-      return afterTopic(topic, written.length === 0 ? null : common(written), this.#layout);
+      const proof = afterTopic(topic, written.length === 0 ? null : common(written), this.#layout);
+      return habits.reduce((all, habit) => RULES[habit].gives(all), proof);
     }));
     const twins = Math.max(read.twins, node.habits?.seen.has("twins") ? Ties.TOGETHER : Ties.NONE);
     // A pattern may have no topics yet.

@@ -66,7 +66,7 @@ export class Merge {
   /** Notes that the head of `lane` is processed. Returns a warning if it has arrived after its turn. */
   pass(lane: Lane): string | null {
     if (!this.#orderMatters || lane.timeMs < 0 || lane.isHeadUntimed) return lane.input.problem;
-    // A record that is late within its own partition comes at the same place in every run.
+    // The task tells the proof of a record that is behind within its own partition.
     const ms = lane.passed.ms = Math.max(lane.passed.ms, lane.timeMs);
     this.#passed.ms = Math.max(this.#passed.ms, ms);
     const isOvertaken = this.#passed.ms > ms + TOLERANCE_MS;

@@ -11,7 +11,7 @@ import type { Timer } from "../../../platform/platform.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { SourceRecord } from "../../records.ts";
 import type { GlobalTables } from "../../task/global_tables.ts";
-import type { Failure } from "../../task/task.ts";
+import type { Failure, RecordProblem } from "../../task/task.ts";
 import { endsTask } from "../../task/task_error.ts";
 import type { GlobalTable } from "../../graph/topology.ts";
 import { readMerged } from "./merged_partitions.ts";
@@ -20,6 +20,7 @@ interface GlobalReaderOptions {
   readonly tables: GlobalTables;
   /** Called for a record that cannot be parsed. If the callback returns without throwing, the record is skipped. */
   readonly failed: (failure: Failure, partition: number) => void;
+  readonly warn: (problem: RecordProblem, partition: number) => void;
   /** How often to look for partitions that were added, in milliseconds. */
   readonly metadataMaxAgeMs: number;
 }
@@ -131,8 +132,9 @@ export class GlobalReader {
       if (endsTask(error)) throw error;
       this.#options.failed({ topic, record, error }, partition);
     };
+    const warn = (problem: string) => this.#options.warn({ topic, record, problem }, partition);
     try {
-      return this.#options.tables.update(topic, record)?.catch(onError);
+      return this.#options.tables.update(topic, record, warn)?.catch(onError);
     } catch (error) {
       return onError(error);
     }

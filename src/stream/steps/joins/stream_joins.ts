@@ -138,13 +138,17 @@ export const joiningStreams = (join: StreamJoin, side: JoinSide): MakeStep => (t
       passAllOn(closedOf(join, task, key, timestamp), alone);
     }
     for (const partner of partners) {
+      // The partner may have been emitted as unmatched.
+      if (othersUnmatched !== null && partner.time + other.afterMs + join.graceMs < observed.ms) {
+        task.late(side.store.name, observed.ms);
+      }
       if (othersUnmatched !== null && othersUnmatched.get(key, partner.time) !== null) {
         othersUnmatched.put(key, { time: partner.time, value: null, timestamp });
       }
       each(key, pairOf(side, unshared(value), partner.value), Math.max(timestamp, partner.time), headers);
     }
     if (partners.length > 0 || ownUnmatched === null) return;
-    if (last < observed.ms) each(key, pairOf(side, value, null), timestamp, headers);
+    if (last + join.graceMs < observed.ms) each(key, pairOf(side, value, null), timestamp, headers);
     else {
       const former = ownUnmatched.get(key, timestamp)?.value ?? [];
       due.ms = Math.min(due.ms, timestamp);

@@ -47,7 +47,9 @@ export const aggregatingSessions = (
       end = Math.max(end, session.time);
     }
     if (end >= closedMs) {
-      if (rows.hasExpired(key, timestamp - gapMs, timestamp + gapMs)) task.warn(SPLIT_SESSION);
+      // A closed session may be deleted already, so each record beyond the grace counts that no session surrounds.
+      const maySplit = timestamp + graceMs < observed.ms && !merged.some(({ second }) => second <= timestamp);
+      if (maySplit || rows.hasExpired(key, timestamp - gapMs, timestamp + gapMs)) task.warn(SPLIT_SESSION);
       // Removes the old sessions that were merged into the new session. If `start` equals `end`, an old session can
       // only have the same window as the new one. It is overwritten below, so it need not be removed.
       for (const session of start === end ? [] : merged) {

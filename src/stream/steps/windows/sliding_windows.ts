@@ -121,6 +121,8 @@ export const aggregatingSlidingWindows = (
     observed.see(timestamp);
     const closedMs = observed.ms - graceMs;
     if (timestamp + differenceMs < closedMs) return late();
+    // The window that ends with the record has closed. Later windows that are still open get the record.
+    if (Math.max(timestamp, differenceMs) < closedMs) late();
     const record = { key, value, timestamp, headers };
     if (timestamp < differenceMs) return takeEarly(writer, record);
     if (onClose) close(closedMs, headers);

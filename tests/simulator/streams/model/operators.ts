@@ -115,7 +115,7 @@ export class Stream {
     const singles = all.filter((one) => one.value !== null && alone.includes(one.side)).flatMap((one) => {
       const single = () => ({ ...one, value: joined(one, null) });
       if (partnersOf(one).length > 0) return [];
-      if (one.key === null || one.time + one.reach < timeAt(all, one.at)) return [single()];
+      if (one.key === null || one.time + one.reach + grace < timeAt(all, one.at)) return [single()];
       const found = records.find((later) => partnersOf(later).includes(one))?.at ?? Infinity;
       const closed = delayed(one, records, one.time + one.reach + grace, one.key).filter(({ at }) =>
         at <= found

@@ -37,6 +37,7 @@ async function reading(
   const reader = new GlobalReader(cluster.options, {
     tables,
     metadataMaxAgeMs: 20,
+    warn: ({ problem }) => assert.fail(problem),
     failed: ({ error }) => {
       throw error;
     },
