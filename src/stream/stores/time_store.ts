@@ -193,8 +193,10 @@ export class TimeStore<K, V> implements Store {
   }
 
   get #earliest(): number {
-    const { retentionMs } = this.#options;
-    return retentionMs === null ? 0 : this.#totals.observedMs - retentionMs + 1;
+    const { retentionMs, layout } = this.#options;
+    if (retentionMs === null) return 0;
+    // The window of a join includes both its ends.
+    return this.#totals.observedMs - retentionMs + (layout === JOINED_RECORDS ? 0 : 1);
   }
 
   /**

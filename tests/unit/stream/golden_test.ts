@@ -8,7 +8,7 @@ import { declared } from "../../../src/stream/graph/program.ts";
 import type { SinkRecord } from "../../../src/stream/records.ts";
 import { topologyOf } from "../../../src/stream/graph/subtopologies.ts";
 import { DiskRun } from "./disk_run.ts";
-import { goldenCases } from "./golden_cases.ts";
+import { goldenCases, isAtJoinEdge } from "./golden_cases.ts";
 import { MovingRun } from "./moving_run.ts";
 
 /** Topic, key, value and timestamp. */
@@ -113,7 +113,7 @@ for (const { name, declare, how, Run } of all) {
       later = [...without(later, written), ...waiting];
       earlier = [...without(earlier, expected), ...ahead];
       assert.deepEqual(
-        ofTopic(without(written, apart).filter((line) => !isLostThere(line))),
+        ofTopic(without(written, apart).filter((line) => !isLostThere(line) && !isAtJoinEdge(name, line[2]))),
         ofTopic(due),
         `record ${index} of ${name}: ${topic} ${key} ${value}`,
       );

@@ -29,3 +29,13 @@ Deno.test("an unmatched record comes before a later match of its key, whatever o
   ) await app.send(topic, { key, value, timestamp });
   assert.deepEqual(app.read("out").map(({ value }) => value), ["first null", "second paid"]);
 });
+
+Deno.test("a partner at the edge of the window is found, whatever other keys do", async () => {
+  const app = await testStream(() =>
+    stream("a").join(stream("b"), () => 1, { within: 0, before: 10 }).to("out")
+  );
+  for (const [topic, key, timestamp] of [["b", "k", 12], ["b", "other", 22], ["a", "k", 22]] as const) {
+    await app.send(topic, { key, value: 1, timestamp });
+  }
+  assert.equal(app.read("out").length, 1);
+});

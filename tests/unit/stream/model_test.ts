@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { type InputRecord, runModel } from "../../simulator/streams/model/model.ts";
-import { declareWith, goldenCases } from "./golden_cases.ts";
+import { declareWith, goldenCases, isAtJoinEdge } from "./golden_cases.ts";
 
 /** Topic, key, value and timestamp. */
 type Line = [string | null, string | null, string | null, number];
@@ -47,7 +47,9 @@ for (const name of Object.keys(goldenCases).filter((name) => !LEFT_OUT.test(name
       summaryOf(
         name,
         [...written].flatMap(([topic, events]) =>
-          events.filter(({ isEarly, key }) => !isEarly && !isLostThere(key)).map((
+          events.filter(({ isEarly, key, value }) =>
+            !isEarly && !isLostThere(key) && !isAtJoinEdge(name, value)
+          ).map((
             { key, value },
           ) => [topic, key, value])
         ),

@@ -102,7 +102,7 @@ export class Stream {
       );
       const keptMs = timeAt(others, Infinity) - Math.max(1, before + after + grace);
       return others.filter(({ key, time, reach }) =>
-        key === one.key && time > keptMs && time <= one.time + one.reach && one.time <= time + reach
+        key === one.key && time >= keptMs && time <= one.time + one.reach && one.time <= time + reach
       );
     };
     const pairs = records.flatMap((one) =>
