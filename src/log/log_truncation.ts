@@ -196,6 +196,8 @@ export class LogTruncation {
     const { state, tail, flusher, epochs } = this.#parts;
     if (logStartOffset !== undefined) state.logStartOffset = logStartOffset;
     state.truncations++;
+    const { future } = this.#log;
+    if (future !== null && endOffset <= future.copy.logEndOffset) future.isPrefix = false;
     state.clean = false;
     tail.clear();
     flusher.onTruncated(endOffset);

@@ -43,6 +43,7 @@ import { type LoadedLog, type LogHooks, type LogParts, NO_HOOKS } from "./log_pa
 import type { SegmentList } from "./segments/log_segments.ts";
 import { LogState } from "./log_state.ts";
 import { LogTruncation } from "./log_truncation.ts";
+import { saveOwner } from "./files/owner_file.ts";
 import { encodePartitionMetadata } from "./files/partition_metadata.ts";
 import { baseName, join } from "./files/paths.ts";
 import type { KnownProducers, VerificationGuard, VerificationOptions } from "./producers/producer_state.ts";
@@ -85,6 +86,13 @@ export class PartitionLog {
    * A second limit for the size of a segment, set by retention. The lower of this limit and `segment.bytes` applies.
    */
   segmentBytesLimit = Infinity;
+  /** True while this log is the unfinished copy of a move between data directories. Only the mover changes it. */
+  isFuture = false;
+  /**
+   * The copy that a move is writing now. `isPrefix` turns false when a truncation reaches the copied records. Compaction
+   * keeps the tombstones and markers that the copy lacks.
+   */
+  future: { readonly copy: PartitionLog; isPrefix: boolean } | null = null;
   readonly #parts: LogParts;
   readonly #state: LogState;
   readonly #appender: LogAppender;
@@ -523,6 +531,7 @@ export class PartitionLog {
     this.integrity.formerEpochs = log.integrity.formerEpochs;
     this.integrity.isEndProven = log.integrity.isEndProven;
     this.takePlaceOf(log);
+    this.isFuture = false;
   }
 
   /**
@@ -571,6 +580,7 @@ export class PartitionLog {
 
   /** Returns whether compaction may now remove the tombstones or the marker of the batch that ends at `endOffset`. */
   releaseDeletions(endOffset: number): boolean {
+    if (endOffset > (this.future?.copy.logEndOffset ?? Infinity)) return false;
     if (!this.#hooks.mayRemoveDeletions(endOffset)) return false;
     this.#state.deletionsEnd = Math.max(this.deletionsEnd, endOffset);
     return true;
@@ -668,6 +678,7 @@ export class PartitionLog {
     // Waits for a running write of the same id, because two concurrent writes would use the same temporary file.
     if (this.#savingTopicId !== null && topicId === this.#topicId) return await this.#savingTopicId;
     this.#topicId = topicId;
+    if (this.isRepairable) saveOwner(this.context.disk, this.directory, topicId);
     const path = join(this.directory, PARTITION_METADATA);
     this.#savingTopicId = this.context.disk.writeFileAtomic(path, encodePartitionMetadata(topicId));
     await this.#savingTopicId.finally(() => this.#savingTopicId = null);

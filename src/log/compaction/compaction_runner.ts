@@ -156,7 +156,7 @@ export class CompactionRunner {
     let maxDirtyRatio = 0;
     for (const directory of this.#directories) {
       for (const log of [...directory.logs.values()]) {
-        if (!this.#mayBeCompacted(log)) continue;
+        if (log.isFuture || !this.#mayBeCompacted(log)) continue;
         yield;
         const plan = yield* waitFor(this.#attempt(log, () => this.#plan(log)));
         if (plan === null) continue;

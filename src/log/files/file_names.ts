@@ -43,6 +43,8 @@ export const CLEAN_SHUTDOWN_MARKER = ".kafka_cleanshutdown";
 export const RUNNING_MARKER = ".sluice_running";
 /** The file in a log's directory that lists the log's expected segments and its known damage. */
 export const INVENTORY = ".sluice_inventory";
+/** The file in a log's directory that names the log's topic id and partition. */
+export const OWNER = ".sluice_owner";
 /** The file that records which segment of a data directory was scrubbed last. */
 export const SCRUB_POSITION = ".sluice_scrubbed";
 /**

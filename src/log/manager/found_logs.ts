@@ -26,6 +26,8 @@ export interface FoundLog {
   readonly directory: LogDirectory;
   readonly name: string;
   readonly saved: SavedOffsets;
+  /** Whether the checkpoint files of its data directory name the log. If not, somebody may have put it there. */
+  readonly isListed: boolean;
   /** Whether the checkpoint files may still hold the offsets of an older log that had the same name. */
   readonly isNamesake: boolean;
   readonly lastEnd: LastEnd;
@@ -93,7 +95,9 @@ export class LogSearch {
       const found = this.#partition(partition);
       const isNamesake = copied === null && directory.isNamesake(name);
       const saved = isNamesake ? NO_OFFSETS : savedOf(found.name);
-      (copied === null ? found.logs : found.copies).push({ directory, name, saved, isNamesake, lastEnd });
+      const isListed = isNamesake || names.has(found.name) || isKnown(found.name);
+      const log = { directory, name, saved, isListed, isNamesake, lastEnd } as const;
+      (copied === null ? found.logs : found.copies).push(log);
       directory.unopened.set(found.name, saved);
     }
     for (const name of names) {
@@ -112,6 +116,23 @@ export class LogSearch {
     if (deleted.length > 0) yield directory.forgetRemoved();
     for (const name of deleted) disk.remove(join(directory.path, name));
     return closedEpoch ?? killedEpoch ?? -1;
+  }
+
+  /**
+   * Handles the logs that are missing in `directory` and were found in another one. They have moved, so they do not count
+   * as lost. But they take their saved offsets along, which show whether they are older copies.
+   */
+  followMoved({ vanished }: LogDirectory): void {
+    for (const [name, saved] of vanished) {
+      const logs = this.partitions.get(name)?.logs ?? [];
+      if (logs.length > 0) vanished.delete(name);
+      // The entry of a log that its own directory lists is outdated, and may be that of an earlier topic.
+      if (logs.some(({ isListed }) => isListed)) continue;
+      for (const [index, log] of logs.entries()) {
+        logs[index] = { ...log, saved };
+        log.directory.unopened.set(name, saved);
+      }
+    }
   }
 
   /** Reads the checkpoint files, and returns lookups for the entries of a log. */

@@ -56,6 +56,7 @@ export class LogOpener {
       for (const one of found.logs) opened.push(yield* this.#open(found, one));
       const current = opened.sort(compareLogs).at(-1);
       for (const one of opened.slice(0, -1)) {
+        yield* this.#inherit(current!, one);
         this.#giveUp(one, current!.log);
         found.logs.splice(found.logs.indexOf(one.found), 1);
       }
@@ -131,6 +132,24 @@ export class LogOpener {
   }
 
   /**
+   * Gives a log that somebody has put into another data directory the start and the end of the log that it replaces.
+   * Throws DiskError.
+   */
+  *#inherit({ found, log }: Opened, replaced: Opened): Steps<void> {
+    const { topicId, logStartOffset, integrity, isShort } = replaced.log;
+    if (found.isListed || !replaced.found.isListed || hasMoved(replaced)) return;
+    if (topicId !== null && topicId !== log.topicId) return;
+    if (logStartOffset > log.logEndOffset) yield log.truncateFullyAndStartAt(logStartOffset);
+    else log.raiseLogStartOffset(logStartOffset);
+    if (isShort && integrity.expectedEnd > log.logEndOffset) {
+      log.expectEnd(integrity.expectedEnd);
+      log.integrity.formerEpochs = integrity.formerEpochs;
+      this.#parts.onLoss();
+    }
+    yield log.saveInventory();
+  }
+
+  /**
    * Discards one of two logs of the same partition; `better` is the log that stays. The discarded log is deleted if a
    * finished move has left it behind. Otherwise its directory is renamed as stray.
    */
@@ -160,10 +179,7 @@ export class LogOpener {
     const known = join(directory.path, found.name);
     const disk = new LogDisk(this.#context.disk);
     disk.keepAt(known, path);
-    // Opens the copy with retention and compaction disabled. The copy gets the real topic config from the source log
-    // later.
-    const config = { ...current.log.config, cleanupDelete: false, cleanupCompact: false };
-    const log = yield* this.#openFiles(copy, disk, { directory: known, config });
+    const log = yield* this.#openFiles(copy, disk, { directory: known, config: current.log.config });
     logs.attach(log, directory, disk);
     yield futures.resume(log, current.log);
   }
@@ -175,12 +191,13 @@ export class LogOpener {
  * - The higher leader epoch.
  * - The higher end offset.
  * - The directory that has no `.moved` marker file.
+ * - The one that the checkpoint files of its data directory name.
  */
 function compareLogs(a: Opened, b: Opened): number {
   const [idOfA, idOfB] = [a.log.topicId, b.log.topicId];
   if (idOfA !== null && idOfB !== null && idOfA !== idOfB) return topicSavedMs(a) - topicSavedMs(b);
   return a.log.epochs.latestEpoch - b.log.epochs.latestEpoch || a.log.logEndOffset - b.log.logEndOffset ||
-    Number(hasMoved(b)) - Number(hasMoved(a));
+    Number(hasMoved(b)) - Number(hasMoved(a)) || Number(a.found.isListed) - Number(b.found.isListed);
 }
 
 /** Returns the modification time of the file with the log's topic id. */

@@ -72,10 +72,9 @@ export class LogStartup {
     for (const directory of directories) {
       this.#previousBrokerEpoch = Math.min(this.#previousBrokerEpoch, yield* this.#search.look(directory));
     }
-    for (const { vanished } of directories) {
-      // A log that is missing here but was found in another data directory has moved, so it does not count as lost.
-      for (const name of vanished.keys()) if (this.#search.partitions.has(name)) vanished.delete(name);
-      if (vanished.size > 0) this.#previousBrokerEpoch = -1;
+    for (const directory of directories) {
+      this.#search.followMoved(directory);
+      if (directory.vanished.size > 0) this.#previousBrokerEpoch = -1;
     }
     const { checkLater } = this.#options;
     const late: FoundPartition[] = [];

@@ -6,7 +6,6 @@
  */
 
 import { DiskError } from "../../platform/disk.ts";
-import { cutOffset } from "../divergence.ts";
 import { isMarked, uniqueId } from "../files/directory_entries.ts";
 import {
   FUTURE_DIRECTORY_SUFFIX,
@@ -82,6 +81,7 @@ export class FutureLogs {
       startOffset,
       isRepairable: true,
     });
+    log.isFuture = true;
     this.#copies.set(name, log);
     this.#logs.attach(log, directory, disk);
     try {
@@ -99,14 +99,15 @@ export class FutureLogs {
     return log;
   }
 
-  /** Resumes a copy that an earlier process began. Throws DiskError. */
+  /**
+   * Takes up a move that an earlier process began. The copy is emptied, because nothing proves that the log was not
+   * compacted, repaired or restored since. Throws DiskError.
+   */
   async resume(copy: PartitionLog, current: PartitionLog): Promise<void> {
+    copy.isFuture = true;
     this.#copies.set(copy.name, copy);
     this.#context.disk.remove(join(current.directory, MOVED_MARKER));
-    // Restarts the copy if it is damaged or belongs to an earlier topic with the same name. Otherwise truncates it to
-    // match the source log.
-    if (copy.topicId !== current.topicId || copy.damage !== null) await beginAnew(copy, current);
-    else await matchLogs(copy, current);
+    await beginAnew(copy, current);
     if (current.topicId !== null) await copy.saveTopicId(current.topicId);
   }
 
@@ -229,20 +230,4 @@ export function beginAnew(
   offset = current.logStartOffset,
 ): Promise<void> {
   return copy.truncateFullyAndStartAt(offset, current.producers.encodeBefore(offset));
-}
-
-/**
- * Truncates a copy at the point where it diverges from the source log. The source log may have been truncated since the
- * copy was made.
- */
-export async function matchLogs(copy: PartitionLog, current: PartitionLog): Promise<void> {
-  const { epochs, logEndOffset, logStartOffset } = copy;
-  // Starts again if the copy is empty, because an empty copy may not have received the source log's producer state yet.
-  if (logEndOffset === logStartOffset) return await beginAnew(copy, current);
-  const common = epochs.latestEpoch < 0
-    ? logEndOffset
-    : cutOffset(current.epochs.endOffsetFor(epochs.latestEpoch, current.logEndOffset), epochs, logEndOffset);
-  const end = Math.min(common, current.logEndOffset);
-  if (end < current.logStartOffset) await beginAnew(copy, current);
-  else if (end < logEndOffset) await copy.truncateTo(end);
 }

@@ -1,6 +1,6 @@
 /**
  * Copies logs to their target data directories, a few at a time, and replaces each log with its copy when the copy is
- * complete (KIP-113).
+ * complete (KIP-113). A copy is a prefix of its log, and begins anew whenever that is in doubt.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -9,7 +9,7 @@ import type { LogManager } from "../log_manager.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { BatchView } from "../../records/batch.ts";
 import { readSlice, readSliceNow } from "../read/read_slice.ts";
-import { beginAnew, matchLogs } from "./future_logs.ts";
+import { beginAnew } from "./future_logs.ts";
 
 /** The settings and callbacks that the owner of the logs gives to the mover. */
 export interface LogMoverSettings {
@@ -83,6 +83,7 @@ export class LogMover {
       if (log.closed || copy.closed) continue;
       this.#running.add(log);
       void this.#run(log, copy).finally(() => {
+        log.future = null;
         this.#running.delete(log);
         this.#startNext();
       });
@@ -91,23 +92,32 @@ export class LogMover {
 
   async #run(log: PartitionLog, copy: PartitionLog): Promise<void> {
     const { timers } = log.context;
-    // How many truncations the log had when it was last compared with its copy. The initial -1 forces a first
-    // comparison, because the log may have been truncated since the copy was opened.
-    let truncations = -1;
+    log.future = { copy, isPrefix: false };
+    const { future } = log;
+    let { repairs } = log.integrity;
+    const isPrefix = () =>
+      future.isPrefix && repairs === log.integrity.repairs &&
+      copy.integrity.unreadableFrom(0) === undefined &&
+      copy.logEndOffset >= log.logStartOffset;
     try {
       while (this.#isWanted(log, copy)) {
         if (!this.#settings.isReady(log) || !this.#settings.hasRoom(this.#logs.directoryOf(copy))) {
           await timers.sleep(PAUSE_MS);
         } else if (this.#settings.quota.waitMs > 0) {
           await timers.sleep(this.#settings.quota.waitMs);
-        } else if (truncations !== log.truncations) {
-          truncations = log.truncations;
-          await matchLogs(copy, log);
+        } else if (!isPrefix()) {
+          // Waits for a running compaction, which may still remove the tombstones of records that it has yet to remove.
+          await log.rewrite(async () => {
+            if (log.isBusy || !this.#isWanted(log, copy)) return;
+            [future.isPrefix, repairs] = [true, log.integrity.repairs];
+            await beginAnew(copy, log);
+          });
         } else if (copy.logEndOffset < log.logEndOffset) {
-          await this.#copy(log, copy, truncations);
+          await this.#copy(log, copy);
         } else if (await copy.flush()) {
           await copy.flusher.idle();
-          if (this.#finish(log, copy, truncations)) return;
+          copy.checkFiles();
+          if (isPrefix() && this.#finish(log, copy)) return;
           await timers.sleep(RETRY_MS);
         }
       }
@@ -131,12 +141,8 @@ export class LogMover {
   }
 
   /** Copies the next batches. */
-  async #copy(log: PartitionLog, copy: PartitionLog, truncations: number): Promise<void> {
-    const { timers } = log.context;
-    if (copy.logEndOffset < log.logStartOffset) {
-      // Restarts the copy, because retention has deleted records that were not copied yet.
-      return await beginAnew(copy, log);
-    }
+  async #copy(log: PartitionLog, copy: PartitionLog): Promise<void> {
+    const { truncations, context: { timers } } = log;
     let bytes: Uint8Array;
     try {
       bytes = await readSlice(log, copy.logEndOffset, log.logEndOffset);
@@ -161,12 +167,8 @@ export class LogMover {
    * Copies the last batches and replaces the log with its copy, all synchronously. Returns false if that is not
    * possible yet.
    */
-  #finish(log: PartitionLog, copy: PartitionLog, truncations: number): boolean {
-    if (truncations !== log.truncations || !this.#isWanted(log, copy) || !this.#settings.isReady(log)) {
-      return false;
-    }
-    // The move cannot finish if retention has deleted records that were not copied yet.
-    if (copy.logEndOffset < log.logStartOffset) return false;
+  #finish(log: PartitionLog, copy: PartitionLog): boolean {
+    if (!this.#isWanted(log, copy) || !this.#settings.isReady(log)) return false;
     for (let reads = 0; copy.logEndOffset < log.logEndOffset; reads++) {
       const bytes = reads < LAST_READS ? readSliceNow(log, copy.logEndOffset, log.logEndOffset) : null;
       if (bytes === null || !append(log, copy, bytes)) return false;

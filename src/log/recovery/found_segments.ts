@@ -38,6 +38,7 @@ import { gapsBetween } from "./segment_gaps.ts";
 import { isPlaceholder } from "../damage/placeholder.ts";
 import { confirmStamp, readDigest } from "../damage/stamp.ts";
 import { CutRecords } from "./cut_records.ts";
+import { misnamedFrom } from "./segment_name.ts";
 import { scanBatches } from "./segment_scan.ts";
 
 /** What the checkpoint files say about the start offset of a log. */
@@ -52,7 +53,7 @@ interface SavedStart {
 /** What is known about the files of a log, apart from its inventory. */
 type Facts =
   & Omit<FoundFiles, "names" | "sizeOf">
-  & Pick<OpenLogOptions, "isAdopted" | "isStartComplete" | "isStartUnknown">;
+  & Pick<OpenLogOptions, "isAdopted" | "isRepairable" | "isStartComplete" | "isStartUnknown">;
 
 /** The files of a log. */
 export class FoundSegments {
@@ -137,9 +138,10 @@ export class FoundSegments {
    * of each missing segment. Throws DiskError.
    */
   *compare(holdings: Holdings | null, facts: Facts): Steps<InventoryFindings> {
-    const aside = holdings !== null && facts.isAdopted === true
-      ? yield* this.#setAsideOverlapping(holdings)
-      : [];
+    const aside = facts.isRepairable === true ? yield* this.#setAsideMisnamed(holdings, facts) : [];
+    if (holdings !== null && facts.isAdopted === true) {
+      aside.push(...yield* this.#setAsideOverlapping(holdings));
+    }
     const names = this.names.filter((name) => !aside.includes(name));
     const sizes = new Map(
       this.list.map(({ baseOffset, sizeBytes }) => [offsetName(baseOffset) + LOG_SUFFIX, sizeBytes]),
@@ -192,23 +194,41 @@ export class FoundSegments {
         onBatch: (batch) => void (endOffset = isPlaceholder(batch) ? endOffset : batch.nextOffset),
       });
       while (fault === null && (this.list[at + 1]?.baseOffset ?? to) < Math.min(endOffset, to)) {
-        const [segment] = this.list.splice(at + 1, 1) as [Segment];
-        const cut = new CutRecords(this.#context, this.#directory);
-        cut.keepWhole(segment);
-        segment.removeFiles();
-        names.push(offsetName(segment.baseOffset) + LOG_SUFFIX);
-        this.#context.report({
-          kind: "damaged",
-          log: baseName(this.#directory),
-          message:
-            `${names.at(-1)} in ${this.#directory} is not used, because ${
-              offsetName(baseOffset)
-            }${LOG_SUFFIX} ` +
-            `has later records${cut.place}`,
-        });
+        names.push(this.#setAside(at + 1, `${offsetName(baseOffset)}${LOG_SUFFIX} has later records`));
       }
     }
     return names;
+  }
+
+  /**
+   * Renames each segment whose batches contradict its name, and returns their former names. Such a file would hide
+   * records, or move the end of the log. Reads only the segments that no note confirms. Throws DiskError.
+   */
+  *#setAsideMisnamed(holdings: Holdings | null, { recoveryPoint, logStartOffset }: Facts): Steps<string[]> {
+    const listed = new Set([...holdings?.closed ?? [], holdings?.open].map((entry) => entry?.baseOffset));
+    const files = new Set(this.names);
+    const names: string[] = [];
+    for (const segment of [...this.list]) {
+      const { baseOffset } = segment;
+      const isIndexed = baseOffset < recoveryPoint && files.has(offsetName(baseOffset) + OFFSET_INDEX_SUFFIX);
+      if (baseOffset === 0 || listed.has(baseOffset) || isIndexed) continue;
+      const at = this.list.indexOf(segment);
+      const firstOffset = yield* misnamedFrom(segment, this.list[at - 1] ?? logStartOffset);
+      if (firstOffset !== null) names.push(this.#setAside(at, `its records begin at offset ${firstOffset}`));
+    }
+    return names;
+  }
+
+  /** Makes a `.cut` file of the segment with the index `at`, and returns its former name. Throws DiskError. */
+  #setAside(at: number, reason: string): string {
+    const [segment] = this.list.splice(at, 1) as [Segment];
+    const cut = new CutRecords(this.#context, this.#directory);
+    cut.keepWhole(segment);
+    segment.removeFiles();
+    const name = offsetName(segment.baseOffset) + LOG_SUFFIX;
+    const message = `${name} in ${this.#directory} is not used, because ${reason}${cut.place}`;
+    this.#context.report({ kind: "damaged", log: baseName(this.#directory), message });
+    return name;
   }
 
   /**

@@ -21,12 +21,14 @@ import type { LogContext } from "../log_context.ts";
 import type { LoadedLog } from "../log_parts.ts";
 import { createSegment, isSaved, LogSegments } from "../segments/log_segments.ts";
 import { PartitionLog } from "../partition_log.ts";
+import { saveOwner } from "../files/owner_file.ts";
 import { decodePartitionMetadata } from "../files/partition_metadata.ts";
 import { baseName, join } from "../files/paths.ts";
 import { ProducerState } from "../producers/producer_state.ts";
 import type { Segment } from "../segments/segment.ts";
 import { verifyEpochs } from "./epoch_check.ts";
 import { completeEpochs } from "./epoch_replay.ts";
+import { setForeignAside } from "./foreign_log.ts";
 import { FoundSegments } from "./found_segments.ts";
 import { correctLastOffset } from "./last_offset.ts";
 import {
@@ -93,6 +95,7 @@ export function* loadLog(context: LogContext, options: OpenLogOptions): Steps<Pa
   if (!context.disk.exists(directory)) {
     return createLog(context, { ...options, topicId: null, startOffset: options.logStartOffset });
   }
+  if (options.isRepairable === true) yield* setForeignAside(context, directory);
   let names = namesIn(context, directory);
   if (yield* finishSwaps(context, directory, names)) names = namesIn(context, directory);
   const found = new FoundSegments(context, directory, names);
@@ -118,6 +121,7 @@ function* openFound(context: LogContext, found: FoundSegments, saved: OpenLogOpt
   const holdings = hasInventory ? found.readSmallFile(INVENTORY, decodeHoldings) : null;
   if (hasInventory && holdings === null) context.disk.remove(join(directory, INVENTORY));
   const topicId = found.readSmallFile(PARTITION_METADATA, decodePartitionMetadata);
+  if (isRepairable && topicId !== null) saveOwner(context.disk, directory, topicId);
   const trim = holdings?.trim;
   const trimmedTo = trim?.owner === ownerOf({ topicId, name: baseName(directory) }) ? trim.offset : 0;
   const options = { ...saved, logStartOffset: found.confirmedStart(savedEpochs, { ...saved, trimmedTo }) };

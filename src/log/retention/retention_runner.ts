@@ -47,7 +47,7 @@ export class RetentionRunner {
   *#removeOld(): Steps<void> {
     for (const directory of this.#directories) {
       for (const log of [...directory.logs.values()]) {
-        yield enforceRetention(log, this.clock);
+        if (!log.isFuture) yield enforceRetention(log, this.clock);
         yield;
       }
     }
@@ -64,7 +64,7 @@ export class RetentionRunner {
 
   async #shareDisk(directory: LogDirectory): Promise<void> {
     const logs = [...directory.logs.values()].filter((log) =>
-      log.offline === null && log.config.cleanupDelete
+      log.offline === null && log.config.cleanupDelete && !log.isFuture
     );
     const percents = logs.map((log) => log.config.retentionDiskPercent);
     const nodePercent = this.diskPercent();

@@ -1,0 +1,56 @@
+/**
+ * `.sluice_owner`, which binds a log's directory to its name. Nothing else in the directory tells the partitions of a
+ * topic apart. The file is not synced: if it is lost or damaged, the next start writes it again.
+ */
+
+import { DecodeError } from "../../core/errors.ts";
+import type { Uuid } from "../../core/ids.ts";
+import { type Disk, DiskError } from "../../platform/disk.ts";
+import { checkedOrEmpty, encodeChecked, isChecked } from "./checked_text.ts";
+import { readIfPresent } from "./checkpoint_file.ts";
+import { OWNER, PARTITION_METADATA } from "./file_names.ts";
+import { decodePartitionMetadata } from "./partition_metadata.ts";
+import { baseName, join } from "./paths.ts";
+
+function readOwner(
+  disk: Disk,
+  directory: string,
+): { readonly topicId: string; readonly name: string } | null {
+  const bytes = readIfPresent(disk, join(directory, OWNER));
+  if (bytes === null || !isChecked(bytes)) return null;
+  const [topicId = "", name] = checkedOrEmpty(bytes).trim().split(" ");
+  return name === undefined ? null : { topicId, name };
+}
+
+/** Writes the file unless it is right already. A full disk leaves that to the next start. Throws DiskError. */
+export function saveOwner(disk: Disk, directory: string, topicId: Uuid): void {
+  const [saved, name] = [readOwner(disk, directory), baseName(directory)];
+  if (saved?.topicId === topicId && saved.name === name) return;
+  try {
+    const file = disk.open(join(directory, OWNER), { create: true });
+    try {
+      file.truncate(0);
+      file.write(encodeChecked(`${topicId} ${name}\n`), 0);
+    } finally {
+      file.close();
+    }
+  } catch (error) {
+    if (!(error instanceof DiskError && error.isPassing)) throw error;
+  }
+}
+
+/**
+ * Returns the name of the log whose records are in `directory`, if that is another log; otherwise null. An operator who
+ * has removed or changed the topic id has given the records to this log on purpose. Throws DiskError.
+ */
+export function otherOwnerOf(disk: Disk, directory: string): string | null {
+  const owner = readOwner(disk, directory);
+  if (owner === null || owner.name === baseName(directory)) return null;
+  const metadata = readIfPresent(disk, join(directory, PARTITION_METADATA));
+  try {
+    return metadata === null || decodePartitionMetadata(metadata) !== owner.topicId ? null : owner.name;
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    return owner.name;
+  }
+}

@@ -1,0 +1,24 @@
+/** Keeps a log from opening with the records of another partition, whose directory somebody has renamed. */
+
+import type { Steps } from "../../core/work/steps.ts";
+import { markedName, uniqueId } from "../files/directory_entries.ts";
+import { parsePartitionDirectoryName, STRAY_DIRECTORY_SUFFIX } from "../files/file_names.ts";
+import { otherOwnerOf } from "../files/owner_file.ts";
+import { baseName, join, parentOf } from "../files/paths.ts";
+import type { LogContext } from "../log_context.ts";
+
+/**
+ * Makes a stray folder of a directory that belongs to another log, and leaves an empty directory in its place. The log
+ * then lacks its records like any damaged log. Throws DiskError.
+ */
+export function* setForeignAside({ disk, random, report }: LogContext, directory: string): Steps<void> {
+  const owner = otherOwnerOf(disk, directory);
+  const partition = owner === null ? null : parsePartitionDirectoryName(owner);
+  if (partition === null) return;
+  const target = join(parentOf(directory), markedName(partition, uniqueId(random), STRAY_DIRECTORY_SUFFIX));
+  disk.rename(directory, target);
+  disk.makeDirectory(directory);
+  yield disk.syncDirectory(parentOf(directory));
+  const message = `${directory} holds the records of ${owner}, so it was renamed to ${target}`;
+  report({ kind: "damaged", log: baseName(directory), message });
+}

@@ -1,0 +1,149 @@
+/** Somebody has put a log's directory or one of its segments in another place while the node was stopped. */
+
+import assert from "node:assert/strict";
+import type { Uuid } from "../../../../src/core/ids.ts";
+import { offsetPath } from "../../../../src/log/files/file_names.ts";
+import { LogManager } from "../../../../src/log/log_manager.ts";
+import { CrashDisk } from "../../../harness/crash_disk.ts";
+import { appendValues, manualPlatform, readAll, tinyConfig } from "../../../harness/log_world.ts";
+
+const topicId = "yZb7s2CqTLepIWqJH7Yd8w" as Uuid;
+const OTHER_ID = "Q1c8t3DrUMfqJXrKI8Ze9w" as Uuid;
+
+async function start(disk: CrashDisk) {
+  const damage: string[] = [];
+  const logs = await LogManager.open({
+    platform: manualPlatform(disk),
+    directories: ["/a", "/b"],
+    configOf: () => tinyConfig,
+    report: ({ kind, message }) => void (kind === "damaged" && damage.push(message)),
+  });
+  return { logs, damage, log: logs.get("t", 0)! };
+}
+
+/** Starts a node, appends one segment for each count to a log in "/a", and stops the node. */
+async function use(
+  disk: CrashDisk,
+  counts: readonly number[],
+  { topic = "t", partition = 0, id = topicId, trimTo = 0 } = {},
+): Promise<void> {
+  const { logs } = await start(disk);
+  logs.prefer(topic, partition, logs.directories[0]!);
+  const log = logs.getOrCreate(topic, partition, { topicId: id, config: tinyConfig });
+  for (const [index, count] of counts.entries()) {
+    if (index > 0) log.roll();
+    appendValues(log, count);
+  }
+  log.highWatermark = log.logEndOffset;
+  log.raiseLogStartOffset(trimTo);
+  await logs.close();
+}
+
+async function copyDirectory(disk: CrashDisk, from: string, to: string): Promise<void> {
+  disk.makeDirectory(to);
+  for (const { name } of disk.list(from)) {
+    await disk.writeFileAtomic(`${to}/${name}`, disk.readFile(`${from}/${name}`));
+  }
+}
+
+for (const first of ["nothing", "an even older copy"]) {
+  Deno.test(`an older copy in the other data directory is short, with ${first} in the first`, async () => {
+    const disk = new CrashDisk();
+    await use(disk, [3]);
+    await copyDirectory(disk, "/a/t-0", "/oldest");
+    await use(disk, [3]);
+    await copyDirectory(disk, "/a/t-0", "/older");
+    await use(disk, [3]);
+    disk.remove("/a/t-0");
+    disk.rename("/older", "/b/t-0");
+    if (first !== "nothing") disk.rename("/oldest", "/a/t-0");
+    for (let starts = 0; starts < 2; starts++) {
+      const { logs, log } = await start(disk);
+      assert.deepEqual([log.logEndOffset, log.integrity.expectedEnd], [6, 9]);
+      await logs.close();
+    }
+  });
+}
+
+Deno.test("a log that was moved by hand is whole", async () => {
+  const disk = new CrashDisk();
+  await use(disk, [3, 3], { trimTo: 4 });
+  disk.rename("/a/t-0", "/b/t-0");
+  const { logs, log, damage } = await start(disk);
+  assert.deepEqual([log.logStartOffset, log.highWatermark, damage], [4, 6, []]);
+  logs.abandon();
+});
+
+Deno.test("a copy from before a trim does not replace the log in the other data directory", async () => {
+  const disk = new CrashDisk();
+  await use(disk, [3]);
+  await copyDirectory(disk, "/a/t-0", "/older");
+  await use(disk, [], { trimTo: 2 });
+  disk.rename("/older", "/b/t-0");
+  const { logs, log } = await start(disk);
+  assert.deepEqual([logs.directoryOf(log), log.logStartOffset], ["/a", 2]);
+  logs.abandon();
+});
+
+Deno.test("a longer copy that replaces the log in the other data directory takes over its trim", async () => {
+  const disk = new CrashDisk();
+  await use(disk, [3]);
+  await copyDirectory(disk, "/a/t-0", "/older");
+  const first = await start(disk);
+  await first.log.truncateTo(2);
+  first.log.raiseLogStartOffset(1);
+  await first.logs.close();
+  disk.rename("/older", "/b/t-0");
+  const { logs, log } = await start(disk);
+  assert.deepEqual([logs.directoryOf(log), log.logStartOffset], ["/b", 1]);
+  logs.abandon();
+});
+
+for (const other of [{ topic: "t", partition: 1, id: topicId }, { topic: "u", partition: 0, id: OTHER_ID }]) {
+  const name = `${other.topic}-${other.partition}`;
+  Deno.test(`the directory of ${name} in place of t-0 becomes a stray folder, which can be put back`, async () => {
+    const disk = new CrashDisk();
+    await use(disk, [3]);
+    await use(disk, [5], other);
+    disk.rename("/a/t-0", "/swap");
+    disk.rename(`/a/${name}`, "/a/t-0");
+    disk.rename("/swap", `/a/${name}`);
+    for (let starts = 0; starts < 2; starts++) {
+      const { logs, log, damage } = await start(disk);
+      assert.deepEqual([log.logEndOffset, log.integrity.expectedEnd], [0, 3]);
+      assert.equal(damage.some((line) => line.includes(`holds the records of ${name}`)), starts === 0);
+      await logs.close();
+    }
+    disk.remove("/a/t-0");
+    disk.rename(`/a/${disk.list("/a").find(({ name }) => /^t-0.*stray$/.test(name))!.name}`, "/a/t-0");
+    const { logs, log } = await start(disk);
+    assert.deepEqual([log.logEndOffset, log.isShort], [3, false]);
+    logs.abandon();
+  });
+}
+
+Deno.test("a directory without its topic id may take another name", async () => {
+  const disk = new CrashDisk();
+  await use(disk, [5], { topic: "u" });
+  disk.rename("/a/u-0", "/a/t-0");
+  disk.remove("/a/t-0/partition.metadata");
+  const { logs, log } = await start(disk);
+  assert.equal(log.logEndOffset, 5);
+  logs.abandon();
+});
+
+for (const [from, to] of [[0, 500], [3, 500], [4, 500], [0, 7], [4, 5]] as const) {
+  Deno.test(`a copy of segment ${from} under the name ${to} is set aside`, async () => {
+    const disk = new CrashDisk();
+    await use(disk, [3, 1, 3]);
+    const pathOf = (offset: number) => offsetPath("/a/t-0", offset, ".log");
+    await disk.writeFileAtomic(pathOf(to), disk.readFile(pathOf(from)));
+    const { logs, log, damage } = await start(disk);
+    assert.deepEqual([log.logEndOffset, log.damage, (await readAll(log)).length], [7, null, 7]);
+    assert.match(
+      damage.join(),
+      new RegExp(`is not used, because its records begin at offset ${from}; kept in`),
+    );
+    logs.abandon();
+  });
+}
