@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { reportedMissing } from "../../src/broker/repair/damaged_replicas.ts";
 import { nodeId } from "../../src/core/ids.ts";
+import { encodeChecked } from "../../src/log/files/checked_text.ts";
 import { directoryOf, LOST_DIRECTORY } from "../../src/metadata/directories.ts";
 import { deleteRecords } from "../../src/protocol/messages/21_delete_records.ts";
 import { describeLogDirs } from "../../src/protocol/messages/35_describe_log_dirs.ts";
@@ -13,7 +14,7 @@ import { BatchView } from "../../src/records/batch.ts";
 import { emptyBatchOf } from "../../src/records/batch_builder.ts";
 import { batch } from "../harness/batches.ts";
 import { unlikeTables } from "../simulator/checks/table_likeness.ts";
-import { fileOf, place } from "../simulator/disk/copies.ts";
+import { copyOf, fileOf, place } from "../simulator/disk/copies.ts";
 import type { Directory } from "../simulator/disk/directory.ts";
 import { FileContent } from "../simulator/disk/file_content.ts";
 import { segmentFiles } from "../simulator/disk/segment_files.ts";
@@ -839,6 +840,33 @@ for (const isEmptied of [false, true]) {
     await staged.start();
     await staged.preferLeaders();
     assert.equal((await staged.read("t")).size, 30);
+  });
+}
+
+for (const isNamed of [true, false]) {
+  const outcome = isNamed ? "is repaired" : "leaves its follower a .cut file if nothing names the owner";
+  Deno.test(`a leader with the directory of another partition ${outcome}`, async () => {
+    const staged = await twoReplicas({});
+    await staged.createTopic("u", [1, 2]);
+    await staged.write("t", [{ value: "own" }]);
+    const { topicId } = await staged.leaderOf("t");
+    await staged.write("u", [{ value: "other" }, { value: "other" }]);
+    await staged.wait(1000);
+    await staged.stop(2, 1);
+    const data = staged.node(1).machine.medium.root.get("data") as Directory;
+    // The copy stands for a second partition of "t".
+    const other = copyOf(data.get("u-0") as Directory);
+    const owner = encodeChecked(`${topicId} t-1\n`);
+    place(other, "partition.metadata", (data.get("t-0") as Directory).get("partition.metadata")!);
+    place(other, ".sluice_owner", isNamed ? fileOf(owner, 0) : null);
+    place(data, "t-0", other);
+    for (const id of [1, 2]) staged.node(id).machine.wasDamaged = true;
+    await staged.start();
+    await staged.preferLeaders();
+    if (isNamed) return assert.deepEqual([...await staged.read("t")], [[0, "=own"]]);
+    const files = [...logOf(staged.node(2).machine.medium.root).files("")];
+    const kept = files.filter(([path]) => path.endsWith(".cut"));
+    assert(kept.some(([, file]) => new TextDecoder().decode(file.view()).includes("own")));
   });
 }
 

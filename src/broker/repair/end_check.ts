@@ -8,6 +8,7 @@
 
 import type { NodeId } from "../../core/ids.ts";
 import { rangeText } from "../../log/damage/integrity.ts";
+import { keepCommitted } from "../../log/recovery/cut_records.ts";
 import { BatchView } from "../../records/batch.ts";
 import type { Partition } from "../replica/partition.ts";
 import { withinFormerHistory } from "./former_history.ts";
@@ -143,6 +144,12 @@ async function takeEnd(
   if (from === null || !isWanted()) return from === null;
   const isRepair = partition.role.predecessor === null || from < log.logEndOffset;
   if (isRepair) log.integrity.repairs++;
+  const kept = await keepCommitted(log, from);
+  if (kept !== null) {
+    const message = `broker ${first.id} has other records in place of the committed ${kept}`;
+    log.context.report({ kind: "damaged", log: log.name, message });
+  }
+  if (!isWanted()) return false;
   if (from < log.logEndOffset && from === first.logStartOffset && from > log.logStartOffset) {
     // The other replica has deleted the records before `from`. The local ones may be uncommitted, so none is kept.
     await log.truncateFullyAndStartAt(from, log.producers.encodeBefore(from));

@@ -171,6 +171,8 @@ export class LogRepairs {
     });
     hold(followed);
     void partition.role.cut(async () => {
+      await this.#keepCommitted(followed, to);
+      if (log.closed) return;
       await log.truncateTo(to);
       log.expectEnd(highWatermark);
     }).then(() => resume(followed, backoffMs));
@@ -235,15 +237,7 @@ export class LogRepairs {
     const { partition, partition: { log } } = followed;
     const cut = (truncate: () => Promise<void>) =>
       partition.role.cut(async () => {
-        const records = isCopiedAgain
-          ? null
-          : await keepCommitted(log, Math.max(offset, leaderLogStartOffset));
-        if (records !== null) {
-          this.#parts.logger.warn("the leader lacks committed records", {
-            partition: followed.name,
-            records,
-          });
-        }
+        if (!isCopiedAgain) await this.#keepCommitted(followed, Math.max(offset, leaderLogStartOffset));
         if (!log.closed) await truncate();
       });
     const isInSync = partition.state.isr.includes(this.#parts.localId);
@@ -257,6 +251,13 @@ export class LogRepairs {
     if (producers === null) return false;
     await cut(() => log.truncateFullyAndStartAt(leaderLogStartOffset, producers));
     return true;
+  }
+
+  /** Keeps the committed records from `offset` on in `.cut` files, and warns of them. */
+  async #keepCommitted({ name, partition }: FollowedPartition, offset: number): Promise<void> {
+    const records = await keepCommitted(partition.log, offset);
+    if (records === null) return;
+    this.#parts.logger.warn("the leader lacks committed records", { partition: name, records });
   }
 
   /**
