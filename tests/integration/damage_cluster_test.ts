@@ -192,7 +192,7 @@ Deno.test("damage: records wait for a broker that is down, until an operator acc
     );
     assert.match(
       stdout,
-      /records of end-0: broker 2 is missing offsets 150 to 169 and is waiting for a copy/,
+      /records of end-0: broker 2 is missing offsets 150 to 169 and is waiting for a copy.*Start all brokers/,
     );
   });
   await sluice(bootstrap, "topic accept-loss inside end");

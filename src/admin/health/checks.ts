@@ -38,7 +38,7 @@ export async function findingsOf(
     ...controllers(overview),
     partitions(overview),
     ...await leaderless(cluster, overview),
-    ...records(dirs),
+    ...records(dirs, overview),
     ...restoredLeaders(dirs),
     ...disks(dirs, overview),
     ...strays(dirs),
@@ -118,7 +118,11 @@ async function leaderless(cluster: Cluster, { totals }: ClusterOverview): Promis
 }
 
 /** Returns one finding for each range of offsets that is missing from a replica. */
-function records(dirs: readonly LogDirDescription[]): Finding[] {
+function records(dirs: readonly LogDirDescription[], { brokers }: ClusterOverview): Finding[] {
+  const remedy = brokers.some(({ state }) => state === "fenced")
+    ? "Start all brokers"
+    : "All brokers are up, so a copy may be under way. If this report stays, read the broker's log and " +
+      "restore the files";
   return damagedReplicas(dirs).flatMap(({ topic, partition, brokerId, storage }) =>
     storage!.damage.map(({ startOffset: from, endOffset: to, isLost }): Finding => {
       const command = `"sluice topic accept-loss ${topic} --partition ${partition}"`;
@@ -130,8 +134,8 @@ function records(dirs: readonly LogDirDescription[]): Finding[] {
           ? `broker ${brokerId} has lost ${offsets}, and no replica has a copy; to accept the loss, run ` +
             `${command}`
           : `broker ${brokerId} is missing ${offsets} and is waiting for a copy from another replica. ` +
-            "If these offsets are at the end of the log, later ones may be missing too. Start all " +
-            `brokers, or accept the loss with ${command}`,
+            "If these offsets are at the end of the log, later ones may be missing too. " +
+            `${remedy}, or accept the loss with ${command}`,
       };
     })
   );
