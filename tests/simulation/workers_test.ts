@@ -184,3 +184,14 @@ Deno.test("a worker says so when its close waits for a job that awaits that clos
   await wait(2000);
   assert.deepEqual(warnings, ["a worker that closes still waits for its running jobs"]);
 });
+
+Deno.test("the dead letters get as many replicas as the jobs, although a broker is down", async () => {
+  const { small, wait, work } = await newQueue();
+  const down = small.cluster.nodes[1]!;
+  down.crash("process");
+  await wait(5000);
+  work("10.0.3.1", () => Promise.resolve({ type: "accept" }));
+  await wait(5000);
+  down.start();
+  await small.reach(() => down.partitions.some(({ topic }) => topic === "dlq.jobs-workers"));
+});

@@ -56,18 +56,35 @@ export async function ensureLetterTopic(cluster: Cluster, name: string, topic: s
   );
   const letterBytes = Math.min(2 * messageBytes + HEADER_BYTES, 0x7fffffff);
   const segmentBytes = Number(await anyBrokerConfigValue(cluster, "log.segment.bytes") ?? Infinity);
+  // The letters are as safe as the jobs. A broker that is down gets its replica when it returns.
+  const { factors } = await replicationFactors(cluster, [await cluster.topic(topic)]);
+  const replicationFactor = factors.get(topic)!.at(-1)!;
+  const minInSync = await topicConfigValue(cluster, topic, "min.insync.replicas");
   const configs = Object.entries({
     [DeadLetterConfig.enabled]: "true",
     "cleanup.policy": "delete",
     // The group finishes a job when its letter is confirmed, so a power cut must not take the letter.
     "flush.messages": "1",
+    ...Number(minInSync) > 1 && { "min.insync.replicas": minInSync! },
     "retention.ms": "-1",
     "retention.bytes": "-1",
     "max.message.bytes": String(letterBytes),
     ...segmentBytes < letterBytes && { "segment.bytes": String(letterBytes) },
   });
-  // The letters are as safe as the jobs, as far as the running brokers allow.
-  const { factors } = await replicationFactors(cluster, [await cluster.topic(topic)]);
-  const replicationFactor = Math.min(factors.get(topic)!.at(-1)!, cluster.brokers.size);
-  await createMissingTopics(cluster, [{ name, partitions: 1, replicationFactor, configs }]);
+  for (let replicas = replicationFactor;; replicas--) {
+    try {
+      return await createMissingTopics(cluster, [{
+        name,
+        partitions: 1,
+        replicationFactor: replicas,
+        configs,
+      }]);
+    } catch (error) {
+      const isTooMany = error instanceof BrokerError && error.code === ErrorCode.INVALID_REPLICATION_FACTOR;
+      if (!isTooMany || replicas === 1) throw error;
+      cluster.options.logger.warn("the dead letters get fewer replicas than the jobs", {
+        reason: error.message,
+      });
+    }
+  }
 }
