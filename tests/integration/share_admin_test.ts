@@ -234,8 +234,11 @@ test("a redrive sends no letter twice when a small one is refused, and its plan 
       /cannot send back the dead letter at offset 1, after 1 others/,
     );
     for (const flag of [" --dry-run", ""]) {
-      const { sent, gone } = JSON.parse(await group(`redrive ${groupId} --skip-unsendable -o json${flag}`));
+      const { sent, gone, warnings } = JSON.parse(
+        await group(`redrive ${groupId} --skip-unsendable -o json${flag}`),
+      );
       assert.deepEqual([sent, gone], [1, 1]);
+      assert.match(warnings.join(), /passed over the letter dlq\.\S+@1: it /);
     }
     assert.deepEqual((await readAll(client, { topic })).map(({ value }) => text(value)), ["a", "c"]);
   }

@@ -69,7 +69,22 @@ Deno.test("a restricted user is told that the offsets and jobs of a group may be
     assert.equal(code, 0, stderr);
     assert.match(
       stderr,
-      /may be incomplete: it contains only the topics that this user is authorized to see/,
+      /may be incomplete: .*it contains only the topics that this user is authorized to see/,
     );
   }
+});
+
+Deno.test("REST lists the jobs of the topics that a user may describe, as the command does", async () => {
+  for (const topic of ["shown", "hidden"]) {
+    await sluice(`produce ${topic}`, "job\n");
+    await sluice(`work ${topic} --group both --exit -- /bin/true`);
+    await sluice(`produce ${topic}`, "job\n");
+  }
+  await sluice("acl add alice describe topic:hidden");
+  await eventually(async () => {
+    const response = await fetch(`${shared.broker.httpUrl}/consumer-groups/both/jobs`);
+    const { jobs, warnings } = await response.json();
+    assert.deepEqual(jobs?.map(({ topic }: { topic: string }) => topic), ["shown"]);
+    assert.match(warnings.join(), /may be incomplete/);
+  });
 });

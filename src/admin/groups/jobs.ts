@@ -87,13 +87,15 @@ export const listJobs = operation({
   }),
   waitsFor: "coordinator",
   async run(cluster, { group, state, limit }, caller) {
-    const places = await placesOf(cluster, group);
+    const all = await placesOf(cluster, group);
+    // A node's own client sees all topics, so this hides them as the brokers would.
+    const places = all.filter(({ topic }) => caller.has(TopicRight.DESCRIBE, topic));
     for (const { topic } of places) caller.demand(TopicRight.READ, topic);
     const jobs: Job[] = [];
     const warnings = await unseenPartitions(cluster, places);
-    if (places.length > 0 && await mayMissTopics(cluster)) {
+    if (places.length > 0 && (places.length < all.length || await mayMissTopics(cluster))) {
       warnings.push(
-        "the list may be incomplete: it contains only the topics that this user is authorized to see",
+        "the list may be incomplete: apart from dead letters, it contains only the topics that this user is authorized to see",
       );
     }
     for (

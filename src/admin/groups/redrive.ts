@@ -49,6 +49,8 @@ const PRODUCER = {
 const POSITION_MS = 100 * 365 * 86_400_000;
 /** How far a producer's clock may be ahead of a broker's clock. */
 const CLOCK_SKEW_MS = 1_000;
+/** The most reasons for passing over letters that get a warning each. */
+const MAX_REASONS = 10;
 
 export const redriveGroup = changeOperation({
   name: "redriveGroup",
@@ -157,8 +159,9 @@ export const redriveGroup = changeOperation({
       // With `from`, a second try would begin there again, so only the stored position is repeatable.
       ...from === undefined && { pinnedInput: { limit, skipUnsendable, ends: pinned } },
       output() {
-        const { sent, gone } = dryRun ? trial : real;
-        return { topic, sent, gone, left, ...warningsOf([...all.map(deletionWarning), ...idle]) };
+        const { sent, passedOver } = dryRun ? trial : real;
+        const texts = [...all.map(deletionWarning), ...idle, ...passedOverWarnings(passedOver)];
+        return { topic, sent, gone: passedOver.length, left, ...warningsOf(texts) };
       },
     };
   },
@@ -183,6 +186,25 @@ function jumpWarning({ begin, end }: LetterRange, position: number): string[] {
 function doubtWarnings({ doubts, next }: Progress): string[] {
   const kinds = Map.groupBy(doubts.filter(({ at }) => at < next), ({ why }) => why);
   return Array.from(kinds, ([why, { length }]) => `${counted(length, "letter")} ${why}`);
+}
+
+/** A letter that was not sent, and that later redrives do not read again. */
+interface PassedOver {
+  readonly place: string;
+  readonly why: string;
+}
+
+function passedOverWarnings(letters: readonly PassedOver[]): string[] {
+  const texts = Array.from(
+    Map.groupBy(letters, ({ why }) => why),
+    ([why, same]) =>
+      `passed over the letter ${same[0]!.place}${
+        same.length > 1 ? ` and ${same.length - 1} more` : ""
+      }: ${why}`,
+  );
+  return texts.length <= MAX_REASONS
+    ? texts
+    : [...texts.slice(0, MAX_REASONS), "passed over more letters for other reasons"];
 }
 
 function deletionWarning({ deleted = 0, ...range }: LetterRange): string | undefined {
@@ -245,6 +267,12 @@ async function send(cluster: Cluster, redrive: Redrive, range: LetterRange): Pro
   }];
 }
 
+/** A user who may write to no topic gets no producer id, so nothing was sent. */
+function sendFailure(error: unknown, topic: string): Error | string {
+  const hasNoId = error instanceof BrokerError && error.code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+  return hasNoId ? `this user is not authorized to write to topic "${topic}"` : asError(error);
+}
+
 function isRefusalOfRecord(error: Error): boolean {
   return error instanceof BrokerError &&
     (error.code === ErrorCode.MESSAGE_TOO_LARGE || error.code === ErrorCode.RECORD_LIST_TOO_LARGE ||
@@ -283,7 +311,7 @@ interface RedriveOptions {
 
 class Redrive {
   sent = 0;
-  gone = 0;
+  readonly passedOver: PassedOver[] = [];
   /** The progress in the range of the last run. */
   progress!: Progress;
   readonly #cluster: Cluster;
@@ -339,8 +367,8 @@ class Redrive {
     }
   }
 
-  #passOver(at: number): void {
-    this.gone++;
+  #passOver(at: number, why: string): void {
+    this.passedOver.push({ place: `${keyOf(this.progress.range)}@${at}`, why });
     this.progress.goneAt.push(at);
   }
 
@@ -375,7 +403,7 @@ class Redrive {
       }
       this.#seen.add(id);
       if (content === null) {
-        this.#passOver(letter.at);
+        this.#passOver(letter.at, "its record is deleted, and it has no copy");
         continue;
       }
       // A job that was run before its due time must not wait for that time again.
@@ -417,14 +445,16 @@ class Redrive {
     if (refusal === null) this.progress.topics.add(topic);
     const errors = await Promise.all(
       records.map(({ record }) =>
-        refusal ?? (producer && storeRecords(producer, topic, [record]).then(() => null, asError))
+        refusal ??
+          (producer &&
+            storeRecords(producer, topic, [record]).then(() => null, (error) => sendFailure(error, topic)))
       ),
     );
     for (const [index, { at }] of records.entries()) {
       const error = errors[index]!;
       if (error === null) this.sent++;
       else if (typeof error !== "string" && !isRefusalOfRecord(error)) return { at, error };
-      else if (this.#options.skipUnsendable) this.#passOver(at);
+      else if (this.#options.skipUnsendable) this.#passOver(at, messageOf(error));
       else {
         const later = errors.slice(index).filter((one) => one === null).length;
         const message =
