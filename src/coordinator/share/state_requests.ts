@@ -87,13 +87,14 @@ export function checkStateRequest(
   if (partition < 0) return invalid("The partition id cannot be a negative number.");
   if (leaderEpoch < 0) return invalid("The leader epoch cannot be a negative number.");
   if (stateEpoch < 0) return invalid("The state epoch cannot be a negative number.");
-  if (state === undefined && (type === "read" || type === "write")) {
+  const isKnown = topics.byId.get(topicId)?.partitions[partition] !== undefined;
+  // Kafka calls a deleted topic uninitialized too, which its consumers get as an error that they cannot retry.
+  if (isKnown && state === undefined && (type === "read" || type === "write")) {
     return invalid(
       `${type === "read" ? "Read" : "Write"} operation on uninitialized share partition not allowed.`,
     );
   }
   if (leaderEpoch < (state?.leaderEpoch ?? 0)) return stateError(ErrorCode.FENCED_LEADER_EPOCH);
   if (stateEpoch < (state?.stateEpoch ?? 0)) return stateError(ErrorCode.FENCED_STATE_EPOCH);
-  const isKnown = topics.byId.get(topicId)?.partitions[partition] !== undefined;
   return isKnown ? null : stateError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
 }

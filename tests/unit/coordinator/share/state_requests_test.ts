@@ -1,0 +1,21 @@
+/** The checks of a request to the share coordinator. */
+
+import assert from "node:assert/strict";
+import { checkStateRequest, type StateRequest } from "../../../../src/coordinator/share/state_requests.ts";
+import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
+import type { TopicsImage } from "../../../../src/metadata/image.ts";
+import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
+
+Deno.test("a leader that has not heard of a topic's deletion gets an error on which consumers retry", () => {
+  const key = { groupId: "g", topicId: ZERO_UUID, partition: 0 };
+  const errorWith = (topics: [string, object][], type: string) =>
+    checkStateRequest(
+      { type, key } as StateRequest,
+      undefined,
+      { byId: new Map(topics) } as unknown as TopicsImage,
+    )?.errorCode;
+  for (const type of ["read", "write"]) {
+    assert.equal(errorWith([], type), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+    assert.equal(errorWith([[ZERO_UUID, { partitions: [{}] }]], type), ErrorCode.INVALID_REQUEST);
+  }
+});
