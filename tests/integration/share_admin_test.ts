@@ -360,3 +360,39 @@ test("the doctor names dead-letter topics that cannot be written", async (client
     ["does not begin", "does not exist", "does not have", undefined],
   );
 });
+
+test("a copy of a group names each part that it lacks", async (client) => {
+  const queue = await newQueue(client);
+  const { groupId, topic } = queue;
+  const member = new ShareMember(client, queue);
+  await member.join();
+  await send(client, queue, 4);
+  await member.take();
+  const copies = [`export ${groupId}`, `clone ${groupId} --to ${groupId}-copy --dry-run`];
+  const warn = async (expected: boolean, pattern: RegExp) => {
+    for (const line of copies) {
+      const { code, stderr } = await run(line);
+      assert.deepEqual([code, pattern.test(stderr)], [0, expected], `${line}: ${stderr}`);
+    }
+  };
+  await member.acknowledge([[0, 0, RELEASE]]);
+  await warn(true, /delivery counts/);
+  await warn(false, /run again/);
+  await member.acknowledge([[2, 3, ACCEPT]]);
+  await warn(true, new RegExp(`finished or cancelled jobs of ${topic}-0 .*will run again`));
+
+  const position = { group: `${groupId}-plain`, topic, partition: 0, offset: 1, metadata: "kept" };
+  await group("import", JSON.stringify(position));
+  assert.equal((await run(`clone ${position.group} --to ${groupId}-whole`)).stderr, "");
+  assert.equal(JSON.parse(await group(`export ${groupId}-whole`)).metadata, "kept");
+  const set = ["config", "set", "consumer.session.timeout.ms=50000", "--group", position.group];
+  assert.equal((await runCommand([...set, "-b", bootstrapOf(shared.address)])).code, 0);
+  await becomes(
+    async () => /not copied: consumer.session/.test((await run(`export ${position.group}`)).stderr),
+    true,
+  );
+  assert.match(
+    (await run(`clone ${position.group} --to ${groupId}-part`)).stderr,
+    /not copied: consumer.session/,
+  );
+});

@@ -8,12 +8,13 @@ import { keyOf } from "../../client/group/topic_partitions.ts";
 import { EARLIEST, LATEST, reachableOffsets } from "../../client/offsets.ts";
 import { GroupRight } from "../../security/acl/rights.ts";
 import { OperationError } from "../errors.ts";
-import { groupId, place, warnings } from "../fields.ts";
+import { groupId, place, warnings, warningsOf } from "../fields.ts";
 import { changeOperation, operation } from "../operation.ts";
 import { planOf, type Step } from "../plan.ts";
 import { list, long, oneOf, optional, string, struct } from "../schema.ts";
 import { mayMissTopics } from "../access/hidden_topics.ts";
 import { commitSteps } from "./change.ts";
+import { uncopiedParts } from "./uncopied.ts";
 
 const offsets = list(struct({
   group: groupId,
@@ -32,7 +33,8 @@ export const exportOffsets = operation({
   output: struct({ offsets, warnings }),
   async run(cluster, { group }) {
     const admin = new GroupAdmin(cluster, group);
-    const { state, protocolType } = await admin.describe();
+    const description = await admin.describe();
+    const { state, protocolType } = description;
     const committed = await admin.committed(protocolType);
     if (committed.length === 0 && state === DEAD) {
       throw new OperationError("missing", `there is no group "${group}"`);
@@ -42,11 +44,12 @@ export const exportOffsets = operation({
       offsets: committed.map(({ topic, partition, offset, metadata }) => (
         { group, topic, partition, offset, metadata, ...type }
       )),
-      ...await mayMissTopics(cluster) && {
-        warnings: [
-          `the copy of group "${group}" may be incomplete: it contains only the topics that this user is authorized to see`,
-        ],
-      },
+      ...warningsOf([
+        await mayMissTopics(cluster)
+          ? `the copy of group "${group}" may be incomplete: it contains only the topics that this user is authorized to see`
+          : undefined,
+        ...await uncopiedParts(cluster, description, committed),
+      ]),
     };
   },
 });
@@ -111,7 +114,7 @@ export const cloneGroup = changeOperation({
       throw new OperationError(
         "conflict",
         `group "${group}" has no committed offsets${
-          warnings.length > 0 ? " of topics that this user is authorized to see" : ""
+          await mayMissTopics(cluster) ? " of topics that this user is authorized to see" : ""
         }`,
       );
     }
