@@ -302,3 +302,19 @@ Deno.test("bytes that are not base64 and numbers that are not decimal are refuse
   const valid = schema.encode(`{"b":"-_8","i":["-16","1e2"],"w":"AA=="}`);
   assert.equal(decodeText(schema, valid), `{"b":"+/8=","i":[-16,100],"m":{},"w":"AA=="}`);
 });
+
+Deno.test("an Any of an unknown type is encoded from the JSON that shows it", () => {
+  const schema = parseProtobuf(WELL_KNOWN, new Map());
+  const any = `{"@type":"x/y.Z","value":"CAE="}`;
+  assert.deepEqual(schema.encode(`{"any":${any}}`), fromHex("00320b0a05782f792e5a12020801"));
+  for (
+    const json of [
+      `{"any":{"@type":"x/y.Z","value":""},"text":"new"}`,
+      `{"extra":${any},"any":{"@type":"other/Y","value":"CAc="},"many":{"ids":[],"byName":{"a":{"any":${any}}}}}`,
+      `{"any":{"@type":"type.googleapis.com/M","any":${any}}}`,
+    ]
+  ) assert.deepEqual(JSON.parse(decodeText(schema, schema.encode(json))), JSON.parse(json));
+  for (const rest of [`"value":"no base64"`, `"value":"text"`, `"value":"CAE=","id":1`, `"id":1`]) {
+    assert.throws(() => schema.encode(`{"any":{"@type":"x/y.Z",${rest}}}`), /x\/y\.Z/, rest);
+  }
+});
