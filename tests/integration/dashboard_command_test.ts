@@ -185,6 +185,7 @@ Deno.test("with a login each user acts as themselves, whatever login the command
     await using one = await startDashboard(["-b", bootstrapOf(broker.address), "--set", own]);
     const { data } = await eventWhere(`${one.url}/dashboard/events`, ({ data }) => data.groups?.length > 0);
     assert.equal(data.groups[0].mayHideTopics, mayHideTopics);
+    assert.equal(data.mayHideGroups ?? false, mayHideTopics);
   }
 });
 

@@ -91,6 +91,8 @@ export interface GroupPicture {
   readonly lags: readonly (number | null)[];
   /** Whether `committed` may leave out topics that ACLs hide from the user. */
   readonly mayHideTopics?: boolean;
+  /** Set if the coordinator has not told the offsets, because it does not respond or ACLs deny them. */
+  readonly hasUnknownOffsets?: true;
 }
 
 export type QuorumPicture = Quorum;
@@ -147,6 +149,8 @@ export interface Pulse {
   readonly offsetsAtMs: number;
   /** The consumer groups; null if they were not refreshed since the previous update. */
   readonly groups: readonly GroupPicture[] | null;
+  /** Set with `groups` if ACLs may hide whole groups from the user. */
+  readonly mayHideGroups?: true;
   /** The state of the metadata quorum; null while no controller responds. */
   readonly quorum: QuorumPicture | null;
   /** Set if the user may not describe the quorum, or if the cluster has no quorum. */

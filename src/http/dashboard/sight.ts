@@ -37,14 +37,15 @@ export class Sight {
       pulse.transactions?.filter(({ transactionalId: id }) =>
         id === null ? this.isWhole : sender.has(TransactionRight.DESCRIBE, id)
       ) ?? null;
+    const hidden = groups?.length !== pulse.groups?.length && { mayHideGroups: true } as const;
     if (this.isWhole) {
-      const isAll = groups?.length === pulse.groups?.length &&
-        transactions?.length === pulse.transactions?.length;
-      return isAll ? pulse : { ...pulse, groups, transactions };
+      const isAll = !hidden && transactions?.length === pulse.transactions?.length;
+      return isAll ? pulse : { ...pulse, ...hidden, groups, transactions };
     }
     const { storage } = pulse;
     return {
       ...pulse,
+      ...hidden,
       offsets: pulse.offsets?.filter((_, index) => this.#isVisible[index]) ?? null,
       groups: groups?.map((group) => this.#group(group)) ?? null,
       transactions: transactions?.map((one) => ({ ...one, holds: one.holds.filter(this.#seesTopic) })) ??

@@ -5,7 +5,16 @@ import type { ComponentChildren } from "preact";
 import { visible } from "../../../core/text/visible.ts";
 import { Chip } from "./parts/basics.tsx";
 import { Icon, type IconName } from "./icons.tsx";
-import { connection, hasRegistry, layout, problem, pulse, session } from "./state/live.ts";
+import {
+  connection,
+  hasRegistry,
+  isLoggedOut,
+  layout,
+  loginHref,
+  problem,
+  pulse,
+  session,
+} from "./state/live.ts";
 import { route } from "./state/route.ts";
 import { chooseTheme, type Theme, theme } from "./state/theme.ts";
 import { isStale, runsPrograms, troubles } from "./state/view.ts";
@@ -70,6 +79,7 @@ function Navigation() {
 
 /** The cluster's health in one word. */
 function Verdict() {
+  if (isLoggedOut.value) return <Chip tone="warn">Logged out</Chip>;
   if (connection.value === "lost") return <Chip tone="warn">No connection</Chip>;
   if (connection.value === "connecting") return <Chip>Connecting</Chip>;
   const [worst] = troubles.value;
@@ -89,6 +99,14 @@ function FollowersNote() {
 }
 
 function StaleNote() {
+  if (isLoggedOut.value) {
+    return (
+      <div class="lost" role="status">
+        Your session has ended. To keep what you have typed here,
+        <a href={loginHref()} target="_blank" rel="noopener">log in again in a new tab</a>
+      </div>
+    );
+  }
   if (!isStale.value) return null;
   return (
     <div class="lost" role="status">

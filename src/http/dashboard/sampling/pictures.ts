@@ -60,6 +60,7 @@ export async function groupsOf(cluster: Cluster, before: readonly GroupPicture[]
       })),
       ends: committed.map(({ endOffset }) => endOffset),
       lags: committed.map(({ lag }) => lag),
+      ...partitions === null && { hasUnknownOffsets: true },
     };
   });
   // A group that was not listed may still exist if its coordinator is unreachable. It may also exist if its coordinator

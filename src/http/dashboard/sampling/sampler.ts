@@ -4,6 +4,7 @@
  * value.
  */
 
+import { mayMissGroups } from "../../../admin/access/hidden_groups.ts";
 import { mayMissTopics } from "../../../admin/access/hidden_topics.ts";
 import { openTransactions } from "../../../admin/open_transactions.ts";
 import { describeQuorum } from "../../../admin/cluster/quorum.ts";
@@ -82,6 +83,7 @@ export class Sampler {
   readonly #remoteLayout: Part<Omit<Layout, "version">>;
   readonly #offsets: Part<SeenOffsets>;
   readonly #groups: Part<readonly GroupPicture[]>;
+  #mayHideGroups = false;
   readonly #quorum: Part<QuorumPicture | "hidden">;
   readonly #storage: Part<StoragePicture>;
   readonly #local: Part<LocalPicture | null>;
@@ -116,11 +118,19 @@ export class Sampler {
       INTERVALS.hiddenTopics,
       async () => node === null && await mayMissTopics(cluster),
     );
+    const hidesGroups = new Part(
+      clock,
+      INTERVALS.hiddenTopics,
+      async () => node === null && await mayMissGroups(cluster),
+    );
     this.#groups = new Part<readonly GroupPicture[]>(
       clock,
       { ...INTERVALS.groups, itemsOf: positions },
       async () => {
         const groups = await groupsOf(cluster, this.#groups.value ?? []);
+        if (hidesGroups.isFailing) hidesGroups.expire();
+        await hidesGroups.refresh((error) => this.#onFailure(error));
+        this.#mayHideGroups = hidesGroups.value ?? true;
         if (groups.length === 0) return groups;
         if (hidesTopics.isFailing) hidesTopics.expire();
         await hidesTopics.refresh((error) => this.#onFailure(error));
@@ -188,6 +198,7 @@ export class Sampler {
         offsets: offsets?.version === version ? offsets.topics : null,
         offsetsAtMs: offsets?.atMs ?? -1,
         groups: this.#groups.takeNew(),
+        ...this.#mayHideGroups && { mayHideGroups: true },
         ...quorum === "hidden" ? { quorum: null, isQuorumHidden: true } : { quorum },
         storage: this.#storage.takeNew(),
         local: this.#local.value,

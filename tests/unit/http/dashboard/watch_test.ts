@@ -76,6 +76,11 @@ Deno.test("a user with few rights gets nothing about other topics, or about the 
   assert.equal(seen.groups![0]!.mayHideTopics, true);
   const own = { ...group, committed: places.slice(1), ends: [3], lags: [2] };
   assert.equal(sight.pulse({ ...pulse, groups: [own] }).groups![0]!.mayHideTopics, undefined);
+  assert.equal(seen.mayHideGroups, undefined);
+  const seesNoGroup: Sender = { ...anybody, has: (_, name) => name !== "hidden" };
+  for (const one of [sight, new Sight(seesNoGroup, sight.layout)]) {
+    assert.equal(one.pulse({ ...pulse, groups: [{ ...own, groupId: "hidden" }] }).mayHideGroups, true);
+  }
   assert.doesNotMatch(JSON.stringify([sight.layout, seen]), /"a"|77/);
 });
 

@@ -5,7 +5,7 @@ import { Chart, type ChartProps, SpanChoice } from "../parts/chart.tsx";
 import { Chip, Empty, Figures, GroupLink, PageHead, Panel } from "../parts/basics.tsx";
 import { ColumnTable } from "../parts/table.tsx";
 import { byteRate, compact, count, duration, lagText, rate, totalBytes, UNKNOWN } from "../format.ts";
-import { beat, latestRate, layout, pulse } from "../state/live.ts";
+import { beat, latestRate, layout, mayHideGroups, pulse } from "../state/live.ts";
 import {
   brokerViews,
   groupViews,
@@ -49,7 +49,8 @@ function Totals() {
   const serving = brokerViews.value.filter(({ isFenced }) => !isFenced).length;
   const brokers = brokerViews.value.length;
   const lag = groupViews.value.reduce((sum, group) => sum + group.lag, 0);
-  const isLagComplete = !mayMissGroups.value && groupViews.value.every((group) => group.isLagComplete);
+  const isLagComplete = !mayMissGroups.value && !mayHideGroups.value &&
+    groupViews.value.every((group) => group.isLagComplete);
   return (
     <Figures
       items={[
@@ -61,7 +62,10 @@ function Totals() {
         },
         { label: "Records in", value: rate(latestRate("in")) },
         { label: "Records to groups", value: rate(latestRate("out")) },
-        { label: "Lag of all groups", value: lagText({ lag, isLagComplete }, compact) },
+        {
+          label: mayHideGroups.value ? "Lag of the groups you may see" : "Lag of all groups",
+          value: lagText({ lag, isLagComplete }, compact),
+        },
         {
           label: "Stored, one copy",
           value: totalBytes(topics.flatMap(({ partitions }) => partitions.map(({ sizeBytes }) => sizeBytes))),
@@ -76,7 +80,13 @@ function Lagging() {
   const groups = groupViews.value.toSorted((a, b) => b.lag - a.lag).slice(0, 6);
   if (groups.length === 0) {
     return (
-      <Empty title={mayMissGroups.value ? "Groups are unavailable" : "No consumer groups"}>
+      <Empty
+        title={mayMissGroups.value
+          ? "Groups are unavailable"
+          : mayHideGroups.value
+          ? "No groups that you may see"
+          : "No consumer groups"}
+      >
         <p class="quiet">A group appears when its first member joins or commits an offset.</p>
       </Empty>
     );

@@ -19,12 +19,16 @@ export type Connection = "connecting" | "live" | "lost";
 export const connection = signal<Connection>("connecting");
 /** The error message while `sluice dashboard` cannot reach its cluster; otherwise null. */
 export const problem = signal<string | null>(null);
+/** Whether the server wants a new login. The connection is then lost, although the cluster may be well. */
+export const isLoggedOut = signal(false);
 export const session = signal<Session>({ demo: false });
 /** Whether the cluster has a schema registry that this page can use; false until the session is loaded. */
 export const hasRegistry = signal(false);
 export const layout = signal<Layout | null>(null);
 export const pulse = signal<Pulse | null>(null);
 export const groups = signal<readonly GroupPicture[] | null>(null);
+/** Whether ACLs may hide whole groups from {@link groups}. */
+export const mayHideGroups = signal(false);
 export const storage = signal<StoragePicture | null>(null);
 /** If two updates from the server are more than this many milliseconds apart, charts show a gap. */
 const GAP_MS = 3_500;
@@ -71,6 +75,7 @@ function open(): void {
     // may be taking over the same address.
     const isFirst = failures++ === 0;
     if (!isFirst) connection.value = "lost";
+    void checkLogin();
     const waitMs = isFirst ? FIRST_RETRY_MS : RETRY_MS;
     setTimeout(() => source === null && document.visibilityState === "visible" && open(), waitMs);
   };
@@ -93,6 +98,24 @@ function open(): void {
   stream.onerror = giveUp;
 }
 
+/** The URL of the login page, which leads back to the current page. */
+export function loginHref(): string {
+  return here("/login") + location.hash;
+}
+
+/** Opens the login page if the session has ended. An event stream does not tell the status that refused it. */
+async function checkLogin(): Promise<void> {
+  // Without a response the server is down, which the page already shows.
+  const response = await fetch(here("/dashboard/session"), { signal: AbortSignal.timeout(SILENCE_MS) }).catch(
+    () => null,
+  );
+  isLoggedOut.value = response?.status === 401;
+  // Leaving the page would discard what the user has typed.
+  const hasInput = document.querySelector("dialog[open]") !== null ||
+    [...document.querySelectorAll("textarea")].some(({ value }) => value !== "");
+  if (isLoggedOut.value && !hasInput) location.assign(loginHref());
+}
+
 function close(): void {
   source?.close();
   source = null;
@@ -104,9 +127,11 @@ function takePulse(next: Pulse): void {
   batch(() => {
     connection.value = "live";
     problem.value = null;
+    isLoggedOut.value = false;
     // During an upgrade the response may come from an older node, which sends no lags.
     if (next.groups !== null) {
       groups.value = next.groups.map((one) => ({ ...one, ends: one.ends ?? [], lags: one.lags ?? [] }));
+      mayHideGroups.value = next.mayHideGroups ?? false;
     }
     if (next.storage !== null) storage.value = next.storage;
     // During an upgrade the response may come from an older node, which sends no transactions.

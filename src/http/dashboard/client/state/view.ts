@@ -171,7 +171,7 @@ function groupsOf(known: readonly GroupPicture[] | null): readonly GroupView[] {
   return (known ?? []).map((group) => ({
     ...group,
     lag: totalLag(group.lags) ?? 0,
-    isLagComplete: isLagComplete(group.lags) && !group.mayHideTopics,
+    isLagComplete: isLagComplete(group.lags) && !group.mayHideTopics && !group.hasUnknownOffsets,
     topics: [...new Set(group.committed.map(({ topic }) => topic))].sort(),
   }));
 }

@@ -7,7 +7,7 @@ import { Chip, Empty, GroupLink, Note, PageHead, Panel, type Tone } from "../../
 import { TextField } from "../../parts/fields.tsx";
 import { type SortableColumn, SortedTable } from "../../parts/table.tsx";
 import { Programs } from "../../manage/programs.tsx";
-import { beat, groups as known, latestRate } from "../../state/live.ts";
+import { beat, groups as known, latestRate, mayHideGroups } from "../../state/live.ts";
 import { useAddress } from "../../state/route.ts";
 import { type GroupView, groupViews, mayMissGroups } from "../../state/view.ts";
 
@@ -54,6 +54,7 @@ export function Groups() {
         {mayMissGroups.value && (
           <Note>Groups may be missing: a partition of __consumer_offsets has no leader.</Note>
         )}
+        {mayHideGroups.value && <Note>The list has only the groups that you are authorized to see.</Note>}
         {all.some(({ mayHideTopics }) => mayHideTopics) && (
           <Note>The lag covers only the topics that you are authorized to see.</Note>
         )}
@@ -68,6 +69,8 @@ export function Groups() {
                   ? "Loading"
                   : mayMissGroups.value
                   ? "Groups are unavailable"
+                  : mayHideGroups.value
+                  ? "No groups that you may see"
                   : "No groups yet"}
               >
                 <p>
