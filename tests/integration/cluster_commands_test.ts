@@ -584,3 +584,46 @@ cluster(
     });
   },
 );
+
+cluster("a change for all brokers reaches a broker that is down, or names it", async () => {
+  await using nodes = await startCluster({ configs: STILL });
+  const rate = "leader.replication.throttled.rate";
+  const rateOf3 = async () => {
+    const client = nodes.client();
+    await client.refresh([]);
+    return (await describeConfigs(client, { type: ResourceType.BROKER, name: "3" }))
+      .find(({ name, source }) => name === rate && source === "broker")?.value;
+  };
+  const stop3 = async () => {
+    await nodes.kill(3);
+    await eventually(async () => assert.equal((await overviewOf(nodes)).brokers[2]!.state, "fenced"));
+  };
+  await done(nodes, "topic create orders -p 1 -r 1");
+  await done(nodes, "cluster reassign -p orders:0=1 --execute --wait");
+  await done(nodes, `config set ${rate}=7000 --broker 3`);
+  await stop3();
+  const said: string[] = [];
+  for (
+    const line of [
+      "config set log.segment.bytes=2000000 --all-brokers",
+      "config list --all-brokers",
+      "apply - --plan",
+      "cluster reassign -p orders:0=2 --execute --throttle 1MiB",
+    ]
+  ) {
+    const input = "configs: { log.segment.bytes: 2000000 }";
+    const { code, stderr } = await runCommand([...line.split(" "), "-b", nodes.bootstrap], { input });
+    if (code !== 0 || !/broker 3.*down/.test(stderr)) said.push(`${line}: ${code} ${stderr}`);
+  }
+  assert.deepEqual(said, []);
+  await nodes.start(3);
+  await eventually(async () =>
+    assert.equal(await rateOf3(), "7000", "a move keeps a rate that it did not set")
+  );
+
+  await stop3();
+  const { code, stderr } = await run(nodes, "cluster reassign --cancel");
+  assert.deepEqual([code, /broker 3.*down/.test(stderr)], [0, true], stderr);
+  await nodes.start(3);
+  await eventually(async () => assert.equal(await rateOf3(), undefined));
+});

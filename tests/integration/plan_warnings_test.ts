@@ -312,7 +312,10 @@ Deno.test({
     const reset = "topic alter own -d retention.ms";
     await until(async () => unchecked.test(await warningOf(`${reset} --dry-run`)), "broker 3 to be fenced");
     assert.equal(await warningOf("topic alter own -c retention.ms=6d --dry-run"), "");
-    assert.equal(await warningOf("config set log.retention.ms=-1 --all-brokers --dry-run"), "");
+    assert.equal(
+      await warningOf("config set log.retention.ms=-1 --all-brokers --dry-run"),
+      "warning: config all brokers: not checked: whether broker 3, which is down, has its own value that stays in effect\n",
+    );
     assert.match(await warningOf("config set log.retention.ms=30d --all-brokers --dry-run"), unchecked);
     assert.match(await warningOf(reset), unchecked);
   },

@@ -117,7 +117,9 @@ export const moveBetweenDisks = changeOperation({
     });
     if (throttle === undefined) return planOf(...steps);
     return planOf(
-      throttleStep("disks", throttle, () => throttleDirectories(cluster, byBroker.keys(), throttle)),
+      throttleStep("disks", throttle, {
+        send: () => throttleDirectories(cluster, byBroker.keys(), throttle),
+      }),
       ...steps,
     );
   },

@@ -19,6 +19,7 @@ import type { Change } from "../change.ts";
 import { OperationError } from "../errors.ts";
 import { partitionIndex, warningsOf } from "../fields.ts";
 import { batch, changesIn, errorOf, errorsByName, type Step } from "../plan.ts";
+import { otherBrokers } from "./brokers.ts";
 import { type Infer, integer, list, named, nullable, optional, string, struct } from "../schema.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
 import { moveLosses } from "./move_losses.ts";
@@ -153,10 +154,9 @@ export async function moveSteps(
   const throttled = moves.map(({ topic, partition, from, to }) => (
     { topic, partition, sources: from, adding: to?.filter((id) => !from.includes(id)) ?? [] }
   ));
-  return [
-    throttleStep("replication", bytesPerSecond, () => setThrottle(cluster, throttled, bytesPerSecond)),
-    ...steps,
-  ];
+  const down = await otherBrokers(cluster, [...cluster.brokers.keys()]);
+  const send = () => setThrottle(cluster, throttled, bytesPerSecond);
+  return [throttleStep("replication", bytesPerSecond, { send, down }), ...steps];
 }
 
 /** The warnings of these steps as a field of an output, for callers who do not look at the plan. */
@@ -166,13 +166,18 @@ export function moveWarnings(steps: readonly Step[]): { readonly warnings?: stri
   );
 }
 
-/** The step that sets a throttle. `send` makes one request for each broker and topic. */
-export function throttleStep(name: string, bytesPerSecond: number, send: () => Promise<Outcome[]>): Step {
+/** The step that sets a throttle. `send` makes one request for each broker and topic, except those `down`. */
+export function throttleStep(
+  name: string,
+  bytesPerSecond: number,
+  { send, down = [] }: { readonly send: () => Promise<Outcome[]>; readonly down?: readonly number[] },
+): Step {
   const change: Change = {
     action: "create",
     kind: "throttle",
     name,
     details: [`${humanBytes(bytesPerSecond)}/s`],
+    ...down.length > 0 && { warning: `broker ${down.join(", ")} is down, and gets no throttle` },
   };
   return {
     changes: [change],

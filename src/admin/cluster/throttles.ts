@@ -4,6 +4,7 @@ import { describeLogDirs } from "../../client/admin/cluster.ts";
 import { alterConfigs } from "../../client/admin/configs.ts";
 import { listReassignments } from "../../client/admin/moves/reassignments.ts";
 import {
+  DISK_RATE,
   diskThrottleConfigs,
   hasThrottledMove,
   resourceOf,
@@ -17,11 +18,12 @@ import type { Cluster } from "../../client/cluster.ts";
 import { messageOf } from "../../core/errors.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
 import type { Change } from "../change.ts";
-import { brokerId, topicName } from "../fields.ts";
+import { brokerId, topicName, warnings, warningsOf } from "../fields.ts";
 import { changeOperation, type GivenInput } from "../operation.ts";
-import { batch, errorOf, planOf, type Step } from "../plan.ts";
+import { batch, errorOf, type Step } from "../plan.ts";
 import { list, oneOf, optional, string, struct } from "../schema.ts";
-import { BrokerError } from "../../client/errors.ts";
+import { BrokerError, isConnectionError } from "../../client/errors.ts";
+import { otherBrokers } from "./brokers.ts";
 
 const setting = struct({
   kind: oneOf(["broker", "topic"]),
@@ -42,66 +44,94 @@ export const removeThrottles = changeOperation({
       list(brokerId, { description: "Instead: the brokers whose moves between disks have ended." }),
     ),
     earlier: optional(list(setting, { description: "Settings that get these values back instead." })),
+    spared: optional(
+      list(brokerId, { description: "Brokers that got no throttle, and keep their settings." }),
+    ),
   },
-  async plan(cluster, { topics, brokers, earlier = [] }) {
+  output: struct({ warnings }),
+  async plan(cluster, { topics, brokers, earlier = [], spared = [] }) {
     if ((brokers ?? topics) === undefined && (await listReassignments(cluster)).length > 0) {
-      return { ...planOf(), facts: [] };
+      return { steps: [], output: () => warningsOf([]), facts: [] };
     }
     const names = brokers ? [] : topics ?? await throttledTopics(cluster);
     await cluster.refresh([]);
-    const configs = brokers
-      ? diskThrottleConfigs(brokers)
-      : throttleConfigs([...cluster.brokers.keys()], names);
-    // The old values are only shown, so a user who may not read them can still remove them.
-    const now = await throttleSettings(cluster, configs).catch((error) => {
-      if (error instanceof BrokerError) return null;
-      throw error;
-    });
-    return { ...planOf(...endingSteps(cluster, configs, { now, earlier })), facts: now ?? [] };
+    const running = [...cluster.brokers.keys()];
+    const ids = brokers ??
+      [...running, ...await otherBrokers(cluster, running)].filter((id) => !spared.includes(id));
+    const configs = brokers ? diskThrottleConfigs(ids) : throttleConfigs(ids, names);
+    const endings: Ending[] = [];
+    for (const same of Map.groupBy(configs, ownerOf).values()) {
+      endings.push(await endingOf(cluster, same, earlier));
+    }
+    return {
+      steps: endings.flatMap(({ steps }) => steps),
+      output: () => warningsOf(endings.map(({ warning }) => warning)),
+      facts: endings.flatMap(({ now }) => now),
+    };
   },
 });
 
+const ownerOf = ({ kind, owner }: ThrottleConfig) => `${kind} ${owner}`;
 const keyOf = ({ kind, owner, name }: ThrottleConfig) => `${kind} ${owner} ${name}`;
 
 export function settingText({ kind, owner, name, value }: ThrottleSetting): string {
   return `${name}=${value} on ${kind} ${owner}`;
 }
 
+interface Ending {
+  readonly steps: readonly Step[];
+  /** The settings that the steps replace, as far as they are known. */
+  readonly now: readonly ThrottleSetting[];
+  /** Says that the throttle stays. */
+  readonly warning?: string;
+}
+
 /**
- * One step for each broker and topic. A config that seems to have its value already is sent too, because a broker may
- * not have heard of the last change yet. `now` is null if the settings are unknown.
+ * Plans the end of the throttle of one broker or topic. A config that seems to have its value already is sent too,
+ * because a broker may not have heard of the last change yet.
  */
-function endingSteps(
+async function endingOf(
   cluster: Cluster,
-  all: readonly ThrottleConfig[],
-  { now, earlier }: {
-    readonly now: readonly ThrottleSetting[] | null;
-    readonly earlier: readonly ThrottleSetting[];
-  },
-): Step[] {
-  const [before, after] = [now ?? [], earlier].map((all) =>
-    new Map(all.map((one) => [keyOf(one), one.value]))
-  );
-  return [...Map.groupBy(all, ({ kind, owner }) => `${kind} ${owner}`)].flatMap(([name, same]) => {
-    const configs = same.map((one) => ({ name: one.name, value: after!.get(keyOf(one)) ?? null }));
-    const change: Change = {
-      ...{
-        action: configs.every(({ value }) => value === null) ? "delete" : "change",
-        kind: "throttle",
-        name,
-      },
-      details: same.map((one, at) =>
-        `${one.name}: ${before!.get(keyOf(one)) ?? (now ? "none" : "unknown")} -> ${
-          configs[at]!.value ?? "none"
-        }`
-      ),
-    };
-    const send = async (validateOnly: boolean) => [errorOf(
-      `remove the throttle of ${name}`,
-      await alterConfigs(cluster, resourceOf(same[0]!), configs, { validateOnly }),
-    )];
-    return batch([change], () => send(false), { check: () => send(true), isIndependent: true });
+  same: readonly ThrottleConfig[],
+  earlier: readonly ThrottleSetting[],
+): Promise<Ending> {
+  const first = same[0]!;
+  const [name, isOfBroker] = [ownerOf(first), first.kind === "broker"];
+  let isDown = isOfBroker && !cluster.brokers.has(Number(first.owner));
+  // The old values are only shown, so a user who may not read them can still remove them.
+  const now = isDown ? null : await throttleSettings(cluster, same).catch((error) => {
+    isDown = isOfBroker && isConnectionError(error);
+    if (isDown || error instanceof BrokerError) return null;
+    throw error;
   });
+  const valueIn = (all: readonly ThrottleSetting[] | null, config: ThrottleConfig) =>
+    all?.find((one) => keyOf(one) === keyOf(config))?.value ?? null;
+  const configs = same.map((one) => ({ name: one.name, value: valueIn(earlier, one) }));
+  const send = async (validateOnly: boolean) => [errorOf(
+    `remove the throttle of ${name}`,
+    await alterConfigs(cluster, resourceOf(first), configs, { validateOnly, byController: isDown }),
+  )];
+  // Apache Kafka takes the configs of a broker only from that broker.
+  const [refusal] = isDown ? await send(true) : [];
+  if (refusal) {
+    const advice = 'run "sluice cluster reassign --wait" when it is back';
+    const warning = `${name} is down, and any throttle stays there (${refusal.message})`;
+    return { steps: [], now: [], warning: first.name === DISK_RATE ? warning : `${warning}; ${advice}` };
+  }
+  const change: Change = {
+    action: configs.every(({ value }) => value === null) ? "delete" : "change",
+    kind: "throttle",
+    name,
+    details: same.map((one, at) =>
+      `${one.name}: ${valueIn(now, one) ?? (now ? "none" : "unknown")} -> ${configs[at]!.value ?? "none"}`
+    ),
+    ...isDown &&
+      { warning: "it is down, so the controller ends any throttle there; the old values are unknown" },
+  };
+  return {
+    steps: batch([change], () => send(false), { check: () => send(true), isIndependent: true }),
+    now: now ?? [],
+  };
 }
 
 /** Whether a running move is slowed by the replication throttle, so that removing it would speed that move up. */
@@ -136,7 +166,11 @@ export async function throttleEnding(
           scope.brokers.includes(one.brokerId) && one.futures.length > 0
         )
         : await hasThrottledMove(cluster));
-    if (!isInUse) return { input: isThrottled ? { ...scope, earlier } : null, warnings: [] };
+    if (!isInUse && !isThrottled) return { input: null, warnings: [] };
+    if (!isInUse) {
+      const spared = await otherBrokers(cluster, [...cluster.brokers.keys()]);
+      return { input: { ...scope, earlier, spared }, warnings: [] };
+    }
     const warnings = earlier.map((one) =>
       `an existing throttle will be removed when the moves end: ${settingText(one)}`
     );

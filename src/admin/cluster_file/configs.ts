@@ -19,6 +19,7 @@ import type { Field } from "./field.ts";
 import { overwritesSecret, Secret, type Sources, type Variables } from "./secrets.ts";
 import { forEach, isPruned, type PlanOptions, type Section } from "./section.ts";
 import { mustBeAccepted, type Step } from "../plan.ts";
+import { otherBrokers } from "../cluster/brokers.ts";
 import { knownConfigs } from "../configs/known_configs.ts";
 import { configStep, ownSource, type WantedConfig } from "../configs/step.ts";
 import { isSameValue } from "../configs/values.ts";
@@ -86,7 +87,11 @@ export class WantedConfigs {
   async noteOverrides({ cluster, note }: PlanOptions): Promise<void> {
     if (this.#values.size === 0) return;
     await cluster.refresh([]);
-    await forEach([...cluster.brokers.keys()], async (id) => {
+    const running = [...cluster.brokers.keys()];
+    for (const id of await otherBrokers(cluster, running)) {
+      note(`the own configs of broker ${id} were not compared: it is down`);
+    }
+    await forEach(running, async (id) => {
       const own = await ownConfigs(cluster, { type: ResourceType.BROKER, name: String(id) }).catch(
         (error) => {
           if (!isConnectionError(error)) throw error;

@@ -9,6 +9,7 @@ import {
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError, isConnectionError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
+import { otherBrokers } from "../cluster/brokers.ts";
 import { warningsOf } from "../fields.ts";
 
 interface View {
@@ -42,7 +43,11 @@ async function viewsOf(cluster: Cluster, resource: ConfigResource): Promise<View
   if (!isTopic && !(resource.type === ResourceType.BROKER && resource.name === "")) return [];
   await cluster.refresh(isTopic ? [resource.name] : []);
   const topic = isTopic ? cluster.known(resource.name) : undefined;
-  const ids = new Set(topic?.partitions.flatMap(({ replicas }) => replicas) ?? cluster.brokers.keys());
+  const running = [...cluster.brokers.keys()];
+  const ids = new Set(
+    topic?.partitions.flatMap(({ replicas }) => replicas) ??
+      [...running, ...await otherBrokers(cluster, running)],
+  );
   const entriesOn = (brokerId: number) =>
     describeConfigs(cluster, isTopic ? resource : { ...resource, name: String(brokerId) }, { brokerId })
       .catch((error) => {

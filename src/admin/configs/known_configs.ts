@@ -68,8 +68,7 @@ async function brokersToAsk(
 ): Promise<number[]> {
   if (type === ResourceType.BROKER && name === "") {
     const running = [...cluster.brokers.keys()];
-    const mayLose = changes.some(({ name }) => decidesLoss(name));
-    return [...running, ...mayLose ? await otherBrokers(cluster, running) : []];
+    return [...running, ...changes.length > 0 ? await otherBrokers(cluster, running) : []];
   }
   if (type !== ResourceType.TOPIC || now === null) return [];
   const inherits = ({ name, value }: ConfigChange) =>

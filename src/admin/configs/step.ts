@@ -84,7 +84,9 @@ export async function configStep(
       known.downIds.join(", ")
     }, which is down and may have other defaults`
     : null;
-  const overrides = source === "cluster" && !options.namesOverrides ? overridesOf(acting, known) : [];
+  const overrides = source === "cluster" && !options.namesOverrides
+    ? [...overridesOf(acting, known), unchecked === null && acting.length > 0 ? unseenOverrides(known) : null]
+    : [];
   const warnings = [...stranded, ...losses, unchecked, ...ofOwnState, ...overrides, ...futile].filter((
     text,
   ) => text !== null);
@@ -113,6 +115,14 @@ function overridesOf(changes: readonly ConfigChange[], { askedIds, effective }: 
     )
       .sort((a, b) => a - b).map((id) => `broker ${id} has its own ${name}, which stays in effect there`)
   );
+}
+
+function unseenOverrides({ downIds }: KnownConfigs): string | null {
+  return downIds.length === 0
+    ? null
+    : `not checked: whether broker ${
+      downIds.join(", ")
+    }, which is down, has its own value that stays in effect`;
 }
 
 /** The configs of a topic that decide which records it keeps, and that it will inherit after these changes. */

@@ -9,6 +9,11 @@ import {
 import { ExitCode, sayLine, warn } from "../../context.ts";
 import { type Running, runPlan } from "../change.ts";
 
+function showWarnings({ context }: Running) {
+  return ({ warnings = [] }: { readonly warnings?: readonly string[] | undefined }) =>
+    warn(context, warnings);
+}
+
 /** Resolves with the exit code. */
 export async function endThrottle({ input }: ThrottleEnding, where: Running): Promise<number> {
   if (input === null) return ExitCode.DONE;
@@ -19,13 +24,16 @@ export async function endThrottle({ input }: ThrottleEnding, where: Running): Pr
     );
     return ExitCode.DONE;
   }
-  return await runPlan(await removeThrottles.plan(where.cluster, input), where);
+  return await runPlan(await removeThrottles.plan(where.cluster, input), {
+    ...where,
+    show: showWarnings(where),
+  });
 }
 
 /** Removes the throttles of all brokers and topics unless a move runs, and names them. Resolves with the exit code. */
 export async function endAllThrottles(where: Running): Promise<number> {
   const plan = await removeThrottles.plan(where.cluster, {});
-  const code = await runPlan(plan, { ...where, showsDryRun: true });
+  const code = await runPlan(plan, { ...where, showsDryRun: true, show: showWarnings(where) });
   const verb = where.dryRun ? "would be" : "was";
   if (code === ExitCode.DONE) {
     await warn(
