@@ -14,6 +14,7 @@ const KEYS = [..."abcdefgh"];
 interface Version {
   readonly declare: () => unknown;
   readonly accepts?: boolean;
+  readonly deployment?: string;
   /** Set if the version is stopped with a record of each key in this repartition topic. */
   readonly leaves?: string;
 }
@@ -38,10 +39,10 @@ async function run(versions: readonly Version[], { partitions = 3, hash = partit
   );
   return await lab.run(async () => {
     await lab.createTopics(["in", "out"], partitions);
-    for (const [index, { accepts = false, leaves }] of versions.entries()) {
+    for (const [index, { accepts = false, deployment = null, leaves }] of versions.entries()) {
       const topology = topologies[index]!;
       await send("in");
-      const { instance } = lab.start({ topology, acceptsStateChanges: accepts });
+      const { instance } = lab.start({ topology, acceptsStateChanges: accepts, deployment });
       await lab.untilDone(topology, 300);
       await instance.stop();
       if (leaves !== undefined) await send(leaves);
@@ -105,4 +106,19 @@ Deno.test("a store goes on when its keys may stay in their partitions", async ()
     assert.deepEqual(values, ["2"]);
     assert.match(warnings.join(), /keys may be separated from their rows in store "n"/);
   }
+});
+
+Deno.test("a deployment accepts the changes of state only until it has run", async () => {
+  const first = {
+    ...through({ name: "old" }),
+    accepts: true,
+    deployment: "1",
+    leaves: "app-old-repartition",
+  };
+  const second = { ...renamed, accepts: true, deployment: "2" };
+  await assert.rejects(
+    run([first, { ...second, deployment: "1" }]),
+    /deploy the program again with --accept/,
+  );
+  assert.deepEqual((await run([first, second, second])).values, ["3"]);
 });

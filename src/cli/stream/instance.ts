@@ -137,7 +137,7 @@ async function stateDirectoryOf(
 }
 
 interface InstanceParts
-  extends Partial<Pick<StreamOptions, "onTasks" | "onState" | "stateBytes" | "instanceName">> {
+  extends Partial<Pick<StreamOptions, "onTasks" | "onState" | "stateBytes" | "instanceName" | "deployment">> {
   readonly topology: Topology;
   readonly options: InstanceOptions;
   readonly config: StreamConfig;

@@ -60,7 +60,7 @@ async function runProgram(
     options,
     config,
     onTasks,
-    ...kept === null ? {} : { stateBytes: kept.stateBytes },
+    ...kept === null ? {} : { stateBytes: kept.stateBytes, deployment: kept.deployment },
   };
   return await withInstance(parts, context, async (instance) => {
     // A deployed program deletes the temporary files that its broker has written for it. If the broker deleted them

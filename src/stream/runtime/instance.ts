@@ -190,12 +190,12 @@ export class StreamInstance {
   }
 
   async #checkApplication(): Promise<Application> {
-    const { topology, acceptsStateChanges } = this.#options;
+    const { topology, acceptsStateChanges, deployment } = this.#options;
     const cluster = this.#clusters.writes;
     // Checks the source topics first, so that a program with missing sources creates no topics.
     const internal = internalTopics(topology);
     for (const topic of topicsRead(topology)) if (!internal.has(topic)) await cluster.topic(topic);
-    const application = new Application(cluster, topology, { isAccepted: acceptsStateChanges });
+    const application = new Application(cluster, topology, { isAccepted: acceptsStateChanges, deployment });
     await application.check();
     await endRetention(cluster, topology);
     return application;

@@ -30,6 +30,8 @@ export interface StreamOptions {
    * data, or get the data of another store.
    */
   readonly acceptsStateChanges: boolean;
+  /** Identifies the deployment of a program that a broker runs; null for any other program. */
+  readonly deployment: string | null;
   /** `auto.offset.reset`: where a new application begins to read. */
   readonly startAt: "start" | "end";
   /** `transaction.timeout.ms`; lowered to the maximum that the brokers allow. */
@@ -74,6 +76,7 @@ export const defaultStreamOptions: Omit<StreamOptions, "topology"> = {
   lateTopic: null,
   idleTimeoutMs: null,
   acceptsStateChanges: false,
+  deployment: null,
   startAt: "start",
   // Must be longer than a rebalance, because a transaction cannot commit during a rebalance. After a crash, a rebalance
   // can take a whole session timeout.

@@ -76,7 +76,10 @@ export function startProgram(
   let child: ChildProcess;
   try {
     const words = writeFiles(folder, program, access, process);
-    child = process.startAgain(words, { [LIMITS_VARIABLE]: JSON.stringify({ ...limits, routes }) }, {
+    const deployment = `${program.version}-${program.deployedMs}`;
+    child = process.startAgain(words, {
+      [LIMITS_VARIABLE]: JSON.stringify({ ...limits, routes, deployment }),
+    }, {
       isGroup: true,
     });
   } catch (error) {

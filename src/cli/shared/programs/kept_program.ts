@@ -13,10 +13,10 @@ import { KeptProcess } from "../../../node/cores/kept_process.ts";
 /**
  * The limits and routes that a broker passes to a program.
  *
- * A broker of an older release passes no `routes`. Such a broker starts a newer program if the Sluice executable was
+ * A broker of an older release passes no `routes` and no `deployment`. Such a broker starts a newer program if the Sluice executable was
  * upgraded while the broker was running.
  */
-type Place = WatchLimits & { readonly routes?: readonly LocalRoute[] };
+type Place = WatchLimits & { readonly routes?: readonly LocalRoute[]; readonly deployment?: string };
 
 /**
  * The environment variable through which a broker passes settings to a stream program, as JSON. It holds the program's
@@ -30,6 +30,8 @@ export class KeptProgram {
   readonly routes: readonly LocalRoute[];
   /** How much memory the program's state stores may use, in bytes. */
   readonly stateBytes: number;
+  /** Differs for each deployment of the program. */
+  readonly deployment: string | null;
 
   /** Returns the `KeptProgram` of this process if a broker started it; null if a user did. */
   static in(process: Process): KeptProgram | null {
@@ -37,11 +39,12 @@ export class KeptProgram {
     return limits === undefined ? null : new KeptProgram(process, JSON.parse(limits) as Place);
   }
 
-  private constructor(process: Process, { routes = [], ...limits }: Place) {
+  private constructor(process: Process, { routes = [], deployment, ...limits }: Place) {
     const kept = new KeptProcess(process, LIMITS_VARIABLE);
     watchThisProcess(limits, WORD_MARK, () => kept.stop());
     this.process = kept.process;
     this.routes = routes;
+    this.deployment = deployment ?? null;
     this.stateBytes = limits.maxMemoryBytes / 2;
   }
 

@@ -34,6 +34,8 @@ export interface Remembered {
   readonly trimmed: Readonly<Record<string, number>>;
   /** The topic ids of the changelogs, the sources and the application's own topic, by name. */
   readonly ids: Readonly<Record<string, string>>;
+  /** The last deployment that has run with `--accept-state-changes`, and has thereby used it up. */
+  readonly acceptedBy?: string | undefined;
 }
 
 /**
@@ -58,10 +60,10 @@ export async function readApplication(cluster: Cluster, applicationId: string): 
 
 function parsed(text: string, topic: string): Remembered {
   try {
-    const { stores, topics, sortsKeys, trimmed = {}, ids = {} } = JSON.parse(text) as Remembered;
+    const { stores, topics, sortsKeys, trimmed = {}, ids = {}, acceptedBy } = JSON.parse(text) as Remembered;
     const isValid = typeof sortsKeys === "boolean" && topics.every((one) => typeof one === "string") &&
       stores.every(({ name }) => typeof name === "string");
-    if (isValid) return { stores, topics, sortsKeys, trimmed: { ...trimmed }, ids: { ...ids } };
+    if (isValid) return { stores, topics, sortsKeys, trimmed: { ...trimmed }, ids: { ...ids }, acceptedBy };
   } catch {
     // The error for an invalid record is thrown below.
   }
@@ -77,7 +79,10 @@ export function isDenied(error: unknown): boolean {
 export class Application {
   readonly #cluster: Cluster;
   readonly #topology: Topology;
-  readonly #isAccepted: boolean;
+  #isAccepted: boolean;
+  /** The deployment that accepts changes; null if none does. */
+  readonly #deployment: string | null;
+  #acceptedBy: string | undefined;
   /** The program's internal topics that should already exist, because an earlier run used them. */
   #expected: readonly string[] = [];
   /** The application record, to be written once the program runs; null if the program keeps none. */
@@ -88,8 +93,16 @@ export class Application {
   #ids = new Map<string, string>();
   #hasRun = false;
 
-  /** If `isAccepted` is true, the user accepts a loss of state, so the checks warn about it instead of throwing. */
-  constructor(cluster: Cluster, topology: Topology, { isAccepted }: { readonly isAccepted: boolean }) {
+  /**
+   * If `isAccepted` is true, the user accepts a loss of state, so the checks warn about it instead of throwing. A
+   * `deployment` starts again and again with the same flags, so it accepts only what it finds before it first runs.
+   */
+  constructor(
+    cluster: Cluster,
+    topology: Topology,
+    { isAccepted, deployment }: { readonly isAccepted: boolean; readonly deployment: string | null },
+  ) {
+    this.#deployment = isAccepted ? deployment : null;
     this.#isAccepted = isAccepted;
     this.#cluster = cluster;
     this.#topology = topology;
@@ -120,6 +133,8 @@ export class Application {
       );
     try {
       const former = await readApplication(this.#cluster, applicationId);
+      if (former?.acceptedBy === this.#deployment) this.#isAccepted = false;
+      this.#acceptedBy = this.#deployment ?? former?.acceptedBy;
       for (const topic of existing) if (!former?.topics.includes(topic)) await this.#checkOwner(topic);
       const trimmed = await this.#checkChangelogs(existing, former);
       const sortsKeys = keyForm.isSorted = former?.sortsKeys ?? existing.length === 0;
@@ -215,8 +230,9 @@ export class Application {
   async onRunning(): Promise<void> {
     this.#expected = [...internalTopics(this.#topology)];
     this.#hasRun = true;
+    if (this.#deployment !== null) this.#isAccepted = false;
     if (this.#next === null) return;
-    const next = { ...this.#next, ids: Object.fromEntries(this.#ids) };
+    const next = { ...this.#next, ids: Object.fromEntries(this.#ids), acceptedBy: this.#acceptedBy };
     if (JSON.stringify(next) !== this.#saved) await this.#write(next);
   }
 
@@ -280,7 +296,8 @@ export class Application {
   }
 
   get #waysOut(): string {
-    return "To continue anyway, pass --accept-state-changes; results may then be wrong. To start again, run " +
+    const how = this.#deployment === null ? "pass" : "deploy the program again with";
+    return `To continue anyway, ${how} --accept-state-changes; results may then be wrong. To start again, run ` +
       `"sluice stream reset ${this.#topology.applicationId}", which deletes all state, so all results ` +
       "are written again.";
   }
