@@ -1,7 +1,10 @@
 /** Finds the rows of a store that a query asks for. */
 
 import { UsageError } from "../core/errors.ts";
-import type { KeyCodec } from "./stores/rows/key_codec.ts";
+import { typeOf } from "../schemas/typed.ts";
+import { compactJson, keysOfText, searchedKeys, shownJson, typedKeys } from "./key_texts.ts";
+import { isBytes } from "./serdes/serde.ts";
+import { TYPED, valueOfStored } from "./serdes/values.ts";
 import { KeyValueStore } from "./stores/key_value_store.ts";
 import { idOfNumber } from "./stores/rows/ordered_ids.ts";
 import type { Store } from "./stores/store.ts";
@@ -14,6 +17,9 @@ export interface RowQuery {
   readonly to?: string | undefined;
   readonly sinceMs?: number | undefined;
   readonly untilMs?: number | undefined;
+  readonly limit: number;
+  /** Whether the keys are given as a store writes them. Otherwise they are given as a query shows them. */
+  readonly isTyped?: boolean;
 }
 
 export interface QueriedRow {
@@ -26,47 +32,129 @@ export interface QueriedRow {
   readonly order: string;
 }
 
-/** Converts the key text of a query into a key of the store. */
-export type KeyOfText = (text: string, keys: KeyCodec<unknown>) => unknown;
+type QueriedStore =
+  | KeyValueStore<unknown, unknown>
+  | VersionedStore<unknown, unknown>
+  | TimeStore<unknown, unknown>;
 
-/**
- * Yields the rows of `store` that match `query`. Throws {@link UsageError} if this kind of store does not support the
- * query.
- */
-export function* rowsOf(store: Store, query: RowQuery, keyOf: KeyOfText): Generator<QueriedRow> {
-  const { key, from, to, sinceMs, untilMs } = query;
+/** Throws {@link UsageError} if this kind of store does not support the query. */
+function checked(store: Store, { key, from, to, sinceMs, untilMs }: RowQuery): QueriedStore {
   const refuse = (isGiven: unknown, what: string) => {
     if (isGiven !== undefined) throw new UsageError(what);
   };
   if (key !== undefined) refuse(from ?? to, "a query takes either one key or a range of keys");
   if (store instanceof KeyValueStore) {
     refuse(sinceMs ?? untilMs, "the store has no windows and no history, so it cannot be queried by time");
-    const [first, last] = [key ?? from, key ?? to].map((text) =>
-      text === undefined ? null : keyOf(text, store.keys)
-    );
-    for (const [found, row] of store.range(first, last)) {
-      yield { key: found, ...row, order: store.keys.idOf(found) };
-    }
   } else if (store instanceof VersionedStore) {
     refuse(
       key === undefined ? true : sinceMs,
       "a query of a versioned store requires exactly one key, and does not support a time range",
     );
-    const wanted = keyOf(key!, store.keys);
-    const row = store.get(wanted, untilMs);
-    if (row !== null) yield { key: wanted, ...row, order: "" };
   } else if (store instanceof TimeStore) {
     refuse(from ?? to, "a window store can be queried by one key or by time, but not by a range of keys");
+  } else throw new UsageError("the store is internal to a join, and cannot be queried");
+  return store;
+}
+
+/** Returns the first rows of each store that match `query`. Throws {@link UsageError} if the query does not fit them. */
+export function rowsOf(stores: readonly Store[], query: RowQuery): QueriedRow[][] {
+  const { key, from, to, limit, isTyped } = query;
+  const all = stores.map((store) => checked(store, query));
+  const byKeys = (keysOf: (text: string, store: QueriedStore) => unknown[]) =>
+    all.map((store) => keysOf(key!, store).flatMap((one) => firstOf(rowsOfKey(store, one, query), limit)));
+  if (key !== undefined) {
+    const found = byKeys(isTyped ? (text) => [valueOfStored(text)] : keysOfText);
+    if (isTyped || found.flat().some((row) => typeof row.key === "object")) return found;
+    return byKeys(searchedKeys).map((rows, at) => [...found[at]!, ...rows]);
+  }
+  return all.map((store) => {
+    if (!(store instanceof KeyValueStore)) return firstOf(rowsOfKey(store, null, query), limit);
+    if (!isTyped && (from ?? to) !== undefined) return rowsBetweenTexts(store, query);
+    const [first, last] = [from, to].map((text) => text === undefined ? null : valueOfStored(text));
+    return firstOf(rowsBetween(store, first, last), limit);
+  });
+}
+
+function firstOf<T>(all: Iterable<T>, limit: number): T[] {
+  const first: T[] = [];
+  for (const one of all) if (first.push(one) === limit) break;
+  return first;
+}
+
+/** For a store of windows, a `key` of null stands for all keys. */
+function* rowsOfKey(
+  store: QueriedStore,
+  key: unknown,
+  { sinceMs, untilMs }: RowQuery,
+): Generator<QueriedRow> {
+  if (store instanceof TimeStore) {
     const [first, last] = [sinceMs ?? 0, untilMs ?? Infinity];
-    const wanted = key === undefined ? null : keyOf(key, store.keys);
-    const rows = wanted === null
-      ? store.between(first, last)
-      : withKey(wanted, store.scan(wanted, first, last));
+    const rows = key === null ? store.between(first, last) : withKey(key, store.scan(key, first, last));
     for (const [found, row] of rows) {
       const order = idOfNumber(row.time) + idOfNumber(row.second) + store.keys.idOf(found);
       yield { key: found, value: row.value, timestamp: row.timestamp, ...store.windowOf(row), order };
     }
-  } else throw new UsageError("the store is internal to a join, and cannot be queried");
+  } else if (store instanceof VersionedStore) {
+    const row = store.get(key, untilMs);
+    if (row !== null) yield { key, ...row, order: "" };
+  } else yield* rowsBetween(store, key, key);
+}
+
+function* rowsBetween(
+  store: KeyValueStore<unknown, unknown>,
+  first: unknown,
+  last: unknown,
+): Generator<QueriedRow> {
+  for (const [key, row] of store.range(first, last)) yield { key, ...row, order: store.keys.idOf(key) };
+}
+
+/** The bounds may have several types. The first type that both can have, and that has rows, counts. */
+function rowsBetweenTexts(
+  store: KeyValueStore<unknown, unknown>,
+  { from, to, limit }: RowQuery,
+): QueriedRow[] {
+  const [firsts, lasts] = [from, to].map((text) => text === undefined ? [null] : keysOfText(text, store));
+  if (firsts!.length === 0 || lasts!.length === 0) {
+    throw new UsageError("the serde of the keys refuses the range");
+  }
+  const [low, high] = [firsts![0], lasts![0]];
+  if (store.keys.isJson && typeof low === "object" && typeof high === "object") {
+    return firstOf(objectsBetween(store, [low, high], [from, to]), limit);
+  }
+  const isAlike = (one: unknown, other: unknown) =>
+    one === null || other === null || typeOf(one) === typeOf(other);
+  const pairs = firsts!.flatMap((first) =>
+    lasts!.filter((last) => isAlike(first, last)).map((last) => [first, last])
+  );
+  for (
+    const [first, last] of store.keys.isJson || pairs.length === 0
+      ? [[low, high], ...pairs]
+      : pairs.slice(0, 1)
+  ) {
+    const rows = firstOf(rowsBetween(store, first, last), limit);
+    // Bytes have no range by value in a store of JSON, so an open range of them would take in other keys.
+    if (rows.length > 0 && !(store.keys.isJson && isBytes(first ?? last) && !isBytes(rows[0]!.key))) {
+      return rows;
+    }
+  }
+  return [];
+}
+
+/** Objects are in the order of their JSON, also those whose ids have types in them. */
+function* objectsBetween(
+  store: KeyValueStore<unknown, unknown>,
+  [first, last]: readonly unknown[],
+  texts: readonly (string | undefined)[],
+): Generator<QueriedRow> {
+  for (const row of rowsBetween(store, first, last)) {
+    if (row.order.startsWith(TYPED)) break;
+    yield row;
+  }
+  const [from, to] = texts.map((text) => text && compactJson(text));
+  for (const key of typedKeys(store)) {
+    const shown = shownJson(key);
+    if ((from ?? shown) <= shown && shown <= (to ?? shown)) yield* rowsBetween(store, key, key);
+  }
 }
 
 function* withKey<T>(key: unknown, rows: Iterable<T>): Generator<[unknown, T]> {

@@ -23,7 +23,7 @@ import { refusePromise } from "../promises.ts";
 import { extraFieldOf, extrasOf } from "./built_ins.ts";
 
 /** The prefix that marks a text as a value with type tags. Valid JSON never begins with this prefix. */
-const TYPED = "~";
+export const TYPED = "~";
 const MAX_DEPTH = 1_000;
 const SHOWN_LENGTH = 80;
 /** The binary types that are rejected, because `JSON.stringify` would write `{}` and lose their bytes. */
@@ -59,7 +59,11 @@ export function isJson(value: unknown, depth = 0, isExact = false, isStored = fa
     for (let index = 0; index < value.length; index++) {
       if (!isJson(value[index], depth + 1, isExact, isStored)) return false;
     }
-    return !isStored || extrasOf(value, "Array") === null;
+    if (!isStored) return true;
+    // The array has no holes, so any further key is a field.
+    const isPlain = Object.getPrototypeOf(value) === Array.prototype &&
+      Object.keys(value).length === value.length;
+    return isPlain || extrasOf(value, "Array") === null;
   }
   if (!isFields(value)) return false;
   for (const name in value) {

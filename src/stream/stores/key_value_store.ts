@@ -59,18 +59,28 @@ export class KeyValueStore<K, V> implements Store {
     this.#rows.put(this.keys.restoredId(key), this.#values.restored(value), timestamp);
   }
 
+  /** Yields the id of each key that begins with `begin`. */
+  *keyIds(begin: string): Generator<string> {
+    for (const [id] of this.#rows.range(begin, null)) {
+      if (!id.startsWith(begin)) return;
+      yield id;
+    }
+  }
+
   /**
    * The rows from one key to another, both included, in byte order of the keys. Rows added during the scan are skipped.
    */
   *range(from: K | null, to: K | null): Generator<[K, Timed<V>]> {
-    const { first, end, has } = keyRange(this.keys, from, to);
+    const { first, end, also, has } = keyRange(this.keys, from, to);
     const added = new Set<string>();
     this.#scans = [...this.#scans.slice(1 - MAX_SCANS), added];
     try {
-      for (const [id, cell] of this.#rows.range(first, end)) {
-        if (added.has(id)) continue;
-        const key = this.keys.keyOf(id);
-        if (has(key)) yield [key, this.#values.timed(cell)!];
+      for (const span of [{ first, end }, ...also ?? []]) {
+        for (const [id, cell] of this.#rows.range(span.first, span.end)) {
+          if (added.has(id)) continue;
+          const key = this.keys.keyOf(id);
+          if (has(key)) yield [key, this.#values.timed(cell)!];
+        }
       }
     } finally {
       this.#scans = this.#scans.filter((one) => one !== added);

@@ -10,6 +10,7 @@ import { bytesOfId, idOfBytes, KeyCodec } from "./rows/key_codec.ts";
 import {
   AFTER_NUMBERS,
   idOfNumber,
+  keyIdsIn,
   NUMBER_LENGTH,
   numberIn,
   PREFIX_LENGTH,
@@ -106,6 +107,11 @@ export class TimeStore<K, V> implements Store {
     for (const [id, cell] of this.#rows.range(first, prefix + idOfNumber(to) + AFTER_NUMBERS)) {
       yield this.#read(cell, numberIn(id, prefix.length), numberIn(id, prefix.length + NUMBER_LENGTH));
     }
+  }
+
+  /** Yields the id of each key that begins with `begin`. */
+  keyIds(begin: string): Iterable<string> {
+    return keyIdsIn(this.#rows, begin);
   }
 
   /** Whether `key` has an expired session that reaches into the time from `from` to `to`, and is not deleted yet. */

@@ -6,7 +6,14 @@
 import { bytesOfHeld, type Held, type Timed, ValueCodec } from "./rows/cell.ts";
 import { bytesOfId, KeyCodec } from "./rows/key_codec.ts";
 import type { KeyValueOptions } from "./key_value_store.ts";
-import { AFTER_NUMBERS, idOfNumber, NUMBER_LENGTH, numberIn, prefixOf } from "./rows/ordered_ids.ts";
+import {
+  AFTER_NUMBERS,
+  idOfNumber,
+  keyIdsIn,
+  NUMBER_LENGTH,
+  numberIn,
+  prefixOf,
+} from "./rows/ordered_ids.ts";
 import type { Rows } from "./rows/rows.ts";
 import type { Store, StoreParts, StoreSpec } from "./store.ts";
 
@@ -78,6 +85,11 @@ export class VersionedStore<K, V> implements Store {
     }
     if (version === undefined || version.held === null) return null;
     return { value: this.#values.valueOf(version.held), timestamp: version.timestamp };
+  }
+
+  /** Yields the id of each key that begins with `begin`. */
+  keyIds(begin: string): Iterable<string> {
+    return keyIdsIn(this.#versions, begin);
   }
 
   /** Whether `asOfMs` is older than the retained history. */

@@ -14,14 +14,14 @@ import {
   type StoreQuery,
 } from "../../../client/stream_queries.ts";
 import { messageOf, UsageError } from "../../../core/errors.ts";
-import { parseMoment } from "../../../core/text/moment.ts";
 import type { Timer } from "../../../platform/platform.ts";
 import type { GlobalTables } from "../../task/global_tables.ts";
-import { type KeyOfText, rowsOf } from "../../store_queries.ts";
+import { shownJson } from "../../key_texts.ts";
+import { type QueriedRow, rowsOf } from "../../store_queries.ts";
 import type { Store } from "../../stores/store.ts";
 import { endsTask } from "../../task/task_error.ts";
 import type { Subtopology, Topology } from "../../graph/topology.ts";
-import { jsonOf, storedText, valueOfStored } from "../../serdes/values.ts";
+import { storedText } from "../../serdes/values.ts";
 import { isDenied } from "./application.ts";
 import type { RunningTask } from "../running_task.ts";
 
@@ -167,56 +167,24 @@ export class QueryServer {
   }
 }
 
-/**
- * Converts the key text of a query into a key, by parsing the text as JSON. The text is used unchanged if it is not
- * valid JSON, or if the store has text keys.
- */
-const keyOfJson: KeyOfText = (text, keys) => {
-  if (keys.isText) return text;
-  try {
-    return JSON.parse(text) ?? text;
-  } catch {
-    return text;
-  }
-};
-
-/** What a key that is shown as JSON may be: 42 may mean a number, a string or a bigint. The first that has rows counts. */
-const JSON_READINGS: readonly KeyOfText[] = [
-  keyOfJson,
-  (text) => text,
-  (text) => /^-?\d{1,100}$/.test(text) ? BigInt(text) : text,
-  (text) => {
-    const ms = parseMoment(text.replaceAll('"', ""));
-    return ms === null ? text : new Date(ms);
-  },
-];
-
 /** Runs `query` on all `stores`, and keeps the first `limit` rows overall. Returns the rows grouped by partition. */
 function find(stores: readonly (readonly [number, Store])[], query: StoreQuery) {
   const { limit, isTyped } = query;
   if (!Number.isInteger(limit) || limit < 1 || limit > MAX_QUERY_ROWS) {
     throw new UsageError(`invalid query limit ${limit}; expected 1 to ${MAX_QUERY_ROWS}`);
   }
-  const isOfKeys = (query.key ?? query.from ?? query.to) !== undefined;
-  const write = isTyped ? storedText : jsonOf;
-  const scan = (store: Store, keyOf: KeyOfText) => {
-    const rows: FoundRow[] = [];
-    for (const row of rowsOf(store, query, keyOf)) {
-      const key = write(row.key);
-      try {
-        if (rows.push({ ...row, key, value: write(row.value) }) === limit) break;
-      } catch (error) {
-        throw new UsageError(`the row of key ${key.slice(0, 200)}: ${messageOf(error)}`);
-      }
+  const write = isTyped ? storedText : shownJson;
+  const written = (row: QueriedRow): FoundRow => {
+    const key = write(row.key);
+    try {
+      return { ...row, key, value: write(row.value) };
+    } catch (error) {
+      throw new UsageError(`the row of key ${key.slice(0, 200)}: ${messageOf(error)}`);
     }
-    return rows;
   };
-  const all = stores.flatMap(([partition, store]) => {
-    const readings = isTyped ? [valueOfStored] : isOfKeys && store.keys?.isJson ? JSON_READINGS : [keyOfJson];
-    let found: FoundRow[] = [];
-    for (const keyOf of readings) if (found.length === 0) found = scan(store, keyOf);
-    return found.map((row) => ({ partition, row }));
-  }).sort((one, other) => one.row.order < other.row.order ? -1 : 1).slice(0, limit);
+  const all = rowsOf(stores.map(([, store]) => store), query).flatMap((rows, at) =>
+    rows.map((row) => ({ partition: stores[at]![0], row: written(row) }))
+  ).sort((one, other) => one.row.order < other.row.order ? -1 : 1).slice(0, limit);
   if (JSON.stringify(all).length > MAX_RESPONSE_LENGTH) {
     throw new UsageError(
       `the result exceeds ${MAX_RESPONSE_LENGTH} characters; request fewer rows with a limit`,

@@ -6,7 +6,7 @@
 import { encodeUtf8, textOf } from "../../../core/bytes/bytes.ts";
 import { UsageError } from "../../../core/errors.ts";
 import type { KeyForm } from "../../serdes/key_form.ts";
-import { type AnySerde, isOfJson, keyInForm, serdeOf, textSerde } from "../../serdes/serde.ts";
+import { type AnySerde, isOfJson, keyInForm, serdeNameOf, serdeOf, textSerde } from "../../serdes/serde.ts";
 import { roomFor } from "../../serdes/small_bytes.ts";
 
 /**
@@ -44,6 +44,8 @@ export class KeyCodec<K> {
   readonly #label: string;
   readonly isText: boolean;
   readonly isJson: boolean;
+  /** False for a serde of the program. */
+  readonly isBuiltIn: boolean;
   /** Whether keys are integers or doubles of a fixed size. */
   readonly isBinaryNumber: boolean;
   readonly #form: KeyForm;
@@ -57,6 +59,7 @@ export class KeyCodec<K> {
     this.#serde = serde;
     this.#store = store;
     this.isJson = isOfJson(serde);
+    this.isBuiltIn = this.isJson || serdeNameOf(serde) !== undefined;
     this.isText = serde === textSerde;
     this.isBinaryNumber = (["int", "long", "double"] as const).some((name) => serde === serdeOf(name));
   }

@@ -1,7 +1,9 @@
 /** Turns a range of keys into a range of ids. Ids sort like bytes, in which 10 comes before 9, and -1 may come last. */
 
 import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
+import { Decimal } from "../../../schemas/decimal.ts";
 import { typeOf } from "../../../schemas/typed.ts";
+import { TYPED } from "../../serdes/values.ts";
 import { idOfBytes, type KeyCodec } from "./key_codec.ts";
 
 export interface KeyRange<K> {
@@ -9,12 +11,28 @@ export interface KeyRange<K> {
   readonly first: string;
   /** The id before which reading stops; null to read to the end. */
   readonly end: string | null;
+  /** Later ids to read as well. */
+  readonly also?: readonly { readonly first: string; readonly end: string }[];
   /** Whether the key of an id that was read is in the range. */
   readonly has: (key: K) => boolean;
 }
 
-const isNumber = (value: unknown): value is number | bigint =>
-  typeof value === "number" || typeof value === "bigint";
+type Numeric = number | bigint | Decimal;
+
+const isNumber = (value: unknown): value is Numeric =>
+  typeof value === "number" || typeof value === "bigint" || typeOf(value) === "SluiceDecimal";
+
+function isAtMost(one: Numeric, other: Numeric): boolean {
+  const isExact = [one, other].some((number) => typeof number === "object") &&
+    [one, other].every((number) => typeof number !== "number" || Number.isFinite(number));
+  return isExact ? new Decimal(one).compare(other) <= 0 : one <= other;
+}
+
+/** The ids of decimals and bigints in a store of JSON. They come after those of all plain numbers. */
+const TYPED_NUMBERS = ["Decimal", "bigint"].map((type) => ({
+  first: `${TYPED}["${type}"`,
+  end: `${TYPED}["${type}"\xff`,
+}));
 
 const isDate = (value: unknown): value is Date => typeOf(value) === "Date";
 
@@ -33,12 +51,14 @@ export function keyRange<K>(keys: KeyCodec<K>, from: K | null, to: K | null): Ke
   const [low, high] = [from ?? -Infinity, to ?? Infinity];
   const isByValue = (keys.isJson || keys.isBinaryNumber) && (from ?? to) !== null && first !== last;
   if (!isByValue || !isNumber(low) || !isNumber(high)) return { first, end, has: () => true };
-  const has = (key: K) => isNumber(key) && low <= key && key <= high;
+  const has = (key: K) => isNumber(key) && isAtMost(low, key) && isAtMost(key, high);
   // Between such bounds, all numbers of the range have their ids between those of the bounds.
   const isInOrder = keys.isBinaryNumber
-    ? low >= 0
-    : low >= 1 && first.length === last?.length && [low, high].every(Number.isSafeInteger);
-  return isInOrder ? { first, end, has } : { first: "", end: null, has };
+    ? Number(low) >= 0
+    : Number(low) >= 1 && first.length === last?.length && [low, high].every(Number.isSafeInteger);
+  return isInOrder
+    ? { first, end, also: keys.isJson ? TYPED_NUMBERS : [], has }
+    : { first: "", end: null, has };
 }
 
 /** The texts between two others, in a store of JSON. Its quotes and escapes sort "a b" before "a". */

@@ -1,5 +1,7 @@
 /** Encodes numbers and keys as parts of row ids. Sorting the ids as strings then puts the rows in the desired order. */
 
+import type { Rows } from "./rows.ts";
+
 /** The number of characters that an encoded number takes in a row id. */
 export const NUMBER_LENGTH = 7;
 /** The length of the prefix that {@link prefixOf} adds. */
@@ -39,4 +41,19 @@ export function numberIn(id: string, at: number): number {
 export function prefixOf(keyId: string): string {
   const { length } = keyId;
   return String.fromCharCode(length >>> 24, length >>> 16 & 255, length >>> 8 & 255, length & 255) + keyId;
+}
+
+/** Yields the id of each key that begins with `begin`, once. The id of each row is a {@link prefixOf}, then numbers. */
+export function* keyIdsIn(rows: Pick<Rows, "range">, begin: string): Generator<string> {
+  for (let first = "";;) {
+    const [row] = rows.range(first, null);
+    if (row === undefined) return;
+    const head = row[0].slice(0, PREFIX_LENGTH);
+    const length = [...head].reduce((all, one) => all * 256 + one.charCodeAt(0), 0);
+    const keyId = row[0].slice(PREFIX_LENGTH, PREFIX_LENGTH + length);
+    if (keyId.startsWith(begin)) {
+      yield keyId;
+      first = head + keyId + AFTER_NUMBERS;
+    } else first = keyId < begin ? head + begin : prefixOf("\0".repeat(length + 1));
+  }
 }
