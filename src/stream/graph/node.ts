@@ -84,4 +84,8 @@ export interface Node {
   readonly stores: StoreSpec[];
   /** Those of `stores` that belong to another table, and that the operator only reads. */
   readonly reads?: readonly StoreSpec[];
+  /** Those of `stores` whose rows come from the operator's input, if it also changes others. */
+  readonly fills?: readonly StoreSpec[];
+  /** Set if the operator passes its records on under their foreign keys. */
+  readonly hasForeignKeys?: true;
 }

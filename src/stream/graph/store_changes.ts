@@ -32,6 +32,8 @@ export interface KnownStore {
    */
   readonly origin: string;
   /** The sorted names of the topics that feed the store. Absent if an earlier release of Sluice recorded the store. */
+  readonly inputs?: readonly string[];
+  /** Those that feed the first operator with the store. It serves to compare with releases that lack `inputs`. */
   readonly sources?: readonly string[];
   /** The shapes in which the program reads those topics, as `{ "values of a": "json" }`. Absent from earlier releases. */
   readonly shapes?: Readonly<Record<string, string | undefined>>;
@@ -102,6 +104,7 @@ export function knownStores({ applicationId, subtopologies, families }: Topology
     );
   const ownerOf = (spec: StoreSpec) => nodes.find(({ stores }) => stores.includes(spec))!;
   const writersOf = (spec: StoreSpec) => nodes.filter((node) => changedStores(node).includes(spec));
+  const fillersOf = (spec: StoreSpec) => writersOf(spec).filter(({ fills }) => fills?.includes(spec) ?? true);
   return subtopologies.flatMap(({ stores }) => stores).map(({ name, spec, changelog }) => ({
     name,
     topic: changelog.topic,
@@ -112,6 +115,7 @@ export function knownStores({ applicationId, subtopologies, families }: Topology
     keptMs: spec.historyMs ?? spec.retentionMs ?? undefined,
     origin: originOf(ownerOf(spec)),
     sources: topicsAbove([ownerOf(spec)], ({ repartition }) => repartition === undefined),
+    inputs: topicsAbove(fillersOf(spec), ({ repartition }) => repartition === undefined),
     shapes: shapesAbove(writersOf(spec)),
     operators: [...new Set(writersOf(spec).flatMap(({ kind }) => kind ?? []))],
     repartitions: topicsAbove(writersOf(spec), ({ repartition }) => repartition !== undefined),
@@ -211,7 +215,9 @@ export function storeChanges(
           'those that it has dropped stay missing, unless you run "sluice stream reset"',
       );
     }
-    const [had = [], has = []] = [before.sources, store.sources];
+    const [had = [], has = []] = before.inputs
+      ? [before.inputs, store.inputs]
+      : [before.sources, store.sources];
     if (had.length > 0 && !isSameList(had, has)) {
       const change =
         `store "${store.name}" was built from ${had.join(", ")}, but the program now fills it from ` +

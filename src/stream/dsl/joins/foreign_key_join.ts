@@ -52,6 +52,7 @@ export function joinByForeignKey(
   const subscriptions = program.add([left.node], {
     kind,
     roles: ["table"],
+    hasForeignKeys: true,
     make: subscribing(join, { foreignKeySerde, valueSerde }),
   });
   const subscribe = writing(asked, askedSerdes);
@@ -64,7 +65,13 @@ export function joinByForeignKey(
       reads: ofRight.stores,
       make: answeringSubscriptions(store, ofRight),
     }),
-    program.add([right.node], { kind, roles: ["table"], stores: [store], make: answeringChanges(store) }),
+    program.add([right.node], {
+      kind,
+      roles: ["table"],
+      stores: [store],
+      fills: [],
+      make: answeringChanges(store),
+    }),
   ];
   program.add(answers, {
     roles: ["sides"],

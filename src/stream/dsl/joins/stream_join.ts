@@ -119,6 +119,7 @@ export function joinStreams(one: StreamParts, two: StreamParts, options: JoinOpt
       roles: kind === "inner" ? ["joinStreams"] : ["joinStreams", "unmatched"],
       meets: [side.isLeft ? right.node : left.node],
       stores: [...stores],
+      fills: side.unmatched === null ? [side.store] : [side.store, side.unmatched],
       ...kind !== "inner" && { delayMs: Math.max(afterMs, kind === "outer" ? beforeMs : 0) + graceMs },
       make: joiningStreams(streamJoin, side),
     })

@@ -142,3 +142,31 @@ Deno.test("a named store that goes to another kind of operator is noted", async 
   assert.match((await changesOf(count, sum)).notes, /^store "n" has the state of count, .* to reduce/);
   assert.match((await changesOf(sum, count)).notes, /^store "n" has the state of reduce, .* to count/);
 });
+
+Deno.test("another topic on either side of an operator with two inputs is refused or noted", async () => {
+  const store = { store: "j" };
+  const windows = { ...store, within: "1h" } as const;
+  const grouped = (topic: string) => stream<number>(topic).groupByKey();
+  const operators: Record<string, (left: string, right: string) => unknown> = {
+    join: (left, right) => stream(left).join(stream(right), () => 1, windows),
+    outerJoin: (left, right) => stream(left).outerJoin(stream(right), () => 1, windows),
+    tables: (left, right) => table(left).join(table(right), () => 1, store),
+    foreign: (left, right) => table(left).join(table(right), () => "key", () => 1, store),
+    cogroup: (left, right) =>
+      grouped(left).cogroup<number>(() => 1).cogroup(grouped(right), () => 1).aggregate(() => 0, store),
+    merge: (left, right) => stream(left).merge(stream(right)).groupByKey().count(store),
+  };
+  for (const [name, declare] of Object.entries(operators)) {
+    for (
+      const [side, now] of [["left", () => declare("c", "b")], ["right", () => declare("a", "c")]] as const
+    ) {
+      const { conflicts, notes } = await changesOf(() => declare("a", "b"), now);
+      if (!/join/i.test(name)) assert.match(conflicts + notes, /store "j" was built from a, b/, name);
+      else assert.deepEqual([...new Set(conflicts.match(/j-(left|right)/g))], [`j-${side}`], name);
+    }
+  }
+  // An earlier release has recorded the left topic for both stores.
+  const now = knownStores(topologyOf(await declared(() => operators["join"]!("a", "b")), "app"));
+  const former = now.map(({ inputs: _, ...store }) => ({ ...store, sources: ["a"] }));
+  assert.deepEqual(storeChanges(former, now), { conflicts: [], notes: [] });
+});
