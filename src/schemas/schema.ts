@@ -71,6 +71,8 @@ export interface Schema<Model = unknown> {
   readonly recordName: string | null;
   /** For Protobuf: returns the full name of the message type that `data` uses. Throws for invalid data. */
   recordNameIn?(data: Uint8Array): string;
+  /** For Protobuf: returns the full name of a message, whose given name may omit the package; null if there is none. */
+  fullNameOf?(message: string): string | null;
   /** The top-level field names. For Protobuf, these are the fields of the first message in the file. */
   readonly fieldNames: readonly string[];
   /** A defect such as an invalid default, or null. The schema is usable, but a strict registry rejects it. */

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import { crcPartitionOfKey, partitionOfKey } from "../../src/client/partitioner.ts";
 import { encodeUtf8, textOf } from "../../src/core/bytes/bytes.ts";
-import { encoderOf } from "../../src/schemas/wire_format.ts";
+import { encoderOf, withId } from "../../src/schemas/wire_format.ts";
 import { declared } from "../../src/stream/graph/program.ts";
 import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
 import { type KTable, schema, stream, table } from "../../src/stream/index.ts";
@@ -104,8 +104,10 @@ const versions = await givenSchemas({
   wider: withFields("id", "region"),
   proto: {
     type: "PROTOBUF",
-    schema: 'syntax="proto3"; message A { int32 x = 1; } message B { int32 id = 2; }',
+    schema:
+      'syntax="proto3"; message A { int32 x = 1; } message B { int32 id = 2; } message C { int32 id = 2; }',
   },
+  json: { type: "JSON", schema: "{}" },
 }, null);
 
 const keysOf = async (version: string, { more = "", message }: { more?: string; message?: string } = {}) => {
@@ -178,7 +180,9 @@ Deno.test("a repartition topic begins where the newest schema puts its keys", as
 Deno.test("keys that do not fit the schema of a repartition topic keep a partition, too", async () => {
   const declare = countThrough("x");
   const wider = { declare, newest: "wider", keys: await keysOf("wider", { more: ',"region":1' }) };
-  assert.deepEqual(await restart({ declare }, { declare }, wider, { ...wider, newest: "second" }), only(2));
+  const { values, warnings } = await restart({ declare }, { declare }, wider, { ...wider, newest: "second" });
+  assert.deepEqual(values, ["2"]);
+  assert.match(warnings, /^keys have two forms/);
   const proto = { declare, newest: "proto", keys: await keysOf("proto", { message: "B" }) };
   assert.deepEqual(await restart(proto, proto), only(2));
 });
@@ -228,4 +232,79 @@ Deno.test("state by key warns of equal keys in different partitions of its sourc
   assert.match(mixed.warnings, /equal keys are in different partitions of "a"/);
   assert.deepEqual(await restart({ ...many, hashesOf: (at) => [() => at % 4] }), only(1));
   assert.deepEqual(await restart({ ...many, hashesOf: () => [crcPartitionOfKey] }), only(1));
+});
+
+/** Runs a program over the keys of "b" and then those of "a". The value of a key is its index. */
+async function over(
+  declare: () => unknown,
+  a: Uint8Array[],
+  b: Uint8Array[],
+  { partitions = 4, newest = "proto" } = {},
+) {
+  const topology = topologyOf(await declared(declare), "app");
+  topology.schemas.registry = { find: versions.find, newest: () => versions.newest(newest) };
+  const lab = new StreamLab(realHost, 1);
+  return await lab.run(async () => {
+    await lab.createTopics(["a", "b", "out"], partitions);
+    for (const [timestamp, [topic, keys]] of ([["b", b], ["a", a]] as const).entries()) {
+      await lab.produce(
+        topic,
+        keys.map((key, at) => ({ key, value: encodeUtf8(`${at}`), timestamp, headers: [] })),
+      );
+    }
+    lab.start({ topology });
+    await lab.untilDone(topology, 300);
+    const keys = new Set((await lab.read("out")).map(({ key }) => textOf(key!)));
+    return { count: keys.size, warnings: lab.warnings.join() };
+  });
+}
+
+const ALL = { count: KEYS, warnings: "" };
+const rowsOf = (topic: string) => table<number, object>(topic, options);
+const direct = () => read("a").join(rowsOf("b"), (one) => one).to("out", out);
+
+Deno.test("joins of two Protobuf messages of one schema find all rows, or are refused", async () => {
+  const [b, c] = [await keysOf("proto", { message: "B" }), await keysOf("proto", { message: "C" })];
+  const foreign = () => rowsOf("a").join(rowsOf("b"), (id): object => ({ id }), (one) => one).to("out", out);
+  const rekeyed = () =>
+    read("a").selectKey((id): object => ({ id })).join(rowsOf("b"), (one) => one).to("out", out);
+  // The JSON of Protobuf has no field with the value 0, so the first key is not `{ id: 0 }`.
+  const found = async (declare: () => unknown, partitions: number) => {
+    const { count, warnings } = await over(declare, b, c, { partitions });
+    assert.deepEqual([count >= KEYS - 1, warnings], [true, ""]);
+  };
+  for (const declare of [foreign, rekeyed]) for (const partitions of [1, 4]) await found(declare, partitions);
+  await found(direct, 1);
+  await assert.rejects(over(direct, b, c), /the join cannot find its rows: .*with message B.*with message C/);
+});
+
+Deno.test("a key schema that gains a field gets a warning, unless a reader gives the keys one form", async () => {
+  const wider = await keysOf("wider");
+  const counts = (key: unknown, isPlaced: boolean) => () => {
+    const source = stream<number, object>("a", { key } as never);
+    (isPlaced ? source.repartition(out) : source).groupByKey().count().to("out", out);
+  };
+  for (const partitions of [1, 3]) {
+    const how = { partitions, newest: "wider" };
+    const run = (key: unknown, later = wider) =>
+      over(counts(key, partitions > 1), [...firstKeys, ...later], [], how);
+    assert.equal((await run("schema")).warnings.match(/keys have two forms.*region: 0/g)?.length, 1);
+    assert.deepEqual(await run(schema({ reader: withFields("id", "region") })), ALL);
+    assert.deepEqual(await run("schema", await keysOf("second")), ALL);
+  }
+  assert.match(
+    (await over(direct, firstKeys, wider, { partitions: 1 })).warnings,
+    /two forms.*"a".*"b"|two forms.*"b".*"a"/,
+  );
+  const rekeyed = () => read("a").groupBy((id) => ({ id }), out).count().to("out", out);
+  assert.deepEqual(await over(rekeyed, [...firstKeys.slice(0, 20), ...wider.slice(20)], []), ALL);
+});
+
+Deno.test("a join warns of equal keys of one schema whose fields are in different orders", async () => {
+  const { id } = (await versions.newest("json"))!;
+  const keys = (textOf: (at: number) => string) =>
+    Array.from({ length: KEYS }, (_, at) => withId(id, encodeUtf8(textOf(at))));
+  const [one, other] = [keys((at) => `{"x":${at},"y":0}`), keys((at) => `{"y":0,"x":${at}}`)];
+  assert.match((await over(direct, one, other)).warnings, /different partitions of the joined topics/);
+  assert.deepEqual(await over(direct, one, one), ALL);
 });

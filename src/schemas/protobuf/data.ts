@@ -41,16 +41,20 @@ import { TypedWriter } from "./typed_writer.ts";
 /** The maximum number of message type names listed in an error. */
 const MAX_NAMED = 20;
 
+const messagesOf = (file: DescFile) => [...nestedTypes(file)].filter((type) => type.kind === "message");
+
+export const messageNamed = (file: DescFile, name: string): DescMessage | undefined =>
+  messagesOf(file).find(({ typeName }) => typeName === name || typeName === `${file.proto.package}.${name}`);
+
 /**
  * Finds a message type by name, with or without the package. Returns the first message type if `name` is omitted.
  * Throws {@link SchemaError} if there is no match.
  */
 export function findMessage(file: DescFile, name?: string): DescMessage {
   if (name === undefined) return messageAt(file, [0]);
-  const all = [...nestedTypes(file)].filter((type) => type.kind === "message");
-  const found = all.find(({ typeName }) => typeName === name || typeName === `${file.proto.package}.${name}`);
+  const found = messageNamed(file, name);
   if (found !== undefined) return found;
-  const names = all.map(({ typeName }) => typeName).slice(0, MAX_NAMED).join(", ");
+  const names = messagesOf(file).map(({ typeName }) => typeName).slice(0, MAX_NAMED).join(", ");
   throw new SchemaError(`the schema has no message "${name}"; expected one of ${names}`);
 }
 
@@ -198,7 +202,7 @@ export function convertData(file: DescFile, writer: DescFile, data: Uint8Array):
 /** Describes a field of the file's messages whose JSON has another name or type than the file says. */
 export function jsonSurpriseOf(file: DescFile): string | null {
   const isOwn = ({ typeName }: DescMessage) => !typeName.startsWith("google.protobuf.");
-  const all = [...nestedTypes(file)].filter((type) => type.kind === "message");
+  const all = messagesOf(file);
   const fields = [...reachable(all, (type) => partsOf(type).filter(isOwn))].flatMap(({ fields }) => fields);
   const renamed = fields.filter(({ name, jsonName }) => name !== jsonName).slice(0, MAX_NAMED)
     .map(({ name, jsonName }) => `${name} as ${jsonName}`);

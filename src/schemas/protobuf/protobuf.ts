@@ -14,6 +14,7 @@ import {
   encodeTyped,
   findMessage,
   jsonSurpriseOf,
+  messageNamed,
   readType,
   readTyped,
 } from "./data.ts";
@@ -49,6 +50,7 @@ export function parseProtobuf(text: string, references: ReadonlyMap<string, stri
     },
     withTags: (edit) => editTags(canonical, edit),
     recordNameIn: (data) => readType(file, new ByteReader(data)).typeName,
+    fullNameOf: (message) => messageNamed(file, message)?.typeName ?? null,
     incompatibilitiesWith: (writer) => incompatibilities(file, writer.model),
     writeJson: (data, output) => decodeMessage(readType(file, data), allTypes(), data, output),
     encode: (json, onRounding) => encodeData(findMessage(file), allTypes(), json, onRounding),

@@ -66,6 +66,18 @@ export class Flow {
     );
   }
 
+  /** The stores in which the keys of `topic` choose rows, also behind repartition topics. */
+  storesByKey(topic: string): StoreSpec[] {
+    const readers = (name: string) => readersOf(this.#topology, this.readerOf(name), name);
+    const withSameKeys = reachable(readers(topic), ({ roles, children, sink, hasForeignKeys }) => {
+      if (hasForeignKeys || roles.some((role) => NEW_KEYS.includes(role))) return [];
+      return sink?.repartition && sink.keySerde
+        ? readers(topicOf(this.#topology.applicationId, sink))
+        : children;
+    });
+    return [...withSameKeys].flatMap(({ stores }) => stores);
+  }
+
   /** The topics that tasks read, and to which a record of `topic` is written next, in the order of these writes. */
   after(topic: string): string[] {
     const { applicationId } = this.#topology;

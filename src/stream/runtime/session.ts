@@ -358,7 +358,7 @@ export class Session {
   async #take(fetched: FetchedRecords): Promise<void> {
     const running = this.#tasks.of(fetched);
     if (running === undefined) return;
-    this.#keySchemas.check(fetched);
+    await this.#keySchemas.check(fetched);
     await this.#partitioners.examine(fetched);
     this.#keySerdes.examine(fetched);
     running.add(fetched);

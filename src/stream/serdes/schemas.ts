@@ -1,11 +1,13 @@
 /** Keys and values that are written with a schema of the registry: Avro, JSON Schema or Protobuf. */
 
 import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { isSameList } from "../../core/collections/lists.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { typedValueOf } from "../../schemas/json/values.ts";
 import { decodeValue } from "../../schemas/json_output.ts";
 import { parserOf } from "../../schemas/parse.ts";
 import type { OnRounding, Schema } from "../../schemas/schema.ts";
+import { isRecord } from "../../schemas/typed.ts";
 import {
   dataEncoderOf,
   type Encode,
@@ -15,7 +17,6 @@ import {
   type SchemaName,
   withId,
 } from "../../schemas/wire_format.ts";
-import type { Header } from "../records.ts";
 import { TaskError } from "../task/task_error.ts";
 import { type AnySerde, jsonSerde, type SchemaChoice, type SchemaText, storedSerde } from "./serde.ts";
 import { exactValueOf, forSchema, isJson, jsonOf } from "./values.ts";
@@ -43,8 +44,12 @@ export interface PlacingSchema {
 export interface PlacingSchemas {
   /** The schema that `topic` must go on with, if there is one. */
   kept(topic: string): Promise<PlacingSchema | undefined>;
-  /** Resolves with the schema to use for `topic`, once that choice is saved. */
-  choose(topic: string, newest: PlacingSchema): Promise<PlacingSchema>;
+  /** Resolves with the schema to use for `topic`, once that choice is saved. `prefixFor` takes a message of `newest`. */
+  choose(
+    topic: string,
+    newest: PlacingSchema,
+    prefixFor: (message?: string) => KeyPrefix,
+  ): Promise<PlacingSchema>;
 }
 
 /** Connects the serdes of a program with the code that runs it, which sets these fields. */
@@ -57,6 +62,8 @@ export interface ProgramSchemas {
   /** The program's repartition topics. One is its own if no source is joined with it, so that any placement will do. */
   repartitions?: ReadonlyMap<string, { readonly isOwn: boolean }>;
   placing?: PlacingSchemas | undefined;
+  /** For each repartition topic that is joined with a source: the Protobuf message of that source's keys. */
+  joinedMessages?: ReadonlyMap<string, string>;
 }
 
 interface Place {
@@ -78,14 +85,28 @@ export function serdeAt(place: Place, serde: AnySerde): AnySerde {
  * Rethrows a registry error or an unusable schema as a `TaskError`. This ends the task, because every record would fail
  * in the same way.
  */
-function blameRegistry(error: unknown): never {
+export function blameRegistry(error: unknown): never {
   throw error instanceof TaskError ? error : new TaskError(`schema registry: ${messageOf(error)}`);
 }
 
-/** Returns the schema id with which the bytes of a key begin; null if they have none, or if it is in a header. */
-export function idInKey(key: Uint8Array, headers: readonly Header[]): SchemaName | null {
-  const named = schemaDataOf("key", key, headers);
-  return named === null || named.isInHeader ? null : named.schema;
+/** Names the bytes with which a key begins: the id of its schema, and its Protobuf message unless that is the first. */
+export type KeyPrefix = SchemaName;
+
+export function prefixOf(id: SchemaName, schema: Schema, message: string | undefined): KeyPrefix {
+  const name = message === undefined ? null : schema.fullNameOf?.(message) ?? null;
+  return name === null || name === schema.recordName ? id : `${id} with message ${name}`;
+}
+
+/** The schema that the program was written for, if it names one. */
+export async function readerSchemaOf(
+  { reader }: Pick<SchemaChoice, "reader">,
+  registry: SchemaRegistry | null,
+  topic: string,
+): Promise<Schema | null> {
+  if (reader === undefined) return null;
+  if (typeof reader !== "number") return await parsedText(reader).catch(blameRegistry);
+  return (await registry?.find(reader, topic).catch(blameRegistry))?.parsed ??
+    blameRegistry(`unknown schema ${reader} in the option "reader"`);
 }
 
 export async function parsedText({ type, schema }: SchemaText): Promise<Schema> {
@@ -104,17 +125,41 @@ function valueEncoderOf(
   return (value) => {
     const json = schema.encodeMixed && !isJson(value) ? null : jsonOf(value);
     // The digits of a large number in JSON may differ from its value.
-    return json === null || (schema.encodeMixed && /\d{16}/.test(json))
-      ? schema.encodeMixed!(forSchema(value, false), onRounding)
-      : ofJson(json, onRounding);
+    const hasLarge = json !== null && /\d{16}/.test(json);
+    if (json === null || (schema.encodeMixed && hasLarge)) {
+      return schema.encodeMixed!(forSchema(value, false), onRounding);
+    }
+    const data = ofJson(json, onRounding);
+    for (
+      const number of hasLarge && schema.type === "PROTOBUF" ? misprintedIn(forSchema(value, false)) : []
+    ) {
+      // A double gets the same bytes from both texts.
+      const exact = ofJson(json.replaceAll(String(number), String(BigInt(number))));
+      if (!isSameList(exact, data)) {
+        onRounding(
+          `the number ${BigInt(number)} is rounded to ${number} in an integer`,
+          "use a bigint",
+        );
+      }
+    }
+    return data;
   };
+}
+
+/** The numbers in `value` that a 64-bit integer can hold, and whose JSON has other digits than they have. */
+function misprintedIn(value: unknown): number[] {
+  if (Array.isArray(value) || isRecord(value)) return Object.values(value).flatMap(misprintedIn);
+  const isInteger = typeof value === "number" && Number.isInteger(value) && Math.abs(value) < 2 ** 64;
+  return isInteger && String(value) !== String(BigInt(value)) ? [value] : [];
 }
 
 const TYPED_HINT = "choose { typed: true } to get exact values with the names and types of the schema, " +
   'and run "sluice stream reset" if stores have rows of this topic';
 
 interface Writer {
-  readonly id: number;
+  readonly prefix: KeyPrefix;
+  /** Whether it writes the first Protobuf message only because no other is known. */
+  readonly isGuess: boolean;
   readonly ofValue: (value: unknown) => Uint8Array;
   readonly ofJson: Encode;
 }
@@ -159,7 +204,10 @@ class SchemaSerde {
         } catch (error) {
           // These bytes only choose a partition. A key of a later version or of another message goes by its value.
           if (schemas.repartitions?.get(to)?.isOwn) return storedSerde.serialize(value, to);
-          throw new UsageError(`the ${part} does not match the schema of "${subject}": ${messageOf(error)}`);
+          const hint = write?.isGuess ? "; if it is another message, name that in schema({ message })" : "";
+          throw new UsageError(
+            `the ${part} does not match the schema of "${subject}": ${messageOf(error)}${hint}`,
+          );
         }
       },
     };
@@ -175,18 +223,36 @@ class SchemaSerde {
     return this.#place.schemas.repartitions?.has(to) ? to : this.#subjectFor(to);
   }
 
-  async #writerId(to: string): Promise<number | undefined> {
+  async #writerId(to: string): Promise<KeyPrefix | undefined> {
     const { schemas, topic } = this.#place;
     if (topic === null) return undefined;
-    const known = this.#writers.get(this.#writerName(to)) ?? await schemas.placing?.kept(to);
-    return (known ?? await this.#newest(this.#subjectFor(to)))?.id;
+    const writer = this.#writers.get(this.#writerName(to));
+    if (writer) return writer.prefix;
+    const kept = await schemas.placing?.kept(to);
+    if (kept !== undefined) {
+      const parsed = await this.#find(kept.id, topic);
+      return parsed === null ? kept.id : prefixOf(kept.id, parsed, kept.message);
+    }
+    const newest = await this.#newest(this.#subjectFor(to));
+    // Repartition topics that are joined only with each other agree on a message when they begin.
+    if (newest === null || schemas.repartitions?.get(to)?.isOwn) return newest?.id;
+    return prefixOf(newest.id, newest.parsed, this.#messageFor(to, newest.parsed));
+  }
+
+  /** The message that the program names, or else that of the source with which `to` is joined. */
+  #messageFor(to: string, schema: Schema): string | undefined {
+    const joined = this.#place.schemas.joinedMessages?.get(to);
+    return this.#choice.message ?? (joined && schema.fullNameOf?.(joined)) ?? undefined;
   }
 
   /** The schema to write with: the newest one, unless `to` is a repartition topic that has begun with another. */
   async #chosen(to: string, newest: { readonly id: number; readonly parsed: Schema }) {
     const { placing, repartitions } = this.#place.schemas;
-    const usual = { id: newest.id, message: this.#choice.message };
-    const { id, message } = placing && repartitions?.has(to) ? await placing.choose(to, usual) : usual;
+    const usual = { id: newest.id, message: this.#messageFor(to, newest.parsed) };
+    const prefixFor = (message?: string) => prefixOf(newest.id, newest.parsed, message);
+    const { id, message } = placing && repartitions?.has(to)
+      ? await placing.choose(to, usual, prefixFor)
+      : usual;
     const parsed = id === newest.id ? newest.parsed : await this.#find(id, this.#place.topic ?? to);
     if (parsed !== null) return { id, message, parsed };
     throw new TaskError(
@@ -203,21 +269,12 @@ class SchemaSerde {
     return (await this.#place.schemas.registry?.find(name, topic).catch(blameRegistry))?.parsed ?? null;
   }
 
-  /** The schema that the program was written for, if it names one. */
-  async #wanted(topic: string): Promise<Schema | null> {
-    const { reader } = this.#choice;
-    if (reader === undefined) return null;
-    if (typeof reader !== "number") return await parsedText(reader).catch(blameRegistry);
-    return await this.#find(reader, topic) ??
-      blameRegistry(`unknown schema ${reader} in the option "reader"`);
-  }
-
   async #loadReader(name: SchemaName, topic: string): Promise<void> {
     const writer = await this.#find(name, topic);
     if (writer === null) {
       throw new UsageError(`the registry has no schema ${name}, which the ${this.#place.part} refers to`);
     }
-    const wanted = await this.#wanted(topic);
+    const wanted = await readerSchemaOf(this.#choice, this.#place.schemas.registry, topic);
     const { typed } = this.#choice;
     const schema = wanted ?? writer;
     const warn = (kind: string, text: string) => this.#warnOnce(kind, topic, `${text}; ${TYPED_HINT}`);
@@ -265,7 +322,8 @@ class SchemaSerde {
       const onRounding = this.#onRounding(to, "give the field an exact type, or round the number first");
       const encode = valueEncoderOf(parsed, { ...this.#choice, message }, onRounding);
       this.#writers.set(this.#writerName(to), {
-        id,
+        prefix: prefixOf(id, parsed, message),
+        isGuess: parsed.type === "PROTOBUF" && message === undefined,
         ofValue: (value) => withId(id, encode(value)),
         ofJson: encoderOf(id, parsed, message),
       });

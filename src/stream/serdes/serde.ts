@@ -35,8 +35,8 @@ export interface Serde<T> {
   readonly schema?: SchemaChoice;
   /** Set if the serde is bound to a registry. It has the choices that determine what the program reads. */
   readonly reading?: Pick<SchemaChoice, "typed" | "reader">;
-  /** Set if the serde is bound to a registry. Resolves with the id of the schema that it writes to `topic`, if any. */
-  readonly writerId?: ((topic: string) => Promise<number | undefined>) | undefined;
+  /** Set if the serde is bound to a registry. Resolves with the schema id, and any message, that it writes to `topic`. */
+  readonly writerId?: ((topic: string) => Promise<number | string | undefined>) | undefined;
   /** For tests: returns the function that encodes the JSON that `sluice produce` takes. Call `beforeWriting` first. */
   readonly jsonEncoderFor?: (topic: string) => (json: string) => Uint8Array;
   /** Returns the bytes that determine the partition of `key`. Needed only if they differ from the serialized key. */

@@ -13,7 +13,12 @@ import { messageOf } from "../../../core/errors.ts";
 import { NetworkError } from "../../../platform/network/network.ts";
 import { type KnownStore, knownStores } from "../../graph/store_changes.ts";
 import { joinedWith, type Topology } from "../../graph/topology.ts";
-import { type PlacingSchema, type PlacingSchemas, RegistryOutage } from "../../serdes/schemas.ts";
+import {
+  type KeyPrefix,
+  type PlacingSchema,
+  type PlacingSchemas,
+  RegistryOutage,
+} from "../../serdes/schemas.ts";
 import { TaskError } from "../../task/task_error.ts";
 
 /** Each repartition topic has a record of its own, so that instances do not overwrite those of other topics. */
@@ -44,12 +49,19 @@ export class KeyPlacements implements PlacingSchemas {
     return this.#isOwn(topic) ? this.#formerOf(topic, await this.#read()) : undefined;
   }
 
-  async choose(topic: string, newest: PlacingSchema): Promise<PlacingSchema> {
+  async choose(
+    topic: string,
+    newest: PlacingSchema,
+    prefixFor: (message?: string) => KeyPrefix,
+  ): Promise<PlacingSchema> {
     const all = await this.#read();
     const former = this.#formerOf(topic, all);
     // A topic that is joined with a source must follow the producers of that source.
     const chosen = this.#isOwn(topic) ? former ?? newest : newest;
-    if (former !== undefined && former.id !== chosen.id) this.#warnOfMove(topic, former, chosen);
+    const [from, to] = [former ?? chosen, chosen].map(({ id, message }) =>
+      id === newest.id ? prefixFor(message) : id
+    );
+    if (from !== to) this.#warnOfMove(topic, from!, to!);
     const text = JSON.stringify(chosen);
     if (text !== JSON.stringify(all.get(topic))) {
       const producer = new Producer(this.#cluster, { idempotent: false, maxInFlight: 1, lingerMs: 0 });
@@ -71,12 +83,12 @@ export class KeyPlacements implements PlacingSchemas {
     return [topic, ...before, ...joinedWith(this.#topology, topic)].map((one) => all.get(one)).find(Boolean);
   }
 
-  #warnOfMove(topic: string, from: PlacingSchema, to: PlacingSchema): void {
+  #warnOfMove(topic: string, from: KeyPrefix, to: KeyPrefix): void {
     if (this.#cluster.known(topic)?.partitions.length === 1) return;
     for (const { name } of knownStores(this.#topology).filter(isPlacedBy(topic))) {
       this.#cluster.options.logger.warn(
         `keys may be separated from their rows in store "${name}": "${topic}" has placed them with schema ` +
-          `${from.id}, and now uses schema ${to.id} because it is joined with a source; begin again with ` +
+          `${from}, and now uses schema ${to} because it is joined with a source; begin again with ` +
           '"sluice stream reset"',
       );
     }

@@ -10,7 +10,7 @@ import type { Cluster } from "../../../client/cluster.ts";
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
 import { crcPartitionOfKey, partitionOfKey } from "../../../client/partitioner.ts";
 import { Flow } from "../../graph/flow.ts";
-import { repartitionOf, serdesOfSource, type Topology } from "../../graph/topology.ts";
+import { joinedWith, repartitionOf, serdesOfSource, type Topology } from "../../graph/topology.ts";
 import type { Header } from "../../records.ts";
 import { murmur3 } from "../../serdes/murmur3.ts";
 import { RegistryOutage } from "../../serdes/schemas.ts";
@@ -70,6 +70,8 @@ export class Partitioners {
   readonly #topics = new Map<string, Examined>();
   /** A topic is removed once a warning has been logged for it. */
   readonly #keyed = new Map<string, Keyed>();
+  /** By topic: a key that a joined topic has in another partition. */
+  readonly #apart = new Map<string, string>();
 
   constructor(cluster: Cluster, topology: Topology) {
     const { subtopologies } = topology;
@@ -111,7 +113,7 @@ export class Partitioners {
       }
       if (--left === 0) break;
     }
-    this.#groups = this.#groups.filter((group) => !this.#warnsOf(group));
+    this.#groups = this.#groups.filter((group) => !this.#warnsOf(group) && !this.#warnsOfApart(group));
   }
 
   /** Warns if a key was in another partition before, or if the topic's keys are placed by several hashes. */
@@ -137,6 +139,19 @@ export class Partitioners {
     }
     if (partitions.size >= MAX_REMEMBERED) partitions.clear();
     partitions.set(digest, partition);
+    for (const joined of joinedWith(this.#topology, topic)) {
+      const theirs = this.#keyed.get(joined);
+      // `KeySerdes` warns of serdes that differ.
+      const isAlike = theirs?.serde === serde || (theirs?.serde.reading && serde.reading);
+      const there = isAlike ? theirs!.partitions.get(digest) ?? partition : partition;
+      if (there === partition) continue;
+      this.#apart.set(
+        topic,
+        `key ${
+          shownValue(key)
+        } is in partition ${partition} of "${topic}" and in partition ${there} of "${joined}"`,
+      );
+    }
     // This also works if other instances have the other partitions.
     const { names, keys } = this.#topics.get(topic)!;
     if (isHashed && names.length === 0 && partitions.size >= MIN_HASHED && keys <= MAX_KEYS) {
@@ -153,6 +168,20 @@ export class Partitioners {
           `repartition() first; then run "sluice stream reset ${this.#topology.applicationId}"`,
       },
     );
+  }
+
+  /** Catches what no comparison of hashes, serdes or schema ids can: any other difference in the bytes of equal keys. */
+  #warnsOfApart(group: readonly string[]): boolean {
+    const evidence = group.map((topic) => this.#apart.get(topic)).find(Boolean);
+    if (evidence === undefined) return false;
+    this.#cluster.options.logger.warn(
+      "equal keys are in different partitions of the joined topics, so they are not joined",
+      {
+        reason: `${evidence}; let all producers use the same bytes and partitioner for a key, or call ` +
+          `repartition({ key: "json" }) on each side; then run "sluice stream reset ${this.#topology.applicationId}"`,
+      },
+    );
+    return true;
   }
 
   #warnsOf(group: readonly string[]): boolean {

@@ -187,6 +187,11 @@ Deno.test("a number that loses digits in a float or double is told once, with it
     );
     for (const value of [2n ** 60n, 1e18]) assert.equal(await warningsOf(text, typed, value), "");
   }
+  assert.match(await warningsOf(proto("int64"), false, 2 ** 60), /1152921504606846976 is rounded to \d+7000/);
+  for (const value of [1152921504606847000n, 1e18]) {
+    assert.equal(await warningsOf(proto("int64"), false, value), "");
+  }
+  assert.equal(await warningsOf(proto("double"), false, 2 ** 60), "");
   assert.match(await warningsOf(proto("float"), true, 16_777_217), /a: the number 16777217 is rounded/);
   assert.match(await warningsOf(proto("repeated double"), false, [String(long)]), /a: .* is rounded/);
   assert.match(await warningsOf(proto("google.protobuf.Value"), false, [long]), /a: .* is rounded/);
