@@ -4,14 +4,16 @@ import type { LogFields, Logger } from "../../src/core/logger.ts";
 import type { Life } from "./life.ts";
 import type { World } from "./world.ts";
 
+/** Returns whether faults explain an error with these fields. */
+type Explanation = (fields: LogFields) => boolean;
+
 export class SimLogger implements Logger {
   readonly #world: World;
   readonly #life: Life;
-  readonly #isExplained: () => boolean;
+  readonly #isExplained: Explanation;
   readonly #fields: LogFields;
 
-  /** `isExplained` returns whether the machine has had faults that explain errors of the node. */
-  constructor(world: World, life: Life, isExplained: () => boolean, fields: LogFields = {}) {
+  constructor(world: World, life: Life, isExplained: Explanation, fields: LogFields = {}) {
     this.#world = world;
     this.#life = life;
     this.#isExplained = isExplained;
@@ -34,7 +36,7 @@ export class SimLogger implements Logger {
     if (!this.#life.alive) return;
     this.#say("error", message, fields);
     this.#world.findings.require(
-      this.#isExplained(),
+      this.#isExplained({ ...this.#fields, ...fields }),
       "nothing goes wrong without a fault",
       () => `${this.#life.name}: ${message} ${textOf({ ...this.#fields, ...fields })}`,
     );

@@ -4,7 +4,9 @@ import type { Partition } from "../../../src/broker/replica/partition.ts";
 import { UnreachableError } from "../../../src/client/errors.ts";
 import type { BrokerConfig } from "../../../src/config/broker_config.ts";
 import { messageOf } from "../../../src/core/errors.ts";
-import type { MetadataImage } from "../../../src/metadata/image.ts";
+import type { LogFields } from "../../../src/core/logger.ts";
+import { parsePartitionDirectoryName } from "../../../src/log/files/file_names.ts";
+import { type MetadataImage, topicConfigs } from "../../../src/metadata/image.ts";
 import { Node, type NodeOptions, type WatchedParts } from "../../../src/node/node.ts";
 import { RemoteStorage } from "../../../src/node/remote_storage.ts";
 import { DiskError } from "../../../src/platform/disk.ts";
@@ -100,7 +102,8 @@ export class SimNode {
     this.machine.faults.errors = 0;
     this.#state = "starting";
     this.starts++;
-    const isExplained = () => this.machine.hasDiskTrouble || this.machine.wasDamaged;
+    const isExplained = (fields: LogFields) =>
+      this.machine.hasDiskTrouble || this.machine.wasDamaged || this.#isUncleanLoss(fields);
     const logger = new SimLogger(this.#world, life, isExplained);
     Node.start({
       platform,
@@ -114,6 +117,18 @@ export class SimNode {
       (node) => this.#onStarted(node, life),
       (error: unknown) => this.#onStartFailed(error, life),
     );
+  }
+
+  /**
+   * Whether an error names committed records that an unclean election has given up. A replica still has them if it has
+   * missed that election, or comes back from a backup. It reports them when it is elected and takes the later records.
+   */
+  #isUncleanLoss({ log, reason }: LogFields): boolean {
+    const image = this.#parts?.quorum.image;
+    const topic = parsePartitionDirectoryName(String(log))?.topic;
+    return image !== undefined && topic !== undefined &&
+      String(reason).includes("has other records in place of the committed") &&
+      topicConfigs(image, topic).get("unclean.leader.election.enable") === "true";
   }
 
   #storage(life: Life): Pick<NodeOptions, "remoteStorage"> {
