@@ -9,6 +9,7 @@ import {
   startBroker,
   temporaryDirectory,
 } from "../harness/broker.ts";
+import { runCommand } from "../harness/command.ts";
 import { freePort } from "../../scripts/testing/free_ports.ts";
 import { patientKafkaJs } from "../harness/patient_clients.ts";
 import { overviewOf } from "../harness/cluster_state.ts";
@@ -308,6 +309,24 @@ Deno.test("cores: brokers that ask for certificates and logins reach each other,
   broker.args = ["--cores", "1"];
   await broker.start();
   await becomes(ids, "1");
+});
+
+Deno.test("cores: a broker stays while the remaining one would delete its records", async () => {
+  await using broker = await startCores(2, { configs: { "rebalance.mode": "off" } });
+  const run = (line: string) => runCommand([...line.split(" "), "-b", bootstrapOf(broker.address)]);
+  await run("topic create kept -p 1 -r 1");
+  await run("cluster reassign -p kept:0=2 --execute --wait");
+  await run("config set log.retention.bytes=2MiB --broker 1");
+  await broker.stop();
+  broker.args = ["--cores", "1"];
+  await broker.start();
+  const says = (text: RegExp) => becomes(() => Promise.resolve(text.test(broker.stderr)), true);
+  await says(/cannot leave the cluster yet.*kept-0 would delete records.*cluster drain 2/);
+  assert.match((await run("cluster reassign -p kept:0=1 --dry-run")).stderr, /on broker 1, retention.bytes/);
+  await run("topic alter kept -c retention.bytes=-1");
+  await broker.restart();
+  await says(/a broker has left the cluster permanently/);
+  await becomes(async () => (await run("cluster status")).stdout.includes("removed"), false);
 });
 
 /** Both brokers are ready, and each replicates a record to the other. */

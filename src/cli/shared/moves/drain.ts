@@ -38,15 +38,23 @@ export async function drain(
   );
 }
 
-/** Moves all replicas off a node and removes it from the cluster. Resolves with the exit code. */
+/**
+ * Moves all replicas off a node and removes it from the cluster. `check` may refuse each plan by throwing. Resolves with
+ * the exit code.
+ */
 export async function takeOut(
   input: GivenInput<typeof removeNode.input>,
   moving: Moving,
+  { check }: { readonly check?: (plan: Plan<unknown>) => void } = {},
 ): Promise<number> {
   const { node } = input;
   const { cluster, context } = moving;
   if (moving.dryRun) return await runPlan(await removeNode.plan(cluster, input), moving);
-  const code = await drain(node, () => removeNode.plan(cluster, input), moving);
+  const code = await drain(node, async () => {
+    const plan = await removeNode.plan(cluster, input);
+    check?.(plan);
+    return plan;
+  }, moving);
   if (code !== ExitCode.DONE) return code;
   await tell(
     context,

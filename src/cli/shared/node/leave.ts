@@ -4,6 +4,7 @@
  */
 
 import { cancelDrain } from "../../../admin/cluster/drain.ts";
+import { changesIn, type Plan } from "../../../admin/plan.ts";
 import { messageOf } from "../../../core/errors.ts";
 import type { Node } from "../../../node/node.ts";
 import { takeOut } from "../moves/drain.ts";
@@ -72,9 +73,11 @@ export async function leaveForGood(
   const process = { ...context.process, onSignal: () => () => {} };
   const options = { node: node.id, fewerReplicas: true };
   const cluster = node.openClient("sluice-broker");
+  const check = (plan: Plan<unknown>) => mustKeepRecords(plan, node.id);
   const isOut = async () => {
     try {
-      return await takeOut(options, { cluster, context: { ...context, process } }) === ExitCode.DONE;
+      return await takeOut(options, { cluster, context: { ...context, process } }, { check }) ===
+        ExitCode.DONE;
     } catch (error) {
       if (!isStopping) {
         run.logger.error("this broker cannot leave the cluster yet", { reason: messageOf(error) });
@@ -97,4 +100,14 @@ export async function leaveForGood(
   }
   cluster.close();
   if (!isStopping) await print(context, `${LEFT}\n`);
+}
+
+/** Throws if a move of the plan deletes records. Nobody reads this plan before it runs, so a warning is too late. */
+function mustKeepRecords(plan: Plan<unknown>, id: number): void {
+  const loss = changesIn(plan).find(({ risk, warning }) => risk === "data" && warning !== undefined);
+  if (loss === undefined) return;
+  throw new Error(
+    `the move of ${loss.name} would delete records: ${loss.warning}. Change that config, or raise --cores ` +
+      `again; to accept the loss, run "sluice cluster drain ${id} --fewer-replicas"`,
+  );
 }
