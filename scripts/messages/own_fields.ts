@@ -217,6 +217,11 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
     '  name: string("0+"),',
     '  value: string("0+"),',
     '}, { nullable: "0+", default: null, tag: OWN_TAGS + 8 }),',
+    "/** The size of the disk of each working log directory. Sent together with `loads`. */",
+    'disks: array("0+", {',
+    '  directoryId: uuid("0+"),',
+    '  totalBytes: int64("0+"),',
+    '}, { nullable: "0+", default: null, tag: OWN_TAGS + 9 }),',
   ],
   BrokerHeartbeatResponse: [
     "/** Sluice extension: asks the broker to send partition sizes and traffic (`loads`) in its next heartbeat. */",

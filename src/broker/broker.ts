@@ -465,6 +465,16 @@ export class Broker {
     };
   }
 
+  /** Returns the size of the disk of each working log directory. */
+  #disks() {
+    const { replicas, diskGuard } = this.#context;
+    return replicas.directories.flatMap((path) => {
+      const [directoryId, totalBytes] = [this.#idOf(path), diskGuard.totalBytes(path)];
+      const isUnknown = directoryId === undefined || totalBytes === null;
+      return isUnknown || replicas.logs.failedDirectories.includes(path) ? [] : { directoryId, totalBytes };
+    });
+  }
+
   /** Returns the size and throughput of each partition that this broker leads. */
   #loads() {
     const { replicas, rates } = this.#context;
@@ -512,6 +522,7 @@ export class Broker {
       logger,
       directories: () => this.#directories(),
       loads: () => this.#loads(),
+      disks: () => this.#disks(),
       topicDefaults: () => decidingConfigs(config.topic()),
       storeTerms: this.#options.storeTerms,
       onRegistered: () => {

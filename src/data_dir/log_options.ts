@@ -99,6 +99,14 @@ export class LogReports {
     if (event.kind === "moved") {
       return this.#logger.warn("moved a log, but failed to delete its old files", fields);
     }
+    if (event.kind === "unused") return this.#logger.warn("a directory of a log is not used", fields);
+    if (event.kind === "failed") {
+      return this.#logger.error("a disk operation failed", { path: event.log, reason: event.message });
+    }
+    if (event.kind === "limited") return this.#logger.info("a log exceeded its share of the disk", fields);
+    if (event.kind === "shortened") {
+      return this.#logger.warn("the new leader of a partition keeps fewer records", fields);
+    }
     if (event.kind === "rebuilt") {
       return this.#logger.warn(
         "a log's index, checkpoint or producer snapshot was unusable, so it was rebuilt or ignored",

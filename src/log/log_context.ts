@@ -45,11 +45,16 @@ export type LogEvent =
   }
   /** A log is not compacted because it is damaged or the disk has no space. */
   | { readonly kind: "uncleanable"; readonly log: string; readonly message: string }
-  /**
-   * A notice about a log that has files in more than one place. For example, the old files remain after a move to
-   * another data directory, or two data directories have a log with the same name.
-   */
+  /** The old files of a log remain after its move to another data directory. */
   | { readonly kind: "moved"; readonly log: string; readonly message: string }
+  /** A second directory of a log, or an unfinished copy without its log, is not used. */
+  | { readonly kind: "unused"; readonly log: string; readonly message: string }
+  /** A log exceeded its share of the disk, and its oldest records were deleted. */
+  | { readonly kind: "limited"; readonly log: string; readonly message: string }
+  /** A replica that its share of the disk has shortened begins to lead, so the others delete those records too. */
+  | { readonly kind: "shortened"; readonly log: string; readonly message: string }
+  /** A checkpoint, a marker or a background task failed on the file or directory `log`. The logs stay online. */
+  | { readonly kind: "failed"; readonly log: string; readonly message: string }
   /** The wall clock jumped ahead by `byMs`, or the node did not run for that long. */
   | { readonly kind: "clock"; readonly log: ""; readonly byMs: number; readonly message: string }
   /** The disk returned different bytes than were written, or files are missing. */

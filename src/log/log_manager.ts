@@ -178,7 +178,7 @@ export class LogManager {
         if (!(error instanceof DiskError)) throw error;
         // This error is not fatal. If the marker file is missing, the next start only assumes that data may have been
         // lost.
-        this.context.report({ kind: "offline", log: error.path, message: error.message });
+        this.context.report({ kind: "failed", log: error.path, message: error.message });
       }
     }
   }

@@ -365,3 +365,29 @@ Deno.test({
     await until(async () => await said("config list --topic mixed") === "", "one value");
   },
 });
+
+Deno.test({
+  name: "a move or an election names the records that a share of the disk deletes, and so does the broker",
+  sanitizeOps: false,
+  sanitizeResources: false,
+  async fn() {
+    await using nodes = await startCluster({
+      configs: { "rebalance.mode": "off", "auto.leader.rebalance.enable": false },
+    });
+    const run = (line: string, input = "") =>
+      runCommand([...line.split(" "), "-b", nodes.bootstrap], { input });
+    await run("config set log.retention.disk.percent=0.0000000001 --broker 2");
+    await run("topic create t -p 1 -r 1");
+    await run("cluster reassign -p t:0=1 --execute --wait");
+    await run("produce t", `${"x".repeat(999)}\n`.repeat(100));
+    const added = await run("cluster reassign -p t:0=1,2 --execute --wait");
+    assert.match(added.stderr, /on broker 2, log.retention.disk.percent=.* the largest partitions there/);
+    const deleted = /exceeded its share of the disk.*t-0.*deleted offsets 0 to .*log.retention.disk.percent=/;
+    await until(() => deleted.test(nodes.node(2).stderr), "the report of the limit");
+    const loss = /on broker 2, log.retention.disk.percent=.* all replicas when this broker leads/;
+    assert.match((await run("cluster reassign -p t:0=2,1 --execute --wait")).stderr, loss);
+    assert.match((await run("cluster elect --preferred --all")).stderr, loss);
+    const shortened = /keeps fewer records.*t-0.*all replicas delete offsets 0 to/;
+    await until(() => shortened.test(nodes.node(2).stderr), "the warning of the new leader");
+  },
+});

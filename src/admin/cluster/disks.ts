@@ -1,14 +1,18 @@
 /** The operations on the log directories of brokers. */
 
 import * as client from "../../client/admin/cluster.ts";
+import { brokerConfigValue } from "../../client/admin/configs.ts";
 import { moveToDirectories, throttleDirectories } from "../../client/admin/moves/disk_moves.ts";
+import type { Cluster } from "../../client/cluster.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
+import { reserveOf } from "../../config/disk_reserve.ts";
+import { humanBytes } from "../../core/text/amounts.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
 import type { Change } from "../change.ts";
 import { brokerId, place, warnings, warningsOf } from "../fields.ts";
 import { changeOperation, operation } from "../operation.ts";
-import { batch, errorsByName, planOf } from "../plan.ts";
+import { batch, errorsByName, planOf, type Step } from "../plan.ts";
 import {
   boolean,
   type Infer,
@@ -23,6 +27,7 @@ import {
 } from "../schema.ts";
 import { remoteStorage } from "../topics/partitions.ts";
 import { checkBrokers, leftOutText, otherBrokers, runningBrokers } from "./brokers.ts";
+import { diskLosses } from "./disk_limits.ts";
 import { throttle, throttleStep } from "./moves.ts";
 import { type Outcome } from "../../client/admin/call.ts";
 
@@ -87,34 +92,11 @@ export const moveBetweenDisks = changeOperation({
   async plan(cluster, { moves, throttle }) {
     const byBroker = Map.groupBy(moves, (one) => one.brokerId);
     checkBrokers(byBroker.keys(), await runningBrokers(cluster, undefined));
-    const steps = [...byBroker].flatMap(([id, some]) => {
-      const changes = some.map((one): Change => (
-        {
-          action: "change",
-          kind: "partition",
-          name: keyOf(one),
-          details: [`to ${one.directory} on broker ${id}`],
-        }
-      ));
-      const errorsOf = (outcomes: readonly Outcome[]) =>
-        errorsByName(some.map(keyOf), outcomes.map(explained), (name) => `move ${name}`);
-      const run = async () => errorsOf(await moveToDirectories(cluster, some));
-      const check = async () => {
-        const paths = (await client.describeLogDirs(cluster, [])).filter((one) => one.brokerId === id).map((
-          { path },
-        ) => path);
-        return errorsOf(
-          some.map((one) => ({
-            name: keyOf(one),
-            errorMessage: null,
-            errorCode: paths.length > 0 && !paths.includes(one.directory)
-              ? ErrorCode.LOG_DIR_NOT_FOUND
-              : ErrorCode.NONE,
-          })),
-        );
-      };
-      return batch(changes, run, { check, needs: () => [[ClusterRight.ALTER]], isIndependent: true });
-    });
+    const directories = await client.describeLogDirs(cluster);
+    const steps: Step[] = [];
+    for (const [id, some] of byBroker) {
+      steps.push(...await diskMoveSteps(cluster, some, directories.filter((one) => one.brokerId === id)));
+    }
     if (throttle === undefined) return planOf(...steps);
     return planOf(
       throttleStep("disks", throttle, {
@@ -124,6 +106,75 @@ export const moveBetweenDisks = changeOperation({
     );
   },
 });
+
+/** The step that starts moves on one broker, which has these `directories`. */
+async function diskMoveSteps(
+  cluster: Cluster,
+  moves: readonly DirectoryMove[],
+  directories: readonly client.LogDirDescription[],
+): Promise<Step[]> {
+  const placed = new Set(
+    directories.flatMap(({ path, replicas }) => replicas.map((one) => `${keyOf(one)} ${path}`)),
+  );
+  const copied = moves.filter((one) => !placed.has(`${keyOf(one)} ${one.directory}`));
+  const unfit = await movesWithoutRoom(cluster, copied, directories);
+  const arrivals = copied.filter((one) => !unfit.has(one)).map((one) => ({ ...one, sourceId: one.brokerId }));
+  const { losses, unchecked } = await diskLosses(cluster, directories.length > 0 ? arrivals : []);
+  const warnings = new Map([...losses].map(([one, warning]) => [keyOf(one), warning]));
+  const changes = moves.map((one): Change => ({
+    ...{ action: "change", kind: "partition", name: keyOf(one) },
+    details: [`to ${one.directory} on broker ${one.brokerId}`],
+    ...warnings.has(keyOf(one)) && { risk: "data", warning: warnings.get(keyOf(one))! },
+  }));
+  const fitting = moves.filter((one) => !unfit.has(one));
+  const errorsOf = (outcomes: readonly Outcome[]) =>
+    errorsByName(moves.map(keyOf), [...outcomes.map(explained), ...unfit.values()], (name) => `move ${name}`);
+  const run = async () => errorsOf(await moveToDirectories(cluster, fitting));
+  const isKnown = (path: string) => directories.length === 0 || directories.some((one) => one.path === path);
+  const check = () =>
+    Promise.resolve(errorsOf(fitting.map((one) => ({
+      name: keyOf(one),
+      errorMessage: null,
+      errorCode: isKnown(one.directory) ? ErrorCode.NONE : ErrorCode.LOG_DIR_NOT_FOUND,
+    }))));
+  const caveat = directories.length === 0 || unchecked.length > 0
+    ? `not checked: whether the new disks hold all records; broker ${
+      moves[0]!.brokerId
+    } does not describe them`
+    : undefined;
+  return batch(changes, run, { check, needs: () => [[ClusterRight.ALTER]], isIndependent: true })
+    .map((one) => ({ ...one, caveat }));
+}
+
+/** Refuses each move of one broker that does not fit on its disk, beside the reserve and the moves before it. */
+async function movesWithoutRoom(
+  cluster: Cluster,
+  moves: readonly DirectoryMove[],
+  directories: readonly client.LogDirDescription[],
+): Promise<Map<DirectoryMove, Outcome>> {
+  const refused = new Map<DirectoryMove, Outcome>();
+  const sizesOf = (replicas: readonly client.ReplicaSize[]) =>
+    new Map(replicas.map((one) => [keyOf(one), one.sizeBytes]));
+  const sizes = sizesOf(directories.flatMap(({ replicas }) => replicas));
+  for (const { brokerId, path, totalBytes, usableBytes, futures } of directories) {
+    const some = moves.filter((one) => one.directory === path && sizes.has(keyOf(one)));
+    if (some.length === 0 || usableBytes < 0) continue;
+    const reserved = Number(await brokerConfigValue(cluster, brokerId, "log.reserved.disk.bytes") ?? 0);
+    let roomBytes = Math.max(0, Math.floor(usableBytes - reserveOf(reserved, totalBytes)));
+    const copied = sizesOf(futures);
+    for (const one of some) {
+      const bytes = sizes.get(keyOf(one))! - (copied.get(keyOf(one)) ?? 0);
+      if (bytes <= roomBytes) roomBytes -= bytes;
+      else {
+        const errorMessage = `it needs ${humanBytes(bytes)}, and ${path} has room for ${
+          humanBytes(roomBytes)
+        }`;
+        refused.set(one, { name: keyOf(one), errorCode: ErrorCode.KAFKA_STORAGE_ERROR, errorMessage });
+      }
+    }
+  }
+  return refused;
+}
 
 function explained(outcome: Outcome): Outcome {
   if (outcome.errorCode === ErrorCode.REPLICA_NOT_AVAILABLE) return { ...outcome, errorCode: ErrorCode.NONE };

@@ -11,6 +11,7 @@ import { place } from "../fields.ts";
 import { changeOperation } from "../operation.ts";
 import { errorOf } from "../plan.ts";
 import { integer, list, oneOf, optional, struct } from "../schema.ts";
+import { moveLosses } from "./move_losses.ts";
 import { type TopicPartition } from "../../client/leaders.ts";
 
 /** Predicts the controller's response from the metadata, because Kafka has no dry run for elections. */
@@ -48,6 +49,17 @@ export const electLeaders = changeOperation({
     const stateOf = ({ topic, partition }: TopicPartition) => cluster.known(topic)?.partitions[partition];
     const needsElection = (state: PartitionMetadata | undefined) =>
       state === undefined || (type === "unclean" ? state.leaderId < 0 : state.leaderId !== state.replicas[0]);
+    const named = partitions ??
+      topics.flatMap(({ name, partitions }) =>
+        partitions.map((one) => ({ topic: name!, partition: one.partitionIndex }))
+      );
+    const needed = named.filter((one) => needsElection(stateOf(one)));
+    const moves = (type === "unclean" ? [] : needed).flatMap((one) => {
+      const replicas = stateOf(one)?.replicas;
+      return replicas === undefined ? [] : { ...one, from: replicas, to: replicas, sizeBytes: null };
+    });
+    const losses = await moveLosses(cluster, moves);
+    const warnings = new Map([...losses.warnings].map(([move, warning]) => [keyOf(move), warning]));
     const changeOf = (one: TopicPartition): Change => ({
       ...{ action: "change", kind: "partition", name: keyOf(one) },
       ...type === "unclean" ? { details: ["leader: none -> any live replica"], risk: "data" } : {
@@ -55,11 +67,8 @@ export const electLeaders = changeOperation({
           `leader: ${stateOf(one)?.leaderId ?? "unknown"} -> ${stateOf(one)?.replicas[0] ?? "unknown"}`,
         ],
       },
+      ...warnings.has(keyOf(one)) && { risk: "data", warning: warnings.get(keyOf(one))! },
     });
-    const named = partitions ??
-      topics.flatMap(({ name, partitions }) =>
-        partitions.map((one) => ({ topic: name!, partition: one.partitionIndex }))
-      );
     const elected: TopicPartition[] = [];
     // The controller decides which partitions need an election, because a broker's view of the leaders may be old.
     const run = async () => {
@@ -73,7 +82,6 @@ export const electLeaders = changeOperation({
         error: errorOf(`elect a leader of ${one.name}`, one),
       }));
     };
-    const needed = named.filter((one) => needsElection(stateOf(one)));
     const check = () =>
       Promise.resolve(needed.map((one) => ({
         change: changeOf(one),
@@ -88,6 +96,7 @@ export const electLeaders = changeOperation({
         check,
         needs: () => [[ClusterRight.ALTER]],
         isIndependent: true,
+        caveat: losses.caveat,
         ground: [type, partitions],
       }],
       async output() {

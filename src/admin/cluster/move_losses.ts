@@ -1,9 +1,10 @@
-/** Finds the moves that delete records, because a topic inherits other defaults on its new brokers. */
+/** Finds the moves that delete records, because a topic has other defaults or less disk space on its new brokers. */
 
 import { type ConfigEntry, ResourceType } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { readableConfigs } from "../configs/known_configs.ts";
 import { decidesLoss, lossesOf } from "../../config/changes/losses.ts";
+import { type Arrival, diskLosses } from "./disk_limits.ts";
 import type { WantedMove } from "./moves.ts";
 
 export interface MoveLosses {
@@ -18,6 +19,7 @@ export async function moveLosses(cluster: Cluster, moves: readonly WantedMove[])
   const limitsOn = limitReader(cluster);
   const warnings = new Map<WantedMove, string>();
   const unchecked = new Set<number>();
+  const arrivals = new Map<Arrival, WantedMove>();
   for (const move of moves) {
     const { topic, partition, from, to } = move;
     const leaderId = cluster.known(topic)?.partitions[partition]?.leaderId ?? -1;
@@ -25,6 +27,7 @@ export async function moveLosses(cluster: Cluster, moves: readonly WantedMove[])
     if (to === null || source === undefined) continue;
     const losses: string[] = [];
     for (const target of to.filter((id, at) => id !== source && (at === 0 || !from.includes(id)))) {
+      arrivals.set({ topic, partition, brokerId: target, sourceId: source }, move);
       // Brokers with the same defaults, which is the usual case, need no request for each topic.
       const defaults = await Promise.all([limitsOn(source), limitsOn(target)]);
       if (defaults[0] !== null && valuesOf(defaults[0]) === valuesOf(defaults[1] ?? [])) continue;
@@ -38,6 +41,12 @@ export async function moveLosses(cluster: Cluster, moves: readonly WantedMove[])
     if (losses.length === 0) continue;
     warnings.set(move, `${losses.join("; ")}; to keep them, first set that config on topic "${topic}"`);
   }
+  const ofDisks = await diskLosses(cluster, [...arrivals.keys()]);
+  for (const [arrival, loss] of ofDisks.losses) {
+    const move = arrivals.get(arrival)!;
+    warnings.set(move, [warnings.get(move) ?? [], loss].flat().join("; "));
+  }
+  for (const id of ofDisks.unchecked) unchecked.add(id);
   const ids = [...unchecked].sort((a, b) => a - b).join(", ");
   const caveat =
     `not checked: whether the new brokers keep fewer records; cannot read the configs on broker ${ids}`;

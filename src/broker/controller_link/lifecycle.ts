@@ -53,6 +53,8 @@ export interface LifecycleOptions extends Registrant, Pick<Platform, "clock" | "
    * this data.
    */
   readonly loads?: () => NonNullable<BrokerHeartbeatRequest["loads"]>;
+  /** Returns the sizes of the disks. Called together with `loads`. */
+  readonly disks?: () => BrokerHeartbeatRequest["disks"];
   /** Returns the defaults that decide which records this broker keeps, for the controller's rebalancer. */
   readonly topicDefaults?: () => BrokerHeartbeatRequest["topicDefaults"];
   /**
@@ -327,6 +329,7 @@ export class BrokerLifecycle {
         fullLogDirs: full,
         slowLogDirs: slow,
         loads: this.#mustTellLoads ? this.#options.loads?.() ?? [] : null,
+        disks: this.#mustTellLoads ? this.#options.disks?.() ?? null : null,
         topicDefaults: this.#options.topicDefaults?.() ?? null,
         confirmsChanges: true,
         storeTerms: this.#options.storeTerms?.() ?? null,

@@ -3,6 +3,7 @@
  * itself uses the reserve for group commits, metadata, checkpoints, retention, compaction and restarts.
  */
 
+import { reserveOf } from "../../config/disk_reserve.ts";
 import type { Logger } from "../../core/logger.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Disk } from "../../platform/disk.ts";
@@ -24,11 +25,10 @@ interface Guarded {
   isFull: boolean;
   /** How many more bytes producers may append before the free space must be checked again. */
   trustedBytes: number;
+  totalBytes: number | null;
 }
 
 const LOOK_INTERVAL_MS = 250;
-/** The reserved disk space is limited to this fraction of the disk's size. This limit matters for small disks. */
-const LARGEST_PART = 1 / 20;
 /**
  * A nearly full disk accepts produce requests again when its free space reaches this multiple of the reserved space.
  */
@@ -42,7 +42,7 @@ export class DiskGuard {
   constructor(parts: DiskGuardParts, directories: readonly string[]) {
     this.#parts = parts;
     for (const directory of directories) {
-      const guarded = { directory, isFull: false, trustedBytes: 0 };
+      const guarded = { directory, isFull: false, trustedBytes: 0, totalBytes: null };
       this.#directories.set(directory, guarded);
       this.#look(guarded);
     }
@@ -67,6 +67,17 @@ export class DiskGuard {
     return this.#directories.get(directory)?.isFull === true;
   }
 
+  /** Returns the free bytes of the directory's disk beyond the reserve. Throws DiskError. */
+  roomBytes(directory: string): number {
+    const { totalBytes, freeBytes } = this.#parts.disk.space(directory);
+    return Math.max(0, Math.floor(freeBytes - reserveOf(this.#parts.reservedBytes(), totalBytes)));
+  }
+
+  /** Returns the size of the directory's disk; null if it could never be read. */
+  totalBytes(directory: string): number | null {
+    return this.#directories.get(directory)?.totalBytes ?? null;
+  }
+
   stop(): void {
     this.#timer.cancel();
   }
@@ -76,7 +87,8 @@ export class DiskGuard {
     const { directory } = guarded;
     try {
       const { totalBytes, freeBytes } = disk.space(directory);
-      const reserved = Math.min(reservedBytes(), totalBytes * LARGEST_PART);
+      const reserved = reserveOf(reservedBytes(), totalBytes);
+      guarded.totalBytes = totalBytes;
       // Until the next check, producers may fill half of the unreserved free space. They always get at least a quarter
       // of the reserved space, so that checks do not become too frequent.
       guarded.trustedBytes = Math.max((freeBytes - reserved) / 2, reserved / 4);

@@ -47,7 +47,7 @@ export class LogMoves {
     const { config, logger, clock, logs, replicas, diskGuard } = parts;
     this.#mover = new LogMover(logs, {
       ...moveLimits(config, clock, logs.directories.length),
-      hasRoom: (directory) => !diskGuard.isFull(directory),
+      roomBytes: (directory) => diskGuard.roomBytes(directory),
       isReady: (log) => replicas.using(log)?.role.isCutting === false && !log.isBusy,
       onMoved: (log, next) => {
         const partition = replicas.using(log)!;

@@ -52,6 +52,8 @@ export class Partition {
   readonly #deletions = new OffsetWaiters();
   #state: PartitionImage;
   #hasBeenInSync = false;
+  /** On a follower: the log start offset that the leader told last. */
+  leaderStartOffset = Infinity;
   /** The replicas that may know of a trim that this leader has missed, until they have fetched. */
   #trimWitnesses: readonly NodeId[] = [];
   /**
@@ -460,8 +462,22 @@ export class Partition {
       this.#waiters.onLost();
       this.#deletions.onLost();
     }
-    if (effects.includes("lead")) this.fetches.onLeader(this.log);
+    if (effects.includes("lead")) {
+      this.fetches.onLeader(this.log);
+      this.#reportShortened();
+    }
     if (this.isLeader) this.#lead();
+  }
+
+  /** Warns if this new leader lacks records that the old one served, and a share of the disk limits its log. */
+  #reportShortened(): void {
+    const { log, leaderStartOffset: from } = this;
+    this.leaderStartOffset = Infinity;
+    if (from >= log.logStartOffset || log.segmentBytesLimit === Infinity || log.config.tier !== null) return;
+    const message =
+      `all replicas delete ${rangeText({ from, to: log.logStartOffset })}, which this broker has ` +
+      "deleted already; retention.disk.percent or log.retention.disk.percent limits its log";
+    log.context.report({ kind: "shortened", log: log.name, message });
   }
 
   /** Brings a leader's epoch, followers and high watermark up to date with the partition's state. */

@@ -88,6 +88,7 @@ export class FollowedPartition {
       partition.onReplicated(records.length);
     }
     partition.onLeaderHighWatermark(highWatermark);
+    if (logStartOffset >= 0) partition.leaderStartOffset = logStartOffset;
     const before = log.logStartOffset;
     if (logStartOffset > before) log.raiseLogStartOffset(logStartOffset);
     return this.isAskedFor && log.logStartOffset === before ? "idle" : "grown";

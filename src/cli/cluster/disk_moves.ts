@@ -1,10 +1,15 @@
 /** Moves replicas between the disks of a broker. Several `sluice cluster` commands use this module. */
 
-import { describeLogDirs, type DirectoryMove, moveBetweenDisks } from "../../admin/cluster/disks.ts";
+import {
+  describeLogDirs,
+  type DirectoryMove,
+  type LogDir,
+  moveBetweenDisks,
+} from "../../admin/cluster/disks.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { sum } from "../../core/collections/lists.ts";
 import { humanBytes } from "../../core/text/amounts.ts";
-import { ExitCode, warn } from "../context.ts";
+import { complain, ExitCode, warn } from "../context.ts";
 import { runPlan } from "../shared/change.ts";
 import type { Moving } from "../shared/moves/move_partitions.ts";
 import { waitForEnd } from "../shared/moves/waiting.ts";
@@ -26,10 +31,11 @@ export async function moveReplicas(moves: readonly DirectoryMove[], moving: Movi
   const code = await runPlan(await moveBetweenDisks.plan(cluster, { moves, throttle }), moving);
   if (dryRun || (!wait && throttle === undefined)) return code;
   const isWanted = new Set(moves.map((one) => `${one.brokerId} ${keyOf(one)}`));
+  let directories: readonly LogDir[] = [];
   const waited = await waitForEnd({
     what: "replica",
     async look() {
-      const { directories } = await describeLogDirs.run(cluster, {});
+      ({ directories } = await describeLogDirs.run(cluster, {}));
       const open = directories.flatMap((one) => one.futures)
         .filter((one) => isWanted.has(`${one.brokerId} ${keyOf(one)}`));
       // If a broker does not respond, its moves count as unfinished. The broker may be down, and will resume the moves
@@ -41,5 +47,23 @@ export async function moveReplicas(moves: readonly DirectoryMove[], moving: Movi
     finish: () => endThrottle(ending, moving),
     hint: throttle === undefined ? "" : `${laterAdvice(ending)}\n`,
   }, context);
-  return Math.max(code, waited);
+  if (code !== ExitCode.DONE || waited !== ExitCode.DONE) return Math.max(code, waited);
+  return await complain(context, ...failuresOf(moves, directories));
+}
+
+/** Describes each of these ended moves whose replica is in another directory. */
+function failuresOf(moves: readonly DirectoryMove[], directories: readonly LogDir[]): string[] {
+  const places = new Map(
+    directories.flatMap(({ path, replicas }) =>
+      replicas.map((one) => [`${one.brokerId} ${keyOf(one)}`, path])
+    ),
+  );
+  return moves.flatMap((one) => {
+    const path = places.get(`${one.brokerId} ${keyOf(one)}`) ?? one.directory;
+    if (path === one.directory) return [];
+    return `the move of ${
+      keyOf(one)
+    } to ${one.directory} failed or was replaced: the replica is in ${path}; ` +
+      `the log of broker ${one.brokerId} gives the reason under "could not move a replica"`;
+  });
 }

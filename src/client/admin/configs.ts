@@ -133,6 +133,26 @@ export async function topicConfigValues(
   return values;
 }
 
+/** Returns the values of some configs on one broker, by topic and name. A topic that it does not describe has none. */
+export async function topicConfigsOn(
+  cluster: Cluster,
+  brokerId: number,
+  { topics, names }: { readonly topics: readonly string[]; readonly names: readonly string[] },
+): Promise<Map<string, Map<string, string | undefined>>> {
+  const configurationKeys = [...names];
+  const { results } = await cluster.send(brokerId, describeConfigsApi, {
+    resources: topics.map((resourceName) => ({
+      resourceType: ResourceType.TOPIC,
+      resourceName,
+      configurationKeys,
+    })),
+  });
+  return new Map(results.map(({ resourceName, configs }) => [
+    resourceName,
+    new Map(configs.map(({ name, value }) => [name, value ?? undefined])),
+  ]));
+}
+
 /** The value of one config of a topic; undefined if the topic is missing, or the user may not read its configs. */
 export async function topicConfigValue(
   cluster: Cluster,

@@ -40,7 +40,7 @@ export function brokerHeartbeatHandler(controller: ControllerContext): Handler {
     // process is alive.
     if (controller.quorum.image.brokers.get(id)?.epoch === request.brokerEpoch) {
       controller.probes.onHeartbeat(id, connection);
-      controller.loads.take(id, request.loads);
+      controller.loads.take(id, request);
       controller.topicDefaults.set(id, request.topicDefaults);
     }
     const tellLoads = controller.loads.isAsked(id);

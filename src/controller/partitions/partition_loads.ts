@@ -11,16 +11,18 @@ export interface PartitionLoad {
   readonly bytesPerSecond: number;
 }
 
+type Disks = NonNullable<BrokerHeartbeatRequest["disks"]>;
+
 export class PartitionLoads {
   /** Brokers that have not sent the requested loads yet. */
   readonly #asked = new Set<NodeId>();
   /** The reported loads, keyed by topic id and partition index. */
   #loads = new Map<string, PartitionLoad>();
+  readonly #disks = new Map<NodeId, Disks>();
 
   /** Discards the stored loads and marks `brokers` as having to report new ones. */
   ask(brokers: Iterable<NodeId>): void {
-    this.#loads = new Map();
-    this.#asked.clear();
+    this.clear();
     for (const id of brokers) this.#asked.add(id);
   }
 
@@ -30,8 +32,9 @@ export class PartitionLoads {
   }
 
   /** Stores the loads that a broker has sent. */
-  take(id: NodeId, loads: BrokerHeartbeatRequest["loads"]): void {
+  take(id: NodeId, { loads, disks }: Pick<BrokerHeartbeatRequest, "loads" | "disks">): void {
     if (loads === null || !this.#asked.delete(id)) return;
+    this.#disks.set(id, disks ?? []);
     for (const { topicId, partitions } of loads) {
       for (const { partitionIndex, sizeBytes, bytesPerSecond } of partitions) {
         this.#loads.set(keyOf(topicId, partitionIndex), { sizeBytes, bytesPerSecond });
@@ -43,8 +46,14 @@ export class PartitionLoads {
     return this.#loads.get(keyOf(topicId, index));
   }
 
+  /** The disks that a broker has reported; none if it has not. */
+  disksOf(id: NodeId): Disks {
+    return this.#disks.get(id) ?? [];
+  }
+
   /** Discards the reported partition sizes and traffic rates. Call it when they are no longer needed. */
   clear(): void {
+    this.#disks.clear();
     this.#asked.clear();
     this.#loads = new Map();
   }

@@ -10,20 +10,26 @@ import type { ControllerContext } from "../context.ts";
  * sentence for each loss, or null if there is none but a broker does not report its defaults, as with Apache Kafka.
  */
 export function lossesOfMove(
-  { topic, index, from, to }: PartitionMove,
+  move: PartitionMove,
   image: MetadataImage,
   defaults: ControllerContext["topicDefaults"],
 ): string[] | null {
+  const { topic, index, from } = move;
   const own = topicConfigs(image, topic);
   const configsOn = (id: number) =>
     defaults.get(id)?.map(({ name, value }) => ({ name, value: own.get(name) ?? value, source: "topic" }));
   const leader = image.topics.byName.get(topic)?.partitions[index]?.leader ?? -1;
   const now = [leader, ...from].map(configsOn).find(Boolean);
   if (now === undefined) return null;
-  const targets = to.filter((id, at) => !from.includes(id) || (at === 0 && id !== from[0]));
+  const targets = targetsOf(move);
   const losses = targets.flatMap((id) =>
     lossesOf({ source: "topic", changes: configsOn(id) ?? [], defaults: [] }, now)
       .map((text) => `on broker ${id}, ${text}`)
   );
   return losses.length > 0 || targets.every((id) => defaults.get(id)) ? losses : null;
+}
+
+/** The brokers that get a replica or become the preferred leader. */
+export function targetsOf({ from, to }: PartitionMove): number[] {
+  return to.filter((id, at) => !from.includes(id) || (at === 0 && id !== from[0]));
 }

@@ -6,7 +6,7 @@
  * balance --plan` does, and runs a limited number of moves at a time.
  *
  * Each move is an ordinary reassignment (KIP-455): ListPartitionReassignments shows it, and it can be cancelled. A move
- * to a broker whose defaults would delete records of the partition is left out, with a warning.
+ * to a broker whose defaults or disks would delete records is left out, with a warning.
  */
 
 import { addedReplicas, balanceSteps, type PartitionMove } from "../../placement/balance_plan.ts";
@@ -18,6 +18,7 @@ import { ClusterView } from "../partitions/cluster_view.ts";
 import { type ControllerContext, NOTHING, type Plan, type PlanPoint } from "../context.ts";
 import { isReassigning } from "../partitions/reassignment.ts";
 import { balanceInput, mayReceive, moveRecord } from "./balance_view.ts";
+import { DiskLimits } from "./disk_limits.ts";
 import { lossesOfMove } from "./move_loss.ts";
 import type { UpkeepTask } from "./task.ts";
 
@@ -96,12 +97,20 @@ export class Rebalancer implements UpkeepTask {
 
   *#planSteps({ view }: PlanPoint): Generator<void, Plan<null>> {
     const { loads, logger } = this.#controller;
-    const plan = yield* balanceSteps(yield* balanceInput(view, loads));
+    const wanted = yield* balanceSteps(yield* balanceInput(view, loads));
+    this.#warned.clear();
+    const limits = new DiskLimits(view.image, this.#controller);
+    const plan: PartitionMove[] = [];
+    for (const move of wanted) {
+      const losses = limits.admit(move);
+      if (losses.length === 0) plan.push(move);
+      else this.#warnOfLosses(move, losses, "raise that limit or add disk space");
+      yield;
+    }
     loads.clear();
     this.#hasAsked = false;
     this.#isWanted = false;
-    this.#plan = [...plan];
-    this.#warned.clear();
+    this.#plan = plan;
     const copies = plan.flatMap(addedReplicas).length;
     if (plan.length > 0) {
       logger.info("moving partitions to balance the brokers", { partitions: plan.length, copies });
@@ -152,13 +161,16 @@ export class Rebalancer implements UpkeepTask {
       this.#warnOnce("not checked: whether moves delete records; a broker does not report its retention", {});
       return false;
     }
-    if (losses.length === 0) return false;
+    if (losses.length > 0) this.#warnOfLosses(move, losses, "set that config on the topic");
+    return losses.length > 0;
+  }
+
+  #warnOfLosses({ topic }: PartitionMove, losses: readonly string[], remedy: string): void {
     this.#warnOnce("partitions are not moved, because their new broker would delete records", {
-      topic: move.topic,
+      topic,
       reason: losses.join("; "),
-      advice: 'set that config on the topic, and run "sluice cluster balance"',
+      advice: `${remedy}, and run "sluice cluster balance"`,
     });
-    return true;
   }
 
   #warnOnce(message: string, fields: Readonly<Record<string, string>>): void {

@@ -159,7 +159,7 @@ export class LogOpener {
     if (hasMoved({ log, disk })) return logs.remove(log);
     const target = logs.setAside(log);
     const message = `using ${better.directory}; renamed ${log.directory} to ${target}`;
-    this.#context.report({ kind: "moved", log: better.name, message });
+    this.#context.report({ kind: "unused", log: better.name, message });
   }
 
   /**
@@ -174,7 +174,7 @@ export class LogOpener {
     if (current === undefined || isTaken || futures.of(current.log) !== undefined) {
       if (!isTaken) directory.unopened.delete(found.name);
       const message = `ignoring ${path}: it is not a copy of a log in another directory`;
-      return this.#context.report({ kind: "moved", log: name, message });
+      return this.#context.report({ kind: "unused", log: name, message });
     }
     const known = join(directory.path, found.name);
     const disk = new LogDisk(this.#context.disk);

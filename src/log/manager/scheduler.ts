@@ -46,7 +46,7 @@ export class LogScheduler {
     work.catch((error: unknown) => {
       if (!(error instanceof DiskError)) throw error;
       if (!this.#stopped) {
-        this.#context.report({ kind: "offline", log: error.path, message: error.message });
+        this.#context.report({ kind: "failed", log: error.path, message: error.message });
       }
     });
   }

@@ -59,7 +59,7 @@ export async function closeDirectories(
       if (isComplete) await directory.writeCleanShutdownMarker(brokerEpoch);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      report({ kind: "offline", log: directory.path, message: error.message });
+      report({ kind: "failed", log: directory.path, message: error.message });
     }
   }
 }

@@ -4,11 +4,13 @@
  */
 
 import { messageOf } from "../../core/errors.ts";
+import { humanBytes } from "../../core/text/amounts.ts";
 import type { LogDirectory } from "../log_directory.ts";
 import type { LogManager } from "../log_manager.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { BatchView } from "../../records/batch.ts";
 import { readSlice, readSliceNow } from "../read/read_slice.ts";
+import { copyCutFile, missingCutFiles } from "./cut_copies.ts";
 import { beginAnew } from "./future_logs.ts";
 
 /** The settings and callbacks that the owner of the logs gives to the mover. */
@@ -17,13 +19,13 @@ export interface LogMoverSettings {
   readonly atOnce: () => number;
   /** The quota that throttles the copying, in bytes. */
   readonly quota: { readonly waitMs: number; record(bytes: number): void };
-  /** Returns true if the data directory has enough free space to continue copying. */
-  readonly hasRoom: (directory: string) => boolean;
+  /** Returns how many bytes a copy may still write to the data directory. Throws DiskError. */
+  readonly roomBytes: (directory: string) => number;
   /** Whether a log may be replaced now: it is in use, and not being truncated. */
   readonly isReady: (log: PartitionLog) => boolean;
   /** Called when a move has finished. From then on, `next` must be used instead of `log`. */
   readonly onMoved: (log: PartitionLog, next: PartitionLog) => void;
-  /** Called when a move is aborted because the log or its copy cannot be used. The log stays in its directory. */
+  /** Called when a move is aborted because the log or its copy cannot be used, or does not fit. The log stays. */
   readonly onGivenUp: (log: PartitionLog, reason: string) => void;
 }
 
@@ -101,7 +103,7 @@ export class LogMover {
       copy.logEndOffset >= log.logStartOffset;
     try {
       while (this.#isWanted(log, copy)) {
-        if (!this.#settings.isReady(log) || !this.#settings.hasRoom(this.#logs.directoryOf(copy))) {
+        if (!this.#settings.isReady(log)) {
           await timers.sleep(PAUSE_MS);
         } else if (this.#settings.quota.waitMs > 0) {
           await timers.sleep(this.#settings.quota.waitMs);
@@ -113,8 +115,9 @@ export class LogMover {
             await beginAnew(copy, log);
           });
         } else if (copy.logEndOffset < log.logEndOffset) {
+          this.#mustFit(copy, log.sizeBytes - copy.sizeBytes);
           await this.#copy(log, copy);
-        } else if (await copy.flush()) {
+        } else if (await this.#copyCutFiles(log, copy) && await copy.flush()) {
           await copy.flusher.idle();
           copy.checkFiles();
           if (isPrefix() && this.#finish(log, copy)) return;
@@ -138,6 +141,27 @@ export class LogMover {
     this.#settings.onGivenUp(log, reason);
     // A copy on a failed disk is kept, so that the next start can retry the move.
     if (copy.offline === null) this.#logs.futures.drop(log.name);
+  }
+
+  /** Throws if `bytes` more do not fit. A copy that waited for room would keep producers out of its disk. */
+  #mustFit(copy: PartitionLog, bytes: number): void {
+    const directory = this.#logs.directoryOf(copy);
+    const roomBytes = this.#settings.roomBytes(directory);
+    if (bytes <= roomBytes) return;
+    throw new Error(
+      `it needs ${humanBytes(bytes)} more, and ${directory} has room for ${humanBytes(roomBytes)}`,
+    );
+  }
+
+  /** Copies the `.cut` files that the copy lacks. Returns false if the move has ended meanwhile. */
+  async #copyCutFiles(log: PartitionLog, copy: PartitionLog): Promise<boolean> {
+    for (const file of missingCutFiles(log, copy)) {
+      this.#mustFit(copy, file.sizeBytes);
+      await copyCutFile(log, copy, file);
+      this.#settings.quota.record(file.sizeBytes);
+      if (!this.#isWanted(log, copy)) return false;
+    }
+    return true;
   }
 
   /** Copies the next batches. */
@@ -173,7 +197,7 @@ export class LogMover {
       const bytes = reads < LAST_READS ? readSliceNow(log, copy.logEndOffset, log.logEndOffset) : null;
       if (bytes === null || !append(log, copy, bytes)) return false;
     }
-    if (!this.#logs.futures.isReady(log)) return false;
+    if (!this.#logs.futures.isReady(log) || missingCutFiles(log, copy).length > 0) return false;
     this.#settings.onMoved(log, this.#logs.futures.finish(log));
     return true;
   }

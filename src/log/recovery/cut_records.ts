@@ -131,7 +131,7 @@ export async function keepCommitted(log: PartitionLog, offset: number): Promise<
 }
 
 /** Returns the `.cut` files among `names`, oldest first. */
-function cutFilesOf(names: readonly string[]): string[] {
+export function cutFilesOf(names: readonly string[]): string[] {
   const timeOf = (name: string) => Number(/\.(\d+)\.cut$/.exec(name)?.[1] ?? NaN);
   return names.filter((name) => !Number.isNaN(timeOf(name)))
     .sort((a, b) => timeOf(a) - timeOf(b) || (a < b ? 1 : -1));

@@ -2,6 +2,8 @@
 
 import { runSteps } from "../../core/work/runner.ts";
 import type { Steps } from "../../core/work/steps.ts";
+import { humanBytes } from "../../core/text/amounts.ts";
+import { rangeText } from "../damage/integrity.ts";
 import { parsePartitionDirectoryName } from "../files/file_names.ts";
 import { diskShares } from "./disk_share.ts";
 import type { LogContext } from "../log_context.ts";
@@ -86,7 +88,20 @@ export class RetentionRunner {
       const percent = Math.min(nodePercent ?? 100, percents[index] ?? 100);
       const shareBytes = Math.min(maxBytes, totalBytes * percent / 100);
       log.segmentBytesLimit = Math.max(MIN_SEGMENT_BYTES, Math.floor(shareBytes / SEGMENTS_PER_SHARE));
-      if (log.sizeBytes > maxBytes) await enforceRetention(log, this.clock, { maxBytes });
+      if (log.sizeBytes <= maxBytes) continue;
+      const from = log.logStartOffset;
+      await enforceRetention(log, this.clock, { maxBytes });
+      if (log.logStartOffset <= from) continue;
+      const limits = [
+        ...nodePercent === null ? [] : [`log.retention.disk.percent=${nodePercent}`],
+        ...percents[index] === null || percents[index] === nodePercent
+          ? []
+          : [`retention.disk.percent=${percents[index]}`],
+      ];
+      const message =
+        `deleted ${rangeText({ from, to: log.logStartOffset })} from this disk: the log may use ` +
+        `${humanBytes(maxBytes)} under ${limits.join(" and ")}`;
+      this.#context.report({ kind: "limited", log: log.name, message });
     }
   }
 }

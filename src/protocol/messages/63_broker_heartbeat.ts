@@ -55,6 +55,11 @@ export const brokerHeartbeatRequest = message("BrokerHeartbeatRequest", {
       name: string("0+"),
       value: string("0+"),
     }, { nullable: "0+", default: null, tag: OWN_TAGS + 8 }),
+    /** The size of the disk of each working log directory. Sent together with `loads`. */
+    disks: array("0+", {
+      directoryId: uuid("0+"),
+      totalBytes: int64("0+"),
+    }, { nullable: "0+", default: null, tag: OWN_TAGS + 9 }),
   },
 });
 

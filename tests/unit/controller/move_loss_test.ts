@@ -67,6 +67,38 @@ Deno.test("a broker that keeps less does not become the preferred leader", async
   assert.match(warning!, /^on broker 2/);
 });
 
+Deno.test("a broker gets only the partitions that fit into the share of its disk", async () => {
+  const ofBroker = { "log.retention.disk.percent": 50 };
+  const ofTopic = { "retention.disk.percent": "50" };
+  const ways = [[ofBroker, {}], [{}, ofTopic], [ofBroker, { "retention.disk.percent": "-1" }]] as const;
+  for (const [file, configs] of ways) {
+    for (const [diskBytes, expected] of [[199, 0], [399, 1], [400, 2], [null, 0]] as const) {
+      const brokers = await joined([file, file], { configs });
+      brokers.world.diskBytes.set(1, 10_000);
+      if (diskBytes !== null) brokers.world.diskBytes.set(2, diskBytes);
+      const [count, ...warnings] = await outcomeOf(brokers);
+      assert.deepEqual([count, warnings.length], [expected, expected < 2 ? 1 : 0], `${diskBytes} bytes`);
+      if (expected < 2) assert.match(warnings[0]!, diskBytes ? /disk.percent=50 allows/ : /is unknown/);
+    }
+  }
+  const configs = { "cleanup.policy": "compact" };
+  assert.deepEqual(await outcomeOf(await joined([ofBroker, ofBroker], { configs })), [2]);
+});
+
+Deno.test("a broker whose share of the disk is too small does not become the preferred leader", async () => {
+  for (const [diskBytes, led] of [[399, 0], [400, 1]] as const) {
+    const brokers = await Brokers.start(0, { "rebalance.mode": "always" });
+    brokers.world.brokerFiles.set(1, {}).set(2, {});
+    brokers.world.diskBytes.set(1, 10_000).set(2, diskBytes);
+    await brokers.add(1);
+    await brokers.add(2);
+    const configs = { "retention.disk.percent": "50" };
+    await brokers.world.createTopic("t", { assignments: [[1, 2], [1, 2]], configs });
+    await outcomeOf(brokers);
+    assert.equal([0, 1].filter((index) => brokers.world.partition("t", index).replicas[0] === 2).length, led);
+  }
+});
+
 Deno.test("a controller that has just taken over waits for the defaults of the brokers", async () => {
   const brokers = await joined([{}, SHORT], { settings: { "rebalance.delay.ms": 500 } });
   await brokers.world.restart();

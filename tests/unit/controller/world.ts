@@ -41,6 +41,8 @@ export class World {
   readonly #connections = new Map<string, TestConnection>();
   /** The configs that a broker has in its file. A broker without an entry reports no defaults, like an older one. */
   readonly brokerFiles = new Map<number, Settings>();
+  /** The size of each broker's disk. Such a broker reports every partition with 100 bytes. */
+  readonly diskBytes = new Map<number, number>();
   readonly warnings: (LogFields & { readonly message: string })[] = [];
   disk = new CrashDisk();
   controller!: Controller;
@@ -189,11 +191,26 @@ export class World {
         wantShutDown,
         slowLogDirs: options.slowLogDirs ?? [],
         cordonedLogDirs: options.isCordoned === true ? [this.#directoryOf(id)] : [],
+        ...this.#sizesOf(id),
         topicDefaults: file === undefined ? null : decidingConfigs(BrokerConfig.of(file).topic()),
       },
       brokerHeartbeat.request.versions.max,
       `broker ${id}`,
     );
+  }
+
+  #sizesOf(id: number) {
+    const totalBytes = this.diskBytes.get(id);
+    if (totalBytes === undefined) return {};
+    const loads = [...this.controller.image.topics.byName.values()].map(({ id, partitions }) => ({
+      topicId: id,
+      partitions: partitions.map((_, partitionIndex) => ({
+        partitionIndex,
+        sizeBytes: 100,
+        bytesPerSecond: 0,
+      })),
+    }));
+    return { loads, disks: [{ directoryId: this.#directoryOf(id), totalBytes }] };
   }
 
   /** The connection of that name, open until it is closed here. */

@@ -25,8 +25,8 @@ async function start(config: LogConfig, disk = new CrashDisk(), time = new Manua
   const mover = new LogMover(logs, {
     atOnce: () => 1,
     quota: { waitMs: 0, record: () => void slices-- },
-    hasRoom: () => slices > 0,
-    isReady: (log) => !log.isBusy,
+    roomBytes: () => Infinity,
+    isReady: (log) => slices > 0 && !log.isBusy,
     onMoved() {},
     onGivenUp: (_, reason) => assert.fail(reason),
   });

@@ -42,7 +42,7 @@ async function start(
   const mover = new LogMover(logs, {
     atOnce: () => 1,
     quota: { waitMs: 0, record() {} },
-    hasRoom: () => true,
+    roomBytes: () => Infinity,
     isReady: (log) => !log.isBusy,
     onMoved: () => {},
     onGivenUp: (_, reason) => gone.push(reason),
@@ -151,9 +151,9 @@ Deno.test("a power cut during a move costs nothing that was flushed", async () =
   }
 });
 
-Deno.test("a move can be redirected and taken back; without room it waits", async () => {
-  let hasRoom = false;
-  const { logs, mover, log } = await start(new CrashDisk(), Infinity, { hasRoom: () => hasRoom });
+Deno.test("a move can be redirected and taken back", async () => {
+  let isReady = false;
+  const { logs, mover, log } = await start(new CrashDisk(), Infinity, { isReady: () => isReady });
   logs.getOrCreate("t", 0, { topicId, config: tinyConfig });
   appended(log().append(batchOf(["one"]), { leaderEpoch: 0 }));
   const [here, there] = logs.directories;
@@ -161,7 +161,7 @@ Deno.test("a move can be redirected and taken back; without room it waits", asyn
   assert.deepEqual(logs.futures.all().map((copy) => logs.directoryOf(copy)), ["/b"]);
   await mover.move(log(), here!);
   assert.deepEqual([logs.futures.all(), logs.directoryOf(log())], [[], "/a"]);
-  hasRoom = true;
+  isReady = true;
   await mover.move(log(), there!);
   await until(() => logs.directoryOf(log()) === "/b");
   logs.abandon();
@@ -223,7 +223,7 @@ Deno.test("a move that is taken back while it begins is no error of the disk", a
 Deno.test("a partition is deleted, or moves elsewhere, when the disk of its copy has failed", async () => {
   for (const way of ["deleted", "moved"]) {
     const disk = new CrashDisk();
-    const { logs, mover, log } = await start(disk, Infinity, { hasRoom: () => false });
+    const { logs, mover, log } = await start(disk, Infinity, { isReady: () => false });
     logs.getOrCreate("t", 0, { topicId, config: tinyConfig });
     await mover.move(log(), logs.directories[1]!);
     disk.onOperation = (_, path) => {
@@ -370,3 +370,34 @@ Deno.test("a log that is created anew right after a move is not deleted with wha
 async function pass(turns: number): Promise<void> {
   for (let turn = 0; turn < turns; turn++) await Promise.resolve();
 }
+
+Deno.test("a move is given up as soon as the rest of the log does not fit", async () => {
+  const disk = new CrashDisk();
+  let roomBytes = 0;
+  const { logs, mover, log, gone } = await start(disk, Infinity, { roomBytes: () => roomBytes });
+  logs.getOrCreate("t", 0, { topicId, config: tinyConfig });
+  for (let index = 0; index < 10; index++) write(log(), index);
+  roomBytes = log().sizeBytes - 1;
+  await mover.move(log(), logs.directories[1]!);
+  await until(() => logs.futures.all().length === 0);
+  assert.match(gone.join(), /^it needs .* and \/b has room for/);
+  assert.equal(logs.directoryOf(log()), "/a");
+  roomBytes++;
+  await mover.move(log(), logs.directories[1]!);
+  await until(() => logs.directoryOf(log()) === "/b");
+  logs.abandon();
+});
+
+Deno.test("a log takes its .cut files along", async () => {
+  const disk = new CrashDisk();
+  const { logs, mover, log } = await start(disk);
+  logs.getOrCreate("t", 0, { topicId, config: tinyConfig });
+  write(log(), 0);
+  const name = "00000000000000000000.log.1700000000000.cut";
+  const bytes = Uint8Array.from({ length: 1_100_000 }, (_, index) => index % 251);
+  await disk.writeFileAtomic(`/a/t-0/${name}`, bytes);
+  await mover.move(log(), logs.directories[1]!);
+  await until(() => !disk.exists("/a/t-0"));
+  assert.deepEqual(disk.readFile(`/b/t-0/${name}`), bytes);
+  logs.abandon();
+});
