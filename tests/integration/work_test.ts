@@ -166,6 +166,17 @@ Deno.test("work: a record that always gets status 503 does not keep the others f
   assert.deepEqual([await work.ended, [...seen]], [0, ["poison 1", "good 1"]]);
 });
 
+Deno.test("work: a failed TLS handshake uses up no delivery", async () => {
+  await sluice(["produce", "plain"], "job\n");
+  await using service = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, () => new Response());
+  const work = startWork("plain", "--post", `https://127.0.0.1:${service.addr.port}`);
+  await until(() => work.process.stderr.text.includes("cannot reach"), "the pause");
+  work.process.signal("SIGTERM");
+  assert.equal(await work.ended, 0);
+  const { jobs } = JSON.parse(await sluice(["group", "jobs", "plain-workers", "-o", "json"]));
+  assert.deepEqual([jobs.length, jobs[0].deliveries], [1, 0]);
+});
+
 Deno.test("work: a worker takes no record before its service is up, and names the last delivery", async () => {
   await sluice(["topic", "create", "limit"]);
   await sluice([

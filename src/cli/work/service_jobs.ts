@@ -29,7 +29,8 @@ const MAX_RETRY_AFTER_MS = 3_600_000;
 const MAX_RESPONSE_BYTES = 65_536;
 const DETAIL_LENGTH = 500;
 /** Matches the error messages with which JavaScript runtimes report that a request never reached the service. */
-const NOT_SENT = /connection refused|cannot be resolved|failed to lookup|no route to host|certificate/i;
+const NOT_SENT =
+  /connection refused|cannot be resolved|failed to lookup|no route to host|certificate|TLS handshake|received corrupt message|wrong version number/i;
 const PROXY_VARIABLE = /^(https?|all)_proxy$/i;
 const PROBE_TIMEOUT_MS = 2_000;
 
