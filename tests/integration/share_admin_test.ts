@@ -238,7 +238,7 @@ test("a redrive sends no letter twice when a small one is refused, and its plan 
         await group(`redrive ${groupId} --skip-unsendable -o json${flag}`),
       );
       assert.deepEqual([sent, gone], [1, 1]);
-      assert.match(warnings.join(), /passed over the letter dlq\.\S+@1: it /);
+      assert.match(warnings.join(), /passed over 1 letter \(dlq\.\S+@1\): it /);
     }
     assert.deepEqual((await readAll(client, { topic })).map(({ value }) => text(value)), ["a", "c"]);
   }

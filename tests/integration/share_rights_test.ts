@@ -88,3 +88,12 @@ Deno.test("REST lists the jobs of the topics that a user may describe, as the co
     assert.match(warnings.join(), /may be incomplete/);
   });
 });
+
+Deno.test("a worker says that it cannot check a topic whose configs it may not read", async () => {
+  await sluice("produce opaque", "job\n");
+  await sluice("acl add * read topic:opaque");
+  await eventually(async () => {
+    const { stderr } = await sluice("work opaque --exit -- /bin/true");
+    assert.match(stderr, /cannot check .* lacks DESCRIBE_CONFIGS on topic "opaque"/);
+  });
+});

@@ -49,8 +49,8 @@ const PRODUCER = {
 const POSITION_MS = 100 * 365 * 86_400_000;
 /** How far a producer's clock may be ahead of a broker's clock. */
 const CLOCK_SKEW_MS = 1_000;
-/** The most reasons for passing over letters that get a warning each. */
-const MAX_REASONS = 10;
+/** The most reasons for passing over letters that warnings name, and the most letters for each. */
+const MAX_NAMED = 10;
 
 export const redriveGroup = changeOperation({
   name: "redriveGroup",
@@ -195,16 +195,15 @@ interface PassedOver {
 }
 
 function passedOverWarnings(letters: readonly PassedOver[]): string[] {
-  const texts = Array.from(
-    Map.groupBy(letters, ({ why }) => why),
-    ([why, same]) =>
-      `passed over the letter ${same[0]!.place}${
-        same.length > 1 ? ` and ${same.length - 1} more` : ""
-      }: ${why}`,
-  );
-  return texts.length <= MAX_REASONS
+  const texts = Array.from(Map.groupBy(letters, ({ why }) => why), ([why, same]) => {
+    const places = same.slice(0, MAX_NAMED).map(({ place }) => place).join(", ");
+    return `passed over ${counted(same.length, "letter")} (${places}${
+      same.length > MAX_NAMED ? ", ..." : ""
+    }): ${why}`;
+  });
+  return texts.length <= MAX_NAMED
     ? texts
-    : [...texts.slice(0, MAX_REASONS), "passed over more letters for other reasons"];
+    : [...texts.slice(0, MAX_NAMED), "passed over more letters for other reasons"];
 }
 
 function deletionWarning({ deleted = 0, ...range }: LetterRange): string | undefined {

@@ -110,7 +110,11 @@ export class GroupSettings {
   async #letterConfigs(isNew: boolean): Promise<Record<string, string> | string> {
     const cluster = this.#cluster;
     const isChosen = this.has(DeadLetterConfig.topic);
-    if (!isNew) return isChosen ? {} : `group "${this.#groupId}" has no ${DeadLetterConfig.topic}`;
+    if (!isNew) {
+      return isChosen
+        ? {}
+        : `group "${this.#groupId}" has no ${DeadLetterConfig.topic}; "sluice help queues" shows how to set it`;
+    }
     if (!this.#configs.has(DeadLetterConfig.topic) || await featureLevel(cluster, "share.version") < 2) {
       return "dead letters need the feature share.version 2";
     }

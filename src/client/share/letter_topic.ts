@@ -59,13 +59,15 @@ export async function ensureLetterTopic(cluster: Cluster, name: string, topic: s
   // The letters are as safe as the jobs. A broker that is down gets its replica when it returns.
   const { factors } = await replicationFactors(cluster, [await cluster.topic(topic)]);
   const replicationFactor = factors.get(topic)!.at(-1)!;
-  const minInSync = await topicConfigValue(cluster, topic, "min.insync.replicas");
+  // A user who may not read the jobs' configs gets a majority.
+  const minInSync = await topicConfigValue(cluster, topic, "min.insync.replicas") ??
+    String(Math.ceil(replicationFactor / 2));
   const configs = Object.entries({
     [DeadLetterConfig.enabled]: "true",
     "cleanup.policy": "delete",
     // The group finishes a job when its letter is confirmed, so a power cut must not take the letter.
     "flush.messages": "1",
-    ...Number(minInSync) > 1 && { "min.insync.replicas": minInSync! },
+    ...Number(minInSync) > 1 && { "min.insync.replicas": minInSync },
     "retention.ms": "-1",
     "retention.bytes": "-1",
     "max.message.bytes": String(letterBytes),

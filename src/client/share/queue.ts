@@ -4,10 +4,10 @@
 
 import { DeadLetterConfig } from "../../core/dead_letters.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import { topicConfigValues } from "../admin/configs.ts";
+import { describeConfigs, ResourceType } from "../admin/configs.ts";
 import type { Cluster } from "../cluster.ts";
 import { startingPoints } from "../consumer/positions.ts";
-import { mustSucceed } from "../errors.ts";
+import { BrokerError, mustSucceed } from "../errors.ts";
 import { CoordinatorClient } from "../group/coordinator_client.ts";
 import { alterStartOffsets, fetchStartOffsets } from "../group/start_offsets.ts";
 import { GroupSettings, OFFSET_RESET } from "./group_settings.ts";
@@ -30,7 +30,7 @@ export class Queue {
   /** Configures the group, and makes it start with the existing records unless it has chosen otherwise. */
   async prepare(): Promise<void> {
     await this.settings.prepare();
-    await this.#warnIfCompacted();
+    await this.#checkTopics();
     if (!this.settings.has(OFFSET_RESET)) await this.#storeStartOffsets();
   }
 
@@ -43,15 +43,32 @@ export class Queue {
     });
   }
 
-  async #warnIfCompacted(): Promise<void> {
+  async #checkTopics(): Promise<void> {
     const letters = this.settings.valueOf(DeadLetterConfig.topic);
     const topics = letters && letters !== this.#topic ? [this.#topic, letters] : [this.#topic];
-    for (const [topic, policy] of await topicConfigValues(this.#cluster, topics, "cleanup.policy")) {
+    for (const topic of topics) {
+      const policy = await this.#policyOf(topic);
       if (!policy.includes("compact")) continue;
       const harm = topic === this.#topic
         ? "a job may be deleted before it runs, if a later job has its key"
         : "a dead letter may be deleted, if a later one has its key";
       this.#cluster.options.logger.warn(harm, { reason: `topic "${topic}" has cleanup.policy=${policy}` });
+    }
+  }
+
+  /** The `cleanup.policy` of a topic; empty if the topic is missing, or if this user may not read it. */
+  async #policyOf(name: string): Promise<string> {
+    try {
+      const configs = await describeConfigs(this.#cluster, { type: ResourceType.TOPIC, name });
+      return configs.find((one) => one.name === "cleanup.policy")?.value ?? "";
+    } catch (error) {
+      if (!(error instanceof BrokerError)) throw error;
+      if (error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
+        this.#cluster.options.logger.warn("cannot check that a topic is fit for jobs or dead letters", {
+          reason: `this user lacks DESCRIBE_CONFIGS on topic "${name}"`,
+        });
+      }
+      return "";
     }
   }
 

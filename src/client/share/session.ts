@@ -137,9 +137,12 @@ export class ShareSession {
         ? "lost the share session; its records may be delivered again"
         : "cannot fetch from a broker, retrying";
       this.#reset();
-      if (!isConnectionError(error) && !isRetriable(error)) throw error;
+      const isFatal = !isConnectionError(error) && !isRetriable(error);
       const { brokerId: broker, onStale } = this.#options;
-      if (!this.#isFailing) this.#cluster.options.logger.warn(message, { broker, reason: messageOf(error) });
+      if (isFatal ? hadRecords : !this.#isFailing) {
+        this.#cluster.options.logger.warn(message, { broker, reason: messageOf(error) });
+      }
+      if (isFatal) throw error;
       this.#isFailing = true;
       onStale();
       return [];
