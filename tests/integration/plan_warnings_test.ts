@@ -391,3 +391,29 @@ Deno.test({
     await until(() => shortened.test(nodes.node(2).stderr), "the warning of the new leader");
   },
 });
+
+Deno.test("the dry run of a copy of offsets refuses what the run refuses", async () => {
+  await sluice("produce typed --value a");
+  await sluice("group reset queue --share --topic typed --to 0");
+  await sluice("group reset plain --topic typed --to 0");
+  await sluice("group reset bare --share --topic typed --to 0");
+  assert.equal((await sluice("group delete bare --topic typed")).code, 0);
+  const line = (fields: object) =>
+    `${JSON.stringify({ topic: "typed", partition: 0, offset: 1, ...fields })}\n`;
+  const cases = [
+    ["group import", line({ group: "queue" }), /"queue" is a share group/],
+    ["group import", line({ group: "plain", type: "share" }), /"plain" is not a share group/],
+    ["group import", line({ group: "wordy", metadata: "x".repeat(4_097) }), /offset\.metadata\.max\.bytes/],
+    ["group clone plain --to bare", "", /"bare" is a share group/],
+    ["group reset plain --share --topic typed --to 1", "", /"plain" is not a share group/],
+  ] as const;
+  for (const [command, input, reason] of cases) {
+    for (
+      const { code, stderr } of [await sluice(`${command} --dry-run`, input), await sluice(command, input)]
+    ) {
+      assert.match(stderr, reason);
+      assert.notEqual(code, 0, stderr);
+    }
+  }
+  await warns("group import", null, line({ group: "wordy", metadata: "é".repeat(4_096) }));
+});

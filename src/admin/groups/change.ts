@@ -145,13 +145,20 @@ export const resetGroup = changeOperation({
   },
 });
 
+const HAS_MEMBERS = "the group has active members; stop its consumers first";
+const COMMIT_REFUSALS: Readonly<Record<number, string>> = {
+  [ErrorCode.UNKNOWN_MEMBER_ID]: HAS_MEMBERS,
+  [ErrorCode.NON_EMPTY_GROUP]: HAS_MEMBERS,
+  [ErrorCode.OFFSET_METADATA_TOO_LARGE]: "its metadata is longer than the broker's offset.metadata.max.bytes",
+};
+
 /**
  * The step that commits offsets for a group without members. `committed` has its current offsets. Of several offsets
  * for one partition, the last one counts. `warningOf` returns what is odd about an offset.
  */
 export function commitSteps(
   cluster: Cluster,
-  { group, type, offsets: given, committed, ranges, warningOf }: {
+  { group, type, offsets: given, committed, ranges, warningOf, maxMetadataLength = Infinity }: {
     readonly group: string;
     readonly type: string | undefined;
     readonly offsets: readonly OffsetToCommit[];
@@ -159,6 +166,7 @@ export function commitSteps(
     /** The offsets that the partitions have, by `keyOf`. A group can neither skip nor repeat others. */
     readonly ranges?: ReadonlyMap<string, { readonly startOffset: number; readonly endOffset: number }>;
     readonly warningOf?: (offset: OffsetToCommit) => string | undefined;
+    readonly maxMetadataLength?: number | undefined;
   },
 ): Step[] {
   const now = new Map(committed.map((one) => [keyOf(one), one]));
@@ -202,24 +210,34 @@ export function commitSteps(
     };
   });
   const admin = new GroupAdmin(cluster, group);
-  const run = async () => {
-    const results = new Map((await admin.commit(offsets, type)).map((one) => [keyOf(one), one]));
-    return offsets.map((one) => {
-      const errorCode = results.get(keyOf(one))?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
-      const isActive = errorCode === ErrorCode.UNKNOWN_MEMBER_ID || errorCode === ErrorCode.NON_EMPTY_GROUP;
-      const errorMessage = isActive ? "the group has active members; stop its consumers first" : null;
-      return errorOf(`set ${keyOf(one)} of group "${group}"`, { errorCode, errorMessage });
+  const refusalOf = (one: OffsetToCommit, errorCode: number) =>
+    errorOf(`set ${keyOf(one)} of group "${group}"`, {
+      errorCode,
+      errorMessage: COMMIT_REFUSALS[errorCode] ?? null,
     });
+  const run = async () => {
+    const answers = await admin.commit(offsets, type);
+    // Brokers answer for a group of another type as for a missing one.
+    if (answers.every(({ errorCode }) => errorCode === ErrorCode.GROUP_ID_NOT_FOUND)) {
+      refuseOtherType(await admin.describe(), type);
+    }
+    const codes = new Map(answers.map((one) => [keyOf(one), one.errorCode]));
+    return offsets.map((one) => refusalOf(one, codes.get(keyOf(one)) ?? ErrorCode.UNKNOWN_SERVER_ERROR));
   };
   const check = async () => {
-    refuseActive(await admin.describe());
+    const description = await admin.describe();
+    refuseOtherType(description, type);
+    refuseActive(description);
     await cluster.refresh([...new Set(offsets.map(({ topic }) => topic))]);
     return offsets.map((one) =>
-      errorOf(`set ${keyOf(one)} of group "${group}"`, {
-        errorCode: cluster.known(one.topic)?.partitions[one.partition]
-          ? ErrorCode.NONE
-          : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-      })
+      refusalOf(
+        one,
+        !cluster.known(one.topic)?.partitions[one.partition]
+          ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+          : (one.metadata?.length ?? 0) > maxMetadataLength
+          ? ErrorCode.OFFSET_METADATA_TOO_LARGE
+          : ErrorCode.NONE,
+      )
     );
   };
   return batch(changes, run, {
@@ -339,6 +357,19 @@ function refuseActive({ groupId, state, members }: GroupDescription): void {
     `cannot reset group "${groupId}"`,
     ErrorCode.NON_EMPTY_GROUP,
     `it is ${state} with ${membersInWords(members)}; stop its consumers first`,
+  );
+}
+
+/** Throws if the group exists, and cannot have offsets of this `type`. */
+function refuseOtherType({ groupId, state, protocolType }: GroupDescription, type: string | undefined): void {
+  const isShare = protocolType === SHARE_PROTOCOL;
+  if (state === DEAD || isShare === (type === SHARE_PROTOCOL)) return;
+  throw new BrokerError(
+    `cannot set the offsets of group "${groupId}"`,
+    ErrorCode.GROUP_ID_NOT_FOUND,
+    isShare
+      ? `"${groupId}" is a share group, but the offsets are those of a consumer group`
+      : `"${groupId}" is not a share group, but the offsets are those of one`,
   );
 }
 

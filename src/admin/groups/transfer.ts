@@ -1,6 +1,8 @@
 /** The operations that copy the committed offsets of groups. */
 
+import { describeConfigs, ResourceType } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
+import { BrokerError } from "../../client/errors.ts";
 import { DEAD, GroupAdmin } from "../../client/group/group_admin.ts";
 import type { OffsetToCommit } from "../../client/group/group_offsets.ts";
 import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
@@ -83,6 +85,29 @@ async function rangeWarnings(cluster: Cluster, offsets: readonly OffsetToCommit[
   };
 }
 
+/** The steps that commit copied offsets. Their preview tests the metadata against the limit of the `coordinator`. */
+async function copySteps(
+  cluster: Cluster,
+  coordinator: number,
+  commit: Parameters<typeof commitSteps>[1],
+): Promise<Step[]> {
+  if (commit.type === SHARE_PROTOCOL || !commit.offsets.some(({ metadata }) => metadata)) {
+    return commitSteps(cluster, commit);
+  }
+  const configs = await describeConfigs(cluster, { type: ResourceType.BROKER, name: `${coordinator}` }).catch(
+    (error) => {
+      // The commit needs no right to read configs, so the plan goes on with a caveat.
+      if (error instanceof BrokerError) return [];
+      throw error;
+    },
+  );
+  const limit = configs.find(({ name }) => name === "offset.metadata.max.bytes")?.value;
+  if (limit) return commitSteps(cluster, { ...commit, maxMetadataLength: Number(limit) });
+  const caveat =
+    "not checked: the length of the metadata; the broker does not show offset.metadata.max.bytes";
+  return commitSteps(cluster, commit).map((one) => ({ ...one, caveat }));
+}
+
 export const importOffsets = changeOperation({
   name: "importOffsets",
   tag: "Consumer groups",
@@ -94,9 +119,17 @@ export const importOffsets = changeOperation({
     const warningOf = await rangeWarnings(cluster, input.offsets);
     for (const [group, offsets] of Map.groupBy(input.offsets, (one) => one.group)) {
       const admin = new GroupAdmin(cluster, group);
-      const { state, protocolType } = await admin.describe();
+      const { state, protocolType, coordinator } = await admin.describe();
       const committed = state === DEAD ? [] : await admin.committed(protocolType);
-      steps.push(...commitSteps(cluster, { group, type: offsets[0]!.type, offsets, committed, warningOf }));
+      steps.push(
+        ...await copySteps(cluster, coordinator, {
+          group,
+          type: offsets[0]!.type,
+          offsets,
+          committed,
+          warningOf,
+        }),
+      );
     }
     return planOf(...steps);
   },
@@ -120,7 +153,7 @@ export const cloneGroup = changeOperation({
     }
     const { type } = offsets[0]!;
     const target = new GroupAdmin(cluster, to);
-    const { protocolType } = await target.describe();
+    const { protocolType, coordinator } = await target.describe();
     if ((await target.committed(protocolType || type)).length > 0) {
       throw new OperationError("conflict", `group "${to}" already has offsets; delete it first`);
     }
@@ -128,6 +161,8 @@ export const cloneGroup = changeOperation({
     // The warnings about the whole copy are shown once, with its first offset.
     const warningOf = (one: OffsetToCommit) =>
       [...one === offsets[0] ? warnings : [], ofRange(one)].filter(Boolean).join("; ");
-    return planOf(...commitSteps(cluster, { group: to, type, offsets, committed: [], warningOf }));
+    return planOf(
+      ...await copySteps(cluster, coordinator, { group: to, type, offsets, committed: [], warningOf }),
+    );
   },
 });
