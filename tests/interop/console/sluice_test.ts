@@ -230,3 +230,51 @@ Deno.test(
     assert.deepEqual(complaints, []);
   },
 );
+
+Deno.test("a second try notices a deleted record and a new target", { ignore }, async () => {
+  await using broker = await startBroker({ http: "127.0.0.1:0" });
+  const sluice = async (line: string, input = "") => {
+    const ran = await runCommand([...line.split(" "), "-b", bootstrapOf(broker.address)], { input });
+    assert.equal(ran.code, 0, ran.stderr);
+    return ran.stdout;
+  };
+  await sluice("produce from", `${"x".repeat(3_000)}\n1\n2\n`);
+  await sluice("topic create to -c max.message.bytes=2000");
+  const { page } = await browser.show();
+  await page.goto(`${broker.httpUrl}/#/topics/from/records`);
+  await press(page, "Send all matches again");
+  await submit(page, "Send", { "To topic": "to" });
+  await shows(page, "dialog", "Sent 2 records; 1 refused");
+  await sluice("topic delete to");
+  await sluice("topic create to -c max.message.bytes=2000");
+  await submit(page, "Send");
+  await shows(page, "dialog", /3 records to send.*created again/);
+  await submit(page, "Send");
+  await shows(page, "dialog", "Sent 2 records; 1 refused");
+  await sluice("topic trim from --before 1");
+  await submit(page, "Send");
+  await shows(page, "dialog", "Sent 2 records; 1 deleted before they could be sent.");
+  assert.equal(await sluice("consume to --exit"), "1\n2\n");
+});
+
+Deno.test("a CSV export names refused columns and values that are not decoded", { ignore }, async () => {
+  await using broker = await startBroker({ http: "127.0.0.1:0" });
+  const rest = new Rest(broker.httpUrl);
+  await rest.done("POST", "/topics/coded/produce", {
+    value: 7,
+    valueSchema: { type: "AVRO", schema: '"long"' },
+  });
+  await rest.done("POST", "/topics/coded/produce", { valueBase64: "AAAAAGMO" });
+  const { page } = await browser.show();
+  await page.goto(`${broker.httpUrl}/#/topics/coded/records?columns=value.id`);
+  await press(page, "Export all matches");
+  await submit(page, "Export", { Format: "csv" });
+  await shows(page, "dialog", /1 record could not be decoded.*offset 1 .*99/);
+  await page.keyboard.press("Escape");
+  await page.getByLabel("Columns").fill("offset");
+  await shows(page, "[role=alert]", "The column offset");
+  await press(page, "Export all matches");
+  await page.getByLabel("Format").selectOption("csv");
+  await shows(page, "dialog", "The column offset");
+  assert(await page.getByRole("button", { name: "Export", exact: true }).isDisabled());
+});

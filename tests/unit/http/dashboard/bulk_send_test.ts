@@ -37,7 +37,7 @@ Deno.test("whatever fails, trying again stores no record twice, and the counts a
           const status = fate === "refused" ? 422 : fate === "forbidden" ? 403 : 504;
           return fate === "stored" ? null : { status, detail: fate };
         }));
-      const bulk = new BulkSend(matches);
+      const bulk = new BulkSend(matches, "id");
       while (bulk.left + bulk.refused.size > 0) await bulk.send(records, store);
       const sure = stored.filter((offset) => !bulk.unknown.has(`${offset % 2}/${offset}`));
       assert.equal(new Set(stored).size, stored.length);
@@ -51,11 +51,25 @@ Deno.test("whatever fails, trying again stores no record twice, and the counts a
 Deno.test("a record of a topic that was created again is not taken for the counted one at its offset", async () => {
   const matches = new CountedMatches();
   matches.add({ ...recordAt(0), timestamp: 1 });
-  const bulk = new BulkSend(matches);
+  const bulk = new BulkSend(matches, "id");
   await bulk.send([{ ...recordAt(0), timestamp: 2 }], (some) => Promise.resolve(some.map(() => null)));
   assert.deepEqual([bulk.sent, bulk.left], [0, 1]);
   bulk.endPass();
   assert.deepEqual([bulk.gone, bulk.left], [1, 0]);
+});
+
+Deno.test("a failed record that is deleted before the next try is no longer to send", async () => {
+  const records = [0, 2, 4, 6].map(recordAt);
+  const matches = new CountedMatches();
+  for (const one of records) matches.add(one);
+  const bulk = new BulkSend(matches, "id");
+  const store: Store = (some) =>
+    Promise.resolve(some.map(({ offset }) => ({ status: offset % 4 === 0 ? 413 : 504, detail: "" })));
+  for (const one of records) await bulk.send([one], store);
+  bulk.beginPass();
+  await bulk.send(records.slice(2), store);
+  bulk.endPass();
+  assert.deepEqual([bulk.gone, [...bulk.refused], bulk.unknown.size, bulk.repeatable], [1, ["0/4"], 2, 1]);
 });
 
 Deno.test("the lines that an edit keeps also keep their ends", () => {

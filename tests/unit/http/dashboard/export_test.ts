@@ -1,6 +1,7 @@
 /** Exported records: CSV in which a formula stays text, and JSON lines with all digits. */
 
 import assert from "node:assert/strict";
+import { columnsIn } from "../../../../src/http/dashboard/client/records/columns.ts";
 import { exportFormats } from "../../../../src/http/dashboard/client/records/export_text.ts";
 
 const record = (value: string) => ({
@@ -57,4 +58,25 @@ Deno.test("CSV: null, empty text, bytes, decoded JSON and aborted records differ
     `"null",,"null","text","aborted"`,
   ]);
   assert.match(exportFormats["csv"]!.head([]), /"value","headers","keyFormat","valueFormat","transaction"/);
+});
+
+Deno.test("CSV: a column may name its field in brackets, as a filter does", () => {
+  const headers = [{ key: "trace-id", value: "1" }, { key: "a.b", value: "2" }];
+  const json = { ...record('{"n":3,"a.b":4,"x,\\"y":[5],"first name":"abcdef"}'), key: "[7]", headers };
+  const text = String
+    .raw`headers["trace-id"], headers.a.b, value["n"], value['a.b'], value["x,\"y"][0], first name.length, key[0]`;
+  const { paths, problems } = columnsIn(text);
+  assert.deepEqual(problems, []);
+  assert.match(exportFormats["csv"]!.line(json, paths), /^0,7,-1,"\[7\]",1,2,3,4,5,6,7,/);
+});
+
+Deno.test("a column that is no path, or that every export has, is refused by name", () => {
+  const fixed = exportFormats["csv"]!.head([]).match(/\w+/g)!;
+  for (
+    const column of [...fixed, "value.a + 1", "value.a - 1", "value[n]", 'value["n', "a..b", "key.trim()"]
+  ) {
+    const { paths, problems } = columnsIn(`total, ${column}`);
+    assert.deepEqual([paths, problems.length], [["total"], 1], column);
+    assert(problems[0]!.includes(column));
+  }
 });

@@ -11,13 +11,18 @@ import { count, plural } from "../format.ts";
 import { Note } from "../parts/basics.tsx";
 import { FormDialog } from "../parts/dialog.tsx";
 import { Check, Choice } from "../parts/fields.tsx";
-import { exportFormats } from "./export_text.ts";
+import type { Columns } from "./columns.ts";
+import { exportFormats, undecodedIn } from "./export_text.ts";
 import { MISSED, type RecordSearch } from "./record_search.ts";
 import { useTarget } from "./send_again.tsx";
 import { storedRecord } from "./stored_record.ts";
 import { BulkSend, CountedMatches, type Store } from "./bulk_send.ts";
 import { ApiError } from "../api.ts";
-import { type UnreadableRecords, unreadableText } from "../../../../admin/records/unreadable.ts";
+import {
+  addUnreadable,
+  type UnreadableRecords,
+  unreadableText,
+} from "../../../../admin/records/unreadable.ts";
 
 /** The maximum size of an export in characters. It is limited because the browser holds the export in memory. */
 const MAX_EXPORT_LENGTH = 1_000_000_000;
@@ -61,33 +66,43 @@ function Conditions({ search: { isEdited, conditions, topic } }: { search: Recor
 }
 
 export function ExportDialog(
-  { search, columns, onClose }: { search: RecordSearch; columns: readonly string[]; onClose: () => void },
+  { search, columns: { paths, problems }, onClose }: {
+    search: RecordSearch;
+    columns: Columns;
+    onClose: () => void;
+  },
 ) {
   const ending = useSignal("jsonl");
   const { forEach, status, isPartial } = useAllMatches(search, "read_uncommitted");
+  const isCsv = ending.value === "csv";
+  const refusals = isCsv ? problems : [];
+  const undecoded = useSignal<UnreadableRecords | undefined>(undefined);
   const save = async () => {
+    undecoded.value = undefined;
     const name = `${search.topic}.${ending.value}`;
     const { mediaType, head, line } = exportFormats[ending.value]!;
-    const parts = [new Blob([head(columns)])];
+    const parts = [new Blob([head(paths)])];
     let length = 0;
     await forEach((records) => {
-      const text = records.map((record) => line(record, columns)).join("");
+      const text = records.map((record) => line(record, paths)).join("");
       if ((length += text.length) > MAX_EXPORT_LENGTH) {
         throw new Error("The export is larger than 1 GB; use sluice consume --filter.");
       }
       parts.push(new Blob([text]));
+      // A line of JSON names the problem of its record itself.
+      if (isCsv) undecoded.value = records.map(undecodedIn).reduce(addUnreadable, undecoded.value);
     });
     const href = URL.createObjectURL(new Blob(parts, { type: mediaType }));
     Object.assign(document.createElement("a"), { href, download: name }).click();
     setTimeout(() => URL.revokeObjectURL(href), 60_000);
     // The dialog stays to say what the file lacks.
-    return isPartial() ? "stay" as const : undefined;
+    return isPartial() || undecoded.value ? "stay" as const : undefined;
   };
   return (
     <FormDialog
       title="Export all matches"
       action="Export"
-      ready={!search.isEdited}
+      ready={!search.isEdited && refusals.length === 0}
       onSubmit={save}
       onClose={onClose}
     >
@@ -96,13 +111,22 @@ export function ExportDialog(
         label="Format"
         value={ending}
         options={[["jsonl", "JSON lines"], ["csv", "CSV"]]}
-        hint={ending.value === "csv"
+        hint={isCsv
           ? "Includes your columns. An apostrophe is added before text that looks like a spreadsheet formula."
           : "Keeps the exact bytes. You can import the file with sluice produce --format json."}
       />
+      {refusals.map((text) => <Note key={text} tone="bad">{text}</Note>)}
       {status}
+      {undecoded.value && <Note tone="warn">{undecodedText(undecoded.value)}</Note>}
     </FormDialog>
   );
+}
+
+function undecodedText({ count, partition, offset, problem }: UnreadableRecords): string {
+  return `${
+    plural(count, "record")
+  } could not be decoded, so the file has the stored bytes without their fields; ` +
+    `the first is at offset ${offset} of partition ${partition}: ${problem}`;
 }
 
 /** The sends that have not finished, by search and target. A dialog that is opened again continues them. */
@@ -131,31 +155,48 @@ export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClo
   const [finished, isBusy] = [useSignal<BulkSend | null>(null), useSignal(false)];
   const key = printExact([search.topic, search.conditions, target.address]);
   const bulk = finished.value ?? unfinished.get(key);
-  const send = async () => {
-    const sending = bulk ?? new BulkSend(matches!);
+  /** Forgets the results of a send whose target was created again, and says so. */
+  const mustKeepTarget = async (sending: BulkSend) => {
+    if (await target.currentId() === sending.targetId) return;
+    unfinished.delete(key);
+    finished.value = null;
+    steps.value++;
+    throw new Error(
+      `The topic ${target.topic} was deleted and created again, so the copies from before that are gone. ` +
+        "Send begins again with the first match.",
+    );
+  };
+  const pass = async (sending: BulkSend) => {
     const store: Store = (records) =>
       stop.aborted ? Promise.reject(new ApiError("Cancelled.", 499)) : target.store(records);
     unfinished.set(key, sending);
-    isBusy.value = true;
-    try {
-      for await (const { records, progress } of search.allMatches("read_committed", stop)) {
-        const goesOn = await sending.send(records.map(storedRecord), store, {
-          repeatsUnknown: repeatsUnknown.value,
-        });
-        steps.value++;
-        if (!goesOn) break;
-        if (progress.isDone && progress.unreadable === undefined) sending.endPass();
-      }
-    } finally {
-      isBusy.value = repeatsUnknown.value = false;
+    sending.beginPass();
+    for await (const { records, progress } of search.allMatches("read_committed", stop)) {
+      const goesOn = await sending.send(records.map(storedRecord), store, {
+        repeatsUnknown: repeatsUnknown.value,
+      });
+      steps.value++;
+      if (!goesOn) break;
+      if (progress.isDone && progress.unreadable === undefined) sending.endPass();
     }
     if (sending.sent + sending.gone >= sending.matches.count && unfinished.delete(key)) {
       finished.value = sending;
     }
+  };
+  const send = async () => {
+    isBusy.value = true;
+    try {
+      if (bulk) await mustKeepTarget(bulk);
+      const sending = bulk ?? new BulkSend(matches!, await target.currentId());
+      await pass(sending);
+      await mustKeepTarget(sending);
+    } finally {
+      isBusy.value = repeatsUnknown.value = false;
+    }
     return "stay" as const;
   };
   const open = bulk
-    ? bulk.left + bulk.refused.size + (repeatsUnknown.value ? bulk.unknown.size : 0)
+    ? bulk.left + bulk.refused.size + (repeatsUnknown.value ? bulk.repeatable : 0)
     : matches?.count ?? 0;
   return (
     <FormDialog
@@ -179,7 +220,7 @@ export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClo
         </p>
       )}
       {bulk && !isBusy.value && <BulkResult bulk={bulk} />}
-      {bulk && bulk.unknown.size > 0 && (
+      {bulk && bulk.repeatable > 0 && (
         <Check
           label="Also send those that may be stored; they may then be there twice"
           value={repeatsUnknown}

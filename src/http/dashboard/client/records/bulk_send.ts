@@ -49,7 +49,7 @@ const isRefusal = ({ status }: Failure) => status >= 400 && status < 500;
 
 export class BulkSend {
   sent = 0;
-  /** The number of matches that were deleted from their topic before they were tried. */
+  /** The number of matches that were deleted from their topic before they could be stored. */
   gone = 0;
   /** The records that were not stored, and those that may have been, each as `partition/offset`. */
   readonly refused = new Set<string>();
@@ -57,11 +57,28 @@ export class BulkSend {
   /** The reason of the last failure. */
   problem: string | null = null;
   readonly matches: CountedMatches;
+  readonly targetId: string;
   /** The last offset of each partition that was tried. */
   readonly #tried = new Map<number, number>();
+  /** The records that failed earlier, and that this pass has not come to. */
+  #unseen = new Set<string>();
+  /** The records that may be stored, and that were deleted from their topic since. */
+  #unrepeatable = 0;
 
-  constructor(matches: CountedMatches) {
+  /** `targetId` is the id of the topic that gets the copies. The results hold for no other topic of its name. */
+  constructor(matches: CountedMatches, targetId: string) {
     this.matches = matches;
+    this.targetId = targetId;
+  }
+
+  /** The number of records that may be stored, and can be sent again. */
+  get repeatable(): number {
+    return this.unknown.size - this.#unrepeatable;
+  }
+
+  /** Called before the matches are given to {@link send} from their beginning. */
+  beginPass(): void {
+    this.#unseen = new Set([...this.refused, ...this.unknown]);
   }
 
   /** The number of matches that were not tried. */
@@ -78,6 +95,7 @@ export class BulkSend {
     store: Store,
     { repeatsUnknown = false } = {},
   ): Promise<boolean> {
+    for (const one of records) if (this.matches.has(one)) this.#unseen.delete(placeOf(one));
     const open = records.filter((one) =>
       this.matches.has(one) &&
       (one.offset > (this.#tried.get(one.partition) ?? -1) || this.refused.has(placeOf(one)) ||
@@ -99,6 +117,8 @@ export class BulkSend {
 
   /** Called after all records that still match were given to {@link send}. */
   endPass(): void {
+    for (const place of this.#unseen) this.refused.delete(place);
+    this.#unrepeatable = [...this.#unseen].filter((place) => this.unknown.has(place)).length;
     this.gone += this.left;
   }
 

@@ -1,8 +1,10 @@
 /** Records as lines of an exported file. */
 
 import { printExact } from "../../../../core/text/exact_json.ts";
+import type { UnreadableRecords } from "../../../../admin/records/unreadable.ts";
 import type { RecordJson } from "../../../rest/records/record_json.ts";
-import { decodedOf, fieldOf, type StoredRecord, storedRecord } from "./stored_record.ts";
+import { fieldOf, FIRST_COLUMNS, LAST_COLUMNS } from "./columns.ts";
+import { decodedOf, type StoredRecord, storedRecord } from "./stored_record.ts";
 
 /**
  * Formats a CSV cell (RFC 4180). Text that begins like a formula gets a leading apostrophe, because a spreadsheet would
@@ -16,8 +18,6 @@ function cellOf(text: string): string {
     ? text
     : `"${isFormula ? "'" : ""}${text.replaceAll('"', '""')}"`;
 }
-
-const LAST_COLUMNS = ["headers", "keyFormat", "valueFormat", "transaction"];
 
 const rowOf = (cells: readonly string[]) => `${cells.map(cellOf).join(",")}\r\n`;
 
@@ -35,6 +35,14 @@ function cellsOf(
   return text === null ? { text: "", format: "null" } : { text, format: "text" };
 }
 
+/** Counts a record whose key or value could not be decoded; undefined for any other. */
+export function undecodedIn(record: RecordJson): UnreadableRecords | undefined {
+  const { partition, offset, decodedKey, decodedValue, keyProblem, valueProblem } = record;
+  const problem = (decodedValue === undefined ? valueProblem : undefined) ??
+    (decodedKey === undefined ? keyProblem : undefined);
+  return problem === undefined ? undefined : { count: 1, partition, offset, problem };
+}
+
 export interface ExportFormat {
   readonly mediaType: string;
   head(columns: readonly string[]): string;
@@ -47,8 +55,7 @@ export const exportFormats: Readonly<Record<string, ExportFormat>> = {
   csv: {
     mediaType: "text/csv",
     // The byte order mark tells spreadsheets that it is UTF-8.
-    head: (columns) =>
-      `\uFEFF${rowOf(["partition", "offset", "timestamp", "key", ...columns, "value", ...LAST_COLUMNS])}`,
+    head: (columns) => `\uFEFF${rowOf([...FIRST_COLUMNS, ...columns, ...LAST_COLUMNS])}`,
     line(json, columns) {
       const record = storedRecord(json);
       const [key, value] = [cellsOf(record, "key"), cellsOf(record, "value")];

@@ -8,7 +8,8 @@ import { count, timestamp } from "../format.ts";
 import { hrefOf, route } from "../state/route.ts";
 import { Chip, Note } from "../parts/basics.tsx";
 import { headsOf, Table } from "../parts/table.tsx";
-import { columnsIn, fieldOf, type StoredRecord, textOf } from "./stored_record.ts";
+import { columnsIn, fieldOf } from "./columns.ts";
+import { type StoredRecord, textOf } from "./stored_record.ts";
 import { SendAgainDialog } from "./send_again.tsx";
 import { RecordPart } from "./record_part.tsx";
 
@@ -125,12 +126,12 @@ const heads = [
 
 /** Rows are only drawn again when their record or the columns change, so that long lists stay smooth. */
 function CachedRows({ record, columns }: { record: StoredRecord; columns: string }) {
-  return useMemo(() => <RecordRows record={record} paths={columnsIn(columns)} />, [record, columns]);
+  return useMemo(() => <RecordRows record={record} paths={columnsIn(columns).paths} />, [record, columns]);
 }
 
 /** The table of records. `columns` is a comma-separated list of field paths to show as extra columns. */
 export function RecordTable({ records, columns }: { records: readonly StoredRecord[]; columns: string }) {
-  const fields = columnsIn(columns).map((head) => ({ head }));
+  const fields = columnsIn(columns).paths.map((head) => ({ head }));
   return (
     <Table label="Records" class="records" heads={headsOf([...heads, ...fields, { head: "Value" }])}>
       {records.map((record) => (

@@ -14,7 +14,7 @@ import type { TopicView } from "../state/view.ts";
 import { ExportDialog, SendAllDialog } from "./bulk.tsx";
 import { ALL, FOLLOW, MAX_DRAWN, MISSED, RecordSearch } from "./record_search.ts";
 import { RecordTable } from "./record_table.tsx";
-import { columnsIn } from "./stored_record.ts";
+import { columnsIn } from "./columns.ts";
 import { unreadableText } from "../../../../admin/records/unreadable.ts";
 
 const beginnings = [
@@ -179,6 +179,7 @@ export function Records({ topic }: { topic: TopicView }) {
     <div class="stack">
       <SearchForm search={search} topic={topic} columns={columns} />
       {search.problem.value !== null && <Note tone="bad">{search.problem.value}</Note>}
+      {columnsIn(columns.value).problems.map((text) => <Note key={text} tone="bad">{text}</Note>)}
       {search.unreadable.value && <Note tone="warn">{unreadableText(search.unreadable.value)}</Note>}
       {progress?.hasMissed && <Note tone="warn">{MISSED}</Note>}
       <Resets texts={[...search.resets.value.values()]} />

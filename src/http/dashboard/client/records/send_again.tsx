@@ -81,7 +81,14 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
   };
   const store = async (records: readonly StoredRecord[]) =>
     (await send(records)).map(({ problem }) => problem ?? null);
-  return { topic: topic.value, address, fields, send, store };
+  /** Asks for the id that the target has now. */
+  const currentId = async () => {
+    const { topics } = await request<OutputOf<typeof listTopics>>("GET", `/${cluster.value}topics`);
+    const found = topics.find(({ name }) => name === topic.value);
+    if (found === undefined) throw new Error(`The topic ${topic.value} no longer exists.`);
+    return found.topicId;
+  };
+  return { topic: topic.value, currentId, address, fields, send, store };
 }
 
 /** The type that the page shows a key or value as; null if it shows the stored text or base64. */

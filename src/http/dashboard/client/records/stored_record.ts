@@ -1,6 +1,6 @@
 /** Converts records from the REST API into the text that the dashboard shows. */
 
-import { isFields, longOf, parseExact, printExact } from "../../../../core/text/exact_json.ts";
+import { longOf, printExact } from "../../../../core/text/exact_json.ts";
 import type { RecordJson } from "../../../rest/records/record_json.ts";
 
 export type UsedSchema = NonNullable<RecordJson["valueSchema"]>;
@@ -53,34 +53,4 @@ export function decodedOf(record: StoredRecord, part: "key" | "value"): string |
 export function textOf(record: StoredRecord, part: "key" | "value"): string | null {
   const base64 = record[`${part}Base64`];
   return decodedOf(record, part) ?? (base64 === undefined ? record[part] ?? null : `base64 ${base64}`);
-}
-
-/** Splits a list such as `value.total, headers.trace` into distinct field paths. */
-export function columnsIn(text: string): string[] {
-  return [...new Set(text.split(",").map((one) => one.trim()).filter((one) => one !== ""))];
-}
-
-/**
- * Returns the field at a path as text, or an empty string if the field is missing. A path refers to the record's value,
- * unless it starts with `key.` or `headers.`.
- */
-export function fieldOf(record: StoredRecord, path: string): string {
-  const [, part = "value", rest = ""] = /^(?:(key|value|headers)\.)?(.*)$/s.exec(path)!;
-  if (part === "headers") {
-    const header = record.headers.findLast(({ key }) => key === rest);
-    return header?.value ?? header?.valueBase64 ?? "";
-  }
-  let value: unknown;
-  try {
-    value = parseExact(textOf(record, part as "key" | "value") ?? "");
-  } catch {
-    return "";
-  }
-  for (const name of rest.replaceAll(/\[(\d+)\]/g, ".$1").split(".")) {
-    const hasFields = isFields(value) || Array.isArray(value);
-    value = hasFields && Object.hasOwn(value as object, name)
-      ? (value as Record<string, unknown>)[name]
-      : undefined;
-  }
-  return value === undefined ? "" : typeof value === "string" ? value : printExact(value);
 }
