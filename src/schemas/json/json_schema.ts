@@ -10,10 +10,11 @@ import { type Check, checkerOf } from "./check.ts";
 import { findIncompatibilities } from "./compare/compare.ts";
 import { maxCheapBytes } from "./cost.ts";
 import { largeNumbersIn, lostFractionIn, standInsFor } from "./numbers.ts";
+import { inShapeOf } from "./shape.ts";
 import { editTags } from "./tags.ts";
 import { compactJson, sortedJson } from "./text.ts";
 import { type Definitions, unify } from "./unify.ts";
-import { eachLongNumber, inShapeOf, typedValueOf } from "./values.ts";
+import { eachLongNumber, typedValueOf } from "./values.ts";
 
 export function parseJsonSchema(text: string, references: ReadonlyMap<string, string>): Schema<Definitions> {
   const unified = (rewrite = (json: string) => json) =>

@@ -193,3 +193,37 @@ Deno.test("a message that may be extended has numbers like any other, or says th
   assert.deepEqual(read('{"a":5,"[b]":1}'), { "a": "5", "[b]": 1 });
   assert.match(losses.join(), /64-bit integers .* as text/);
 });
+
+Deno.test("a JSON reader keeps each field that its schema may declare", () => {
+  const $schema = "https://json-schema.org/draft/2020-12/schema";
+  const has = (name: string, one = {}) => ({ properties: { [name]: one } });
+  const inner = { $id: "urn:x:t", ...has("m", { $ref: "#/$defs/m" }), $defs: { m: has("b") } };
+  const outer = { m: has("a", { default: 0 }) };
+  const both = { a: 1, b: 2 };
+  const cases: [shape: object, given: unknown, wanted?: unknown][] = [
+    [{ $schema, $ref: "#/$defs/x", ...has("a"), $defs: { x: has("b") } }, both],
+    [{ $schema, $ref: "#/$defs/x", required: ["a"], $defs: { x: has("b") } }, both],
+    [{ $schema, ...has("a", { $ref: "#x" }), $defs: { x: { $anchor: "x", ...has("b") } } }, { a: { b: 1 } }],
+    [{ ...has("a", { $ref: "#x" }), definitions: { x: { $id: "#x", ...has("b") } } }, { a: { b: 1 } }],
+    [{ $schema, prefixItems: [has("a")], items: has("b", { default: 0 }) }, [{ a: 1 }, { b: 2 }]],
+    [{ items: has("a"), contains: has("b") }, [both]],
+    [{ $schema, ...has("t", inner), $defs: outer }, { t: { m: { b: 1 } } }],
+    [{ $schema, $ref: "#/$defs/inner/properties/m", $defs: { ...outer, inner } }, { b: 1 }],
+    [{ $schema, ...has("a"), dependentSchemas: { a: has("b") } }, both],
+    [{ $schema, ...has("a"), unevaluatedProperties: { type: "number" } }, both],
+    [{ ...has("a"), dependencies: { a: ["b"] } }, both],
+    [{ ...has("a"), const: both }, both],
+    [{ ...has("t", has("a")), allOf: [has("t", has("b"))] }, { t: both }],
+    [{ ...has("a"), required: ["b"] }, { ...both, c: 3 }, both],
+    [{ ...has("a", { $ref: "#/$defs/x" }), $defs: { x: { default: 1 } } }, {}, { a: 1 }],
+    [{ ...has("a", { default: 1 }), allOf: [has("b")] }, { b: 2 }, both],
+    [{ ...has("a"), "title": "t", "connect.index": 1 }, both, { a: 1 }],
+    [{ $schema, ...has("a"), unevaluatedProperties: false }, both, { a: 1 }],
+  ];
+  const writer = parseJsonSchema("{}", new Map());
+  for (const [shape, given, wanted = given] of cases) {
+    const text = JSON.stringify(shape);
+    const read = readAs(parseJsonSchema(text, new Map()), writer, JSON.stringify(given));
+    assert.deepEqual(JSON.parse(read), wanted, text);
+  }
+});
