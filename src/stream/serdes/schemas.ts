@@ -19,7 +19,7 @@ import {
 } from "../../schemas/wire_format.ts";
 import { TaskError } from "../task/task_error.ts";
 import { type AnySerde, jsonSerde, type SchemaChoice, type SchemaText, storedSerde } from "./serde.ts";
-import { exactValueOf, forSchema, isJson, jsonOf } from "./values.ts";
+import { exactValueOf, forSchema, isJson, jsonOf, type OnLoss } from "./values.ts";
 
 /** Thrown when the schema registry does not respond. The instance retries from its last commit after a back-off. */
 export class RegistryOutage extends TaskError {
@@ -118,16 +118,16 @@ function valueEncoderOf(
   schema: Schema,
   { typed = false, message }: Pick<SchemaChoice, "typed"> & Pick<PlacingSchema, "message">,
   onRounding: OnRounding,
-): (value: unknown) => Uint8Array {
+): Writer["ofValue"] {
   const ofJson = dataEncoderOf(schema, message);
   const ofTyped = typed ? schema.typedEncoderOf?.(message) : undefined;
-  if (ofTyped !== undefined) return (value) => ofTyped(forSchema(value, true), onRounding);
-  return (value) => {
-    const json = schema.encodeMixed && !isJson(value) ? null : jsonOf(value);
+  if (ofTyped !== undefined) return (value, onLoss) => ofTyped(forSchema(value, true, onLoss), onRounding);
+  return (value, onLoss) => {
+    const json = schema.encodeMixed && !isJson(value) ? null : jsonOf(value, onLoss);
     // The digits of a large number in JSON may differ from its value.
     const hasLarge = json !== null && /\d{16}/.test(json);
     if (json === null || (schema.encodeMixed && hasLarge)) {
-      return schema.encodeMixed!(forSchema(value, false), onRounding);
+      return schema.encodeMixed!(forSchema(value, false, onLoss), onRounding);
     }
     const data = ofJson(json, onRounding);
     for (
@@ -160,7 +160,7 @@ interface Writer {
   readonly prefix: KeyPrefix;
   /** Whether it writes the first Protobuf message only because no other is known. */
   readonly isGuess: boolean;
-  readonly ofValue: (value: unknown) => Uint8Array;
+  readonly ofValue: (value: unknown, onLoss?: OnLoss) => Uint8Array;
   readonly ofJson: Encode;
 }
 
@@ -195,12 +195,12 @@ class SchemaSerde {
       },
       beforeWriting: (to) => this.#writers.has(this.#writerName(to)) ? null : this.#loadWriter(to),
       jsonEncoderFor: (to) => this.#writers.get(this.#writerName(to))?.ofJson ?? encodeUtf8,
-      serialize: (value, to) => {
+      serialize: (value, to, onLoss) => {
         const subject = this.#subjectFor(to);
         const write = this.#writers.get(this.#writerName(to));
-        if (write === null) return jsonSerde.serialize(value, to);
+        if (write === null) return jsonSerde.serialize(value, to, onLoss);
         try {
-          return write!.ofValue(value);
+          return write!.ofValue(value, onLoss);
         } catch (error) {
           // These bytes only choose a partition. A key of a later version or of another message goes by its value.
           if (schemas.repartitions?.get(to)?.isOwn) return storedSerde.serialize(value, to);
@@ -324,7 +324,7 @@ class SchemaSerde {
       this.#writers.set(this.#writerName(to), {
         prefix: prefixOf(id, parsed, message),
         isGuess: parsed.type === "PROTOBUF" && message === undefined,
-        ofValue: (value) => withId(id, encode(value)),
+        ofValue: (value, onLoss) => withId(id, encode(value, onLoss)),
         ofJson: encoderOf(id, parsed, message),
       });
     } catch (error) {

@@ -30,6 +30,7 @@ const SHOWN_LENGTH = 80;
 const OPAQUE_BYTES = new Set(["ArrayBuffer", "SharedArrayBuffer", "DataView", "Blob", "File"]);
 
 type Fields = Record<string, unknown>;
+export type OnLoss = (warning: string) => void;
 
 /** Whether an object is plain data: an object literal, or an instance of a class without methods. */
 function isFields(value: object): value is Fields {
@@ -220,11 +221,32 @@ export function exactValueOf(text: string): unknown {
   return exact(parseExact(text));
 }
 
+const byName = (entries: Iterable<readonly [unknown, unknown]>) =>
+  new Map(Array.from(entries, ([name, field]) => [String(name), field]));
+
+/** Warns if the items, entries or fields that are written for an object are not all that it has. */
+function checkContent(value: object, type: string, onLoss?: OnLoss): void {
+  if (onLoss === undefined || type === "Array") return;
+  if (extraFieldOf(value, type) !== undefined) {
+    onLoss(`an object of type ${type} is written without its own fields; convert it to plain data`);
+  }
+  if (type === "Map") {
+    const map = value as Map<unknown, unknown>;
+    if (![...map.keys()].some((key) => typeof key === "object") && byName(map).size < map.size) {
+      onLoss(
+        "keys of a Map have the same text, so only the last of their values is written; use keys of one type",
+      );
+    }
+  } else if (type !== "Object" && type !== "Set" && !ArrayBuffer.isView(value)) {
+    onLoss(`an object of type ${type} is written without its content; convert it to plain data`);
+  }
+}
+
 /**
  * Converts a value to the closest JSON text. Returns undefined for values that JSON omits from objects, such as
  * functions.
  */
-function nearestJson(value: unknown, depth: number, onLoss?: (warning: string) => void): string | undefined {
+function nearestJson(value: unknown, depth: number, onLoss?: OnLoss): string | undefined {
   if (typeof value === "bigint") return String(value);
   if (typeof value === "number" && !Number.isFinite(value)) {
     throw new UsageError(`${value} cannot be represented in JSON`);
@@ -237,9 +259,7 @@ function nearestJson(value: unknown, depth: number, onLoss?: (warning: string) =
   if (type === "SluiceDecimal") return String(value);
   if (type === "Date" && Number.isNaN(Number(value))) onLoss?.("an invalid Date is written as null in JSON");
   if (typeof (value as Fields)["toJSON"] === "function") return JSON.stringify(value);
-  if (type !== "Array" && extraFieldOf(value, type) !== undefined) {
-    onLoss?.(`an object of type ${type} is written without its own fields in JSON; convert it to plain data`);
-  }
+  checkContent(value, type, onLoss);
   if (type === "Uint8Array") return `"${base64Of(value)}"`;
   if (OPAQUE_BYTES.has(type)) {
     throw new UsageError(
@@ -249,13 +269,10 @@ function nearestJson(value: unknown, depth: number, onLoss?: (warning: string) =
   if (type === "Array" || type === "Set") {
     return `[${Array.from(value as Iterable<unknown>, (one) => inner(one) ?? "null").join()}]`;
   }
-  if (type !== "Map" && type !== "Object" && !ArrayBuffer.isView(value)) {
-    onLoss?.(`an object of type ${type} is written without its content in JSON; convert it to plain data`);
-  }
   const entries = type === "Map" ? [...value as Map<unknown, unknown>] : Object.entries(value);
   // A map with object keys is written as a list of pairs, because no other form can hold such keys.
   if (entries.some(([name]) => typeof name === "object")) return inner(entries);
-  const fields = entries.flatMap(([name, field]) => {
+  const fields = (type === "Map" ? [...byName(entries)] : entries).flatMap(([name, field]) => {
     const text = inner(field);
     return text === undefined ? [] : `${JSON.stringify(String(name))}:${text}`;
   });
@@ -266,7 +283,7 @@ function nearestJson(value: unknown, depth: number, onLoss?: (warning: string) =
  * Serializes a value as JSON for a sink topic. A set becomes an array, a map becomes an object, and bytes become
  * Base64. Throws for values that JSON cannot represent.
  */
-export function jsonOf(value: unknown, onLoss?: (warning: string) => void): string {
+export function jsonOf(value: unknown, onLoss?: OnLoss): string {
   const text = isJson(value) ? JSON.stringify(value) : nearestJson(value, 0, onLoss);
   if (text === undefined) {
     throw new UsageError(`a value of type ${typeof value} cannot be represented in JSON`);
@@ -279,20 +296,20 @@ export function jsonOf(value: unknown, onLoss?: (warning: string) => void): stri
  * Returns a value as the encoders of schemas take it: with the structure of its JSON, but with bytes, dates, decimals
  * and numbers as they are. A `Map` becomes an object unless `keepsMaps` is set.
  */
-export function forSchema(value: unknown, keepsMaps: boolean, depth = 0): unknown {
+export function forSchema(value: unknown, keepsMaps: boolean, onLoss?: OnLoss, depth = 0): unknown {
   if (typeof value === "function" || typeof value === "symbol") return undefined;
   if (typeof value !== "object" || value === null) return value;
   if (depth > MAX_DEPTH) isJson(value, depth);
   refusePromise(value, "a key or value");
-  const inner = (one: unknown) => forSchema(one, keepsMaps, depth + 1);
+  const inner = (one: unknown) => forSchema(one, keepsMaps, onLoss, depth + 1);
   const type = typeOf(value);
   if (type === "Uint8Array" || type === "Date" || type === "SluiceDecimal") return value;
-  if (type === "Array" || type === "Set") {
-    return Array.from(value as Iterable<unknown>, (one) => inner(one) ?? null);
-  }
-  if (OPAQUE_BYTES.has(type) || typeof (value as Fields)["toJSON"] === "function") {
+  const isList = type === "Array" || type === "Set";
+  if (!isList && (OPAQUE_BYTES.has(type) || typeof (value as Fields)["toJSON"] === "function")) {
     return JSON.parse(jsonOf(value));
   }
+  checkContent(value, type, onLoss);
+  if (isList) return Array.from(value as Iterable<unknown>, (one) => inner(one) ?? null);
   const entries = (type === "Map" ? [...value as Map<unknown, unknown>] : Object.entries(value))
     .map(([name, field]) => [name, inner(field)] as const).filter(([, field]) => field !== undefined);
   if (type === "Map" && keepsMaps) return new Map(entries);

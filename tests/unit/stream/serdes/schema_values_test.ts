@@ -237,3 +237,30 @@ Deno.test("a time that is copied to a field of another unit keeps its instant, f
     assert.equal((await received(timeOf("timestamp-millis"), { typed: true }, { t })).warnings, "");
   }
 });
+
+Deno.test("a sink with a schema warns of a value that loses its content", async () => {
+  const json: SchemaText = { type: "JSON", schema: "{}" };
+  const numbers = avro({ name: "part", type: { type: "map", values: "int" } });
+  const twins = new Map<unknown, number>([[1, 10], ["1", 20]]);
+  for (
+    const [text, part, warning] of [
+      [json, new Date(NaN), /invalid Date/],
+      ...[json, numbers, undefined].flatMap((text) =>
+        [
+          [text, new Error("why"), /type Error/],
+          [text, [1].values(), /type Array Iterator/],
+          [text, twins, /keys of a Map/],
+        ] as const
+      ),
+    ] as const
+  ) {
+    for (const typed of [false, true]) {
+      const app = await testStream(
+        () => stream("in").mapValues(() => ({ part })).to("out", { value: schema({ typed }) }),
+        { schemas: text === undefined ? {} : { "out-value": text } },
+      );
+      await app.send("in", { value: 1 });
+      assert.match(app.warnings.join(), warning, `${text?.type}, typed ${typed}`);
+    }
+  }
+});
