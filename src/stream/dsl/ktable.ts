@@ -163,6 +163,7 @@ export class KTable<K, V> {
       );
     }
     const options = typeof suppressed === "function" ? suppressed(made.closesAfterMs) : suppressed;
+    if (options.until === "windowCloses") made.onSuppress?.();
     // While a row's change is suppressed, look-ups must return the row's previous value. So the upstream table must
     // include the previous value in each change.
     made.sendPrevious(true);

@@ -51,6 +51,8 @@ export interface View {
 export interface TableParts extends Parts {
   /** For a windowed table: how long a window may still change after it has ended. */
   readonly closesAfterMs?: number;
+  /** Tells the windows that `suppress` emits their final results. */
+  readonly onSuppress?: () => void;
   /** For a windowed table: how far the timestamp of a row can be before the end of its window. */
   readonly windowMs?: number;
   /** Whether the table is versioned (KIP-889). A versioned table also emits changes that arrive out of order. */

@@ -30,6 +30,8 @@ export interface TimeStoreOptions {
   readonly valueSerde: AnySerde;
   /** How long rows are kept, in milliseconds of stream time. Null keeps them until they are removed explicitly. */
   readonly retentionMs: number | null;
+  /** Whether a row is still there when it is exactly as old as the retention. */
+  readonly includesLimit?: () => boolean;
   /** The size of {@link TimeRow.second} in a changelog key, in bytes: 4 for windows and joins, and 8 for sessions. */
   readonly secondBytes: 4 | 8;
   /** The length of the windows, if all have the same length. */
@@ -199,10 +201,10 @@ export class TimeStore<K, V> implements Store {
   }
 
   get #earliest(): number {
-    const { retentionMs, layout } = this.#options;
+    const { retentionMs, layout, includesLimit } = this.#options;
     if (retentionMs === null) return 0;
     // The window of a join includes both its ends.
-    return this.#totals.observedMs - retentionMs + (layout === JOINED_RECORDS ? 0 : 1);
+    return this.#totals.observedMs - retentionMs + (layout === JOINED_RECORDS || includesLimit?.() ? 0 : 1);
   }
 
   /**

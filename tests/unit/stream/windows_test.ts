@@ -1,7 +1,15 @@
 /** What the golden data of Kafka Streams does not have: groups of windows, and windows without length. */
 
 import assert from "node:assert/strict";
-import { hopping, session, sliding, stream, testStream, tumbling } from "../../../src/stream/index.ts";
+import {
+  hopping,
+  session,
+  sliding,
+  stream,
+  testStream,
+  tumbling,
+  untilWindowCloses,
+} from "../../../src/stream/index.ts";
 import { tolerantRun } from "./tolerant_run.ts";
 
 const grouped = () => stream("in").groupByKey();
@@ -36,3 +44,28 @@ for (const windows of [hopping("10s", "5s", { emit: "onClose" }), sliding("10s",
     assert.deepEqual(app.read("out").map(({ value }) => value), windows.kind === "time" ? [1, 1] : [1]);
   });
 }
+
+/** The session counts of "a", if another key comes between its records in the last millisecond of the gap. */
+async function atEndOfGap(emit: "onUpdate" | "onClose", isSuppressed = false) {
+  const app = await testStream(() => {
+    const counts = grouped().windowedBy(session(5, { emit })).count();
+    (isSuppressed ? counts.suppress(untilWindowCloses()) : counts)
+      .toStream((_, { key, start, end }) => `${key}@${start}-${end}`).to("out");
+  });
+  for (const [key, timestamp] of [["a", 10], ["b", 15], ["a", 15], ["b", 21]] as const) {
+    await app.send("in", { key, value: 1, timestamp });
+  }
+  const lines = app.read("out").map(({ key, value }) => `${key} ${value}`);
+  return { lines: lines.filter((line) => line.startsWith("a")), warnings: app.warnings.join() };
+}
+
+Deno.test("a session is open through its last millisecond (KAFKA-12718)", async () => {
+  assert.deepEqual((await atEndOfGap("onUpdate")).lines, ["a@10-10 1", "a@10-10 null", "a@10-15 2"]);
+  assert.deepEqual(await atEndOfGap("onClose"), { lines: ["a@10-15 2"], warnings: "" });
+});
+
+Deno.test("a session that suppress has emitted does not grow, and the program warns", async () => {
+  const { lines, warnings } = await atEndOfGap("onUpdate", true);
+  assert.deepEqual(lines, ["a@10-10 1", "a@15-15 1"]);
+  assert.match(warnings, /session/);
+});

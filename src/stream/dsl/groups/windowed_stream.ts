@@ -78,6 +78,9 @@ function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<W
   const usual = of.isOfValues ? made : { ...made, valueSerde: jsonSerde };
   const { keySerde, valueSerde } = chosenSerdes(checked(kind, options, STORE_OPTIONS), usual);
   const isSession = windows.kind === "session";
+  // A session is open in the last millisecond of its gap (KAFKA-12718). But `suppress` emits it in that millisecond, as
+  // in Kafka Streams, so a session that grew then would be emitted twice.
+  let isSuppressed = false;
   const state = {
     store: timeStore({
       name: program.nameOf(options.store, `${label}-${kind}`),
@@ -86,6 +89,7 @@ function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<W
       ...layoutOf(windows),
       closing: closingOf(windows),
       retentionMs: retentionOf(windows),
+      includesLimit: () => isSession && !isSuppressed,
       secondBytes: isSession ? 8 : 4,
     }),
     sendsPrevious: false,
@@ -115,6 +119,7 @@ function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<W
     keySerde: windowedSerde(keySerde),
     valueSerde,
     closesAfterMs: closesAfter(windows),
+    onSuppress: () => isSuppressed = true,
     windowMs: lengthOf(windows),
     sendPrevious: () => state.sendsPrevious = true,
     view: () => windowView(state, isSession),

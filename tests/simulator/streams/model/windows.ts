@@ -36,7 +36,7 @@ export function sessions(events: readonly Event[], { gapMs, graceMs }: SessionWi
     const closedMs = timeAt(events, event.at) - gapMs - graceMs;
     const keptMs = timeAt(events, event.at - 1) - gapMs - graceMs;
     const near = open.filter(({ key: { key, start, end } }) =>
-      key === event.key && end > keptMs && end >= event.time - gapMs && start <= event.time + gapMs
+      key === event.key && end >= keptMs && end >= event.time - gapMs && start <= event.time + gapMs
     ).sort((one, other) => one.key.start - other.key.start);
     const start = Math.min(event.time, ...near.map(({ key }) => key.start));
     const end = Math.max(event.time, ...near.map(({ key }) => key.end));
