@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import { judgeInCluster } from "../simulator/streams/cluster_trial.ts";
 import { generateDisorder, judgeDisorder } from "../simulator/streams/disorder_trial.ts";
-import { judgeLocally } from "../simulator/streams/local_trial.ts";
+import { judgeLocally, judgeWaiting } from "../simulator/streams/local_trial.ts";
 import { generateTrial, type Judge, shrunk } from "../simulator/streams/trial.ts";
 
 async function agree(judge: Judge, count: number, generate = generateTrial): Promise<void> {
@@ -16,6 +16,9 @@ async function agree(judge: Judge, count: number, generate = generateTrial): Pro
 }
 
 Deno.test("generated programs agree with the model without a broker", () => agree(judgeLocally, 200));
+
+Deno.test("generated programs have the same results if their sources must wait", () =>
+  agree(judgeWaiting, 200));
 
 Deno.test("generated programs agree with the model whenever and wherever they run", () =>
   agree(judgeInCluster(realHost), 20));

@@ -37,7 +37,7 @@ export function repartition(former: StreamParts, options: RepartitionOptions): S
     ? former.node
     : program.add([former.node], { roles: ["pass"], make: keyed });
   program.add([withKey], { roles: ["pass"], sink: topic, make: writing(topic, { ...serdes, partitioner }) });
-  const node = program.add([], { roles: ["pass"], source: topic, make: reading(serdes) });
+  const node = program.add([], { roles: ["pass"], source: topic, ...reading(serdes) });
   return {
     ...former,
     keySerde: options.keySerde,

@@ -69,7 +69,7 @@ function read(topic: string | RegExp, options: SourceOptions): StreamParts {
       source: name,
       habits: new Habits(program.habits),
       serdes,
-      make: reading({ ...serdes, timestampOf }),
+      ...reading({ ...serdes, timestampOf }),
       ...timestampOf && { timeOf: extracting(serdes, timestampOf) },
     }),
     topics: [name],

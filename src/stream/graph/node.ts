@@ -72,6 +72,8 @@ export interface Node {
   readonly delayMs?: number;
   /** Set if a record may wait in the operator while the task goes on, as for an asynchronous call. */
   readonly waits?: true;
+  /** Set for a source whose records may need a schema. Returns a promise if that must be loaded first. */
+  readonly missingFor?: (topic: string, record: SourceRecord) => Promise<void> | null;
   /** Set for a source that extracts the time of a record from its content. Throws if the record is invalid. */
   readonly timeOf?: (topic: string, record: SourceRecord) => number;
   /** The topic that the operator reads, if the operator is a source. */

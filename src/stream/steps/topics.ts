@@ -3,7 +3,7 @@
 import { UsageError } from "../../core/errors.ts";
 import { topicNameProblem } from "../../core/topic_names.ts";
 import { SCHEMA_HEADERS } from "../../schemas/wire_format.ts";
-import type { MakeStep, Step, TopicName } from "../graph/node.ts";
+import type { MakeStep, Node, Step, TopicName } from "../graph/node.ts";
 import { lossCheckOf } from "../task/record_problems.ts";
 import type { Header, SourceRecord } from "../records.ts";
 import { exactSerdeOf } from "../serdes/exact_serde.ts";
@@ -59,10 +59,17 @@ export const extracting =
       Number(timestamp),
     ));
 
-export const reading = (serdes: ReadingOptions): MakeStep => (task, next) => {
+/** Returns the parts of a source operator. */
+export const reading = (serdes: ReadingOptions): Pick<Node, "make" | "missingFor"> => ({
+  make: deserializing(serdes),
+  ...(serdes.keySerde.beforeReading ?? serdes.valueSerde.beforeReading) &&
+    { missingFor: (topic, record) => missingFor(serdes, topic, record) },
+});
+
+const deserializing = (serdes: ReadingOptions): MakeStep => (task, next) => {
   const { keySerde, valueSerde, timestampOf } = serdes;
   const [readKey, readValue] = [readerOf(task, keySerde), readerOf(task, valueSerde)];
-  const read: Step = (keyBytes, valueBytes, ownTimestamp, headers) => {
+  return (keyBytes, valueBytes, ownTimestamp, headers) => {
     if (timestampOf === undefined) task.see(ownTimestamp);
     const key = keyBytes === null ? null : readKey(keyBytes as Uint8Array, headers);
     const value = valueBytes === null ? null : readValue(valueBytes as Uint8Array, headers);
@@ -74,17 +81,6 @@ export const reading = (serdes: ReadingOptions): MakeStep => (task, next) => {
     if (value !== null) task.see(timestamp);
     next(key, value, value === null ? Math.max(0, task.streamTimeMs) : timestamp, headers);
   };
-  if (!keySerde.beforeReading && !valueSerde.beforeReading) return read;
-  return whenReady(
-    task,
-    read,
-    (key, value, _, headers) =>
-      missingFor(serdes, task.sourceTopic, {
-        key: key as Uint8Array | null,
-        value: value as Uint8Array | null,
-        headers,
-      }),
-  );
 };
 
 export type Partitioner = (value: unknown, key: unknown, count: number) => number;

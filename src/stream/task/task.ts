@@ -16,7 +16,7 @@ import type { Node, Step, TopicName } from "../graph/node.ts";
 import { OperatorTime } from "./operator_time.ts";
 import { TOLERANCE_MS } from "./record_problems.ts";
 import { heldRecord, ownedRecord, type SinkRecord, type SourceRecord } from "../records.ts";
-import { type AnySerde, isOfJson, keyInForm, missingFor } from "../serdes/serde.ts";
+import { type AnySerde, isOfJson, keyInForm } from "../serdes/serde.ts";
 import { StateMemory } from "../stores/rows/memory.ts";
 import type { Store, StoreSpec } from "../stores/store.ts";
 import { RegistryOutage } from "../serdes/schemas.ts";
@@ -112,6 +112,8 @@ const NO_HEADERS: SinkRecord["headers"] = [];
 /** How a task reads one of its topics. */
 interface TaskInput {
   readonly step: Step;
+  /** The {@link Node.missingFor} of the source operators that have one. */
+  readonly loaders: readonly NonNullable<Node["missingFor"]>[];
   readonly isInternal: boolean;
   readonly isInLoop: boolean;
   /** The source operator that extracts the time of the records, if there is one. */
@@ -227,12 +229,12 @@ export class Task implements TaskParts {
    * be loaded first. Returns -1 for an invalid record, which then fails at once.
    */
   timeOf(topic: string, record: SourceRecord): number | Promise<void> {
-    const { timeOf, serdes } = this.#inputOf(topic).timed ?? {};
+    const { timeOf, missingFor } = this.#inputOf(topic).timed ?? {};
     if (timeOf === undefined) {
       return (this.#internal.has(topic) ? orderIn(record.headers) : null) ?? toNumber(record.timestamp);
     }
     try {
-      return missingFor(serdes!, topic, record) ?? timeOf(topic, record);
+      return missingFor?.(topic, record) ?? timeOf(topic, record);
     } catch (error) {
       if (endsTask(error)) throw error;
       return -1;
@@ -245,14 +247,46 @@ export class Task implements TaskParts {
   }
 
   /**
-   * Processes a record of a source. Returns a promise only when the queue of an asynchronous step is full: the next
-   * record must wait for the promise.
+   * Processes a record of a source. Returns a promise only when the record needs a schema, or when the queue of an
+   * asynchronous step is full: the next record must wait for the promise.
    */
   process(topic: string, record: SourceRecord): Promise<void> | undefined {
     this.#check();
     this.start();
+    const input = this.#inputOf(topic);
+    const missing = missingIn(input, topic, record);
+    if (missing === null) this.#take(topic, record, input);
+    else void this.#takeWhenLoaded(topic, ownedRecord(record), missing);
+    return this.work.isFull ? this.work.untilReady(this.#check) : undefined;
+  }
+
+  /** A record waits before any step has it, so that it has the same effects as one that runs at once. */
+  async #takeWhenLoaded(topic: string, record: SourceRecord, first: Promise<void>): Promise<void> {
+    let input = this.#inputOf(topic);
+    this.work.change(1, 1);
+    try {
+      for (let missing: Promise<void> | null = first; missing !== null;) {
+        await missing;
+        missing = missingIn(input, topic, record);
+      }
+    } catch (error) {
+      const step = () => {
+        throw error;
+      };
+      input = { ...input, step };
+    }
+    try {
+      this.#check();
+      this.#take(topic, record, input);
+    } catch (error) {
+      // The next call into the task throws the error.
+      this.#attempts.end ??= { error };
+    }
+    this.work.change(-1, -1);
+  }
+
+  #take(topic: string, record: SourceRecord, { step, isInternal, isInLoop, timed }: TaskInput): void {
     this.#isLate = false;
-    const { step, isInternal, isInLoop, timed } = this.#inputOf(topic);
     this.source = record;
     this.sourceTopic = topic;
     const timestamp = toNumber(record.timestamp);
@@ -266,7 +300,6 @@ export class Task implements TaskParts {
     if (timed !== undefined && record.value === null) this.#notePlace(null);
     this.#attempts.run(() => step(record.key, record.value, timestamp, headers), this.#blameSource);
     this.#timers.stream.run(this.streamTimeMs);
-    return this.work.isFull ? this.work.untilReady(this.#check) : undefined;
   }
 
   /** Calls the timers of the wall clock that are due; the host calls this a few times a second. */
@@ -540,6 +573,7 @@ export class Task implements TaskParts {
     assert(readers.length > 0, `no source of the task reads ${topic}`);
     const input = {
       step: allOf(readers.map((node) => this.#stepOf(node))),
+      loaders: readers.flatMap(({ missingFor }) => missingFor ?? []),
       isInternal: this.#internal.has(topic),
       isInLoop: this.#host.order?.of(topic).isInLoop ?? false,
       timed: readers.find(({ timeOf }) => timeOf !== undefined),
@@ -561,6 +595,19 @@ export class Task implements TaskParts {
     );
     this.#steps.set(node, step);
     return step;
+  }
+}
+
+/** Returns a promise if something must be loaded before `record` can be read. It rejects if the record is invalid. */
+function missingIn({ loaders }: TaskInput, topic: string, record: SourceRecord): Promise<void> | null {
+  try {
+    for (const missingFor of loaders) {
+      const missing = missingFor(topic, record);
+      if (missing !== null) return missing;
+    }
+    return null;
+  } catch (error) {
+    return Promise.reject(error);
   }
 }
 

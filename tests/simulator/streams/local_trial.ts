@@ -1,5 +1,6 @@
 /** Runs a trial without a broker, as `testStream` and `sluice stream test` do. */
 
+import { isDeepStrictEqual } from "node:util";
 import { encodeUtf8, textOf } from "../../../src/core/bytes/bytes.ts";
 import { addTo } from "../../../src/core/collections/lists.ts";
 import { declared } from "../../../src/stream/graph/program.ts";
@@ -9,12 +10,16 @@ import * as library from "../../../src/stream/index.ts";
 import { LocalRun } from "../../../src/stream/local_run.ts";
 import type { SinkRecord } from "../../../src/stream/records.ts";
 import { watchResults } from "../../../src/stream/graph/proof/warnings.ts";
-import type { InputRecord } from "./model/model.ts";
+import type { Any } from "./model/events.ts";
+import type { InputRecord, Sources } from "./model/model.ts";
 import { declareTree } from "./programs.ts";
 import { differenceOf, type Judge, type Outcome, type Trial, type Written } from "./trial.ts";
 
-export async function topologyOfTrial({ tree, unitMs }: Trial): Promise<Topology> {
-  return topologyOf(await declared(() => declareTree(tree, library, unitMs)), "app");
+export async function topologyOfTrial(
+  { tree, unitMs }: Trial,
+  sources: Sources = library,
+): Promise<Topology> {
+  return topologyOf(await declared(() => declareTree(tree, sources, unitMs)), "app");
 }
 
 export const writtenOf = ({ key, value }: Pick<SinkRecord, "key" | "value">): Written => ({
@@ -30,9 +35,9 @@ export const recordOf = ({ key, value, time }: InputRecord): SinkRecord => ({
 });
 
 /** `partitions` is the number for which the run tries to prove its results. */
-export async function runLocally(trial: Trial, partitions = 1): Promise<Outcome> {
+export async function runLocally(trial: Trial, partitions = 1, sources: Sources = library): Promise<Outcome> {
   const results = new Map<string, Written[]>();
-  const topology = await topologyOfTrial(trial);
+  const topology = await topologyOfTrial(trial, sources);
   const warnings: string[] = [];
   watchResults(topology, (text) => void warnings.push(text), () => partitions);
   const run = new LocalRun(topology, {
@@ -49,3 +54,23 @@ export async function runLocally(trial: Trial, partitions = 1): Promise<Outcome>
 }
 
 export const judgeLocally: Judge = async (trial) => differenceOf(trial, await runLocally(trial));
+
+/** Sources that wait give the results of sources that do not, also in programs that the model cannot judge. */
+export const judgeWaiting: Judge = async (trial) => {
+  const sources = (changes: object): Any => ({
+    ...library,
+    table: (topic: string, options?: object) => library.table(topic, { ...options, ...changes }),
+    stream: (topic: string, options?: object) => {
+      const records = library.stream(topic, { ...options, ...changes });
+      // Shows when the timers of the source's task fire.
+      records.process(({ schedule, forward }) => {
+        schedule(10, "stream", (nowMs) => forward({ key: topic, value: `${nowMs}` }));
+        return () => {};
+      }).to("ticks");
+      return records;
+    },
+  });
+  const waited = await runLocally(trial, 1, sources({}));
+  const right = await runLocally(trial, 1, sources({ value: "text" }));
+  return isDeepStrictEqual(waited.results, right.results) ? null : "the results change when sources wait";
+};

@@ -13,6 +13,7 @@ import {
   untilTimeLimit,
   untilWindowCloses,
 } from "../../../src/stream/index.ts";
+import { type Serde, textSerde } from "../../../src/stream/serdes/serde.ts";
 import type { Any } from "./model/events.ts";
 import { Refusal, type Sources } from "./model/model.ts";
 
@@ -73,7 +74,19 @@ const extraGrace = (salt: number, unitMs: number) => unitMs > 1 && salt % 3 > 0 
 
 /** Values of a source begin with their time. */
 const text = { value: "text" } as const;
-const extracted = { ...text, timestamp: (value: string) => parseInt(value) };
+const extracted = { timestamp: (value: string) => parseInt(value) };
+
+/** Half of the sources must wait before some of their values, as for a schema. That must make no difference. */
+function read(salt: number): { readonly value: "text" | Serde<string> } {
+  if (salt % 2 === 1) return text;
+  const loaded = new Set<number>();
+  const beforeReading = (bytes: Uint8Array) => {
+    const id = hash(...bytes) % 20;
+    return loaded.has(id) ? null : Promise.resolve().then(() => void loaded.add(id));
+  };
+  return { value: { ...textSerde, beforeReading } };
+}
+
 export const topicOf = ({ salt }: Pick<Tree, "salt">) => `in${salt}`;
 
 function windowed(
@@ -120,14 +133,22 @@ const [rekeys, groups, fansOut, forks, isOrderFree, isOpen, waits] = [
 ] as const;
 
 const operators: Readonly<Record<string, Operator>> = {
-  stream: of("stream", "", (_, salt, { stream }) => stream(topicOf({ salt }), text)),
-  timedStream: of("stream", "", (_, salt, { stream }) => stream(topicOf({ salt }), extracted)),
-  table: of("table", "", (_, salt, { table }) => table(topicOf({ salt }), text)),
-  timedTable: of("table", "", (_, salt, { table }) => table(topicOf({ salt }), extracted)),
+  stream: of("stream", "", (_, salt, { stream }) => stream(topicOf({ salt }), read(salt))),
+  timedStream: of(
+    "stream",
+    "",
+    (_, salt, { stream }) => stream(topicOf({ salt }), { ...read(salt), ...extracted }),
+  ),
+  table: of("table", "", (_, salt, { table }) => table(topicOf({ salt }), read(salt))),
+  timedTable: of(
+    "table",
+    "",
+    (_, salt, { table }) => table(topicOf({ salt }), { ...read(salt), ...extracted }),
+  ),
   historyTable: of(
     "table",
     "",
-    (_, salt, { table, unitMs }) => table(topicOf({ salt }), { ...text, history: 200 * unitMs }),
+    (_, salt, { table, unitMs }) => table(topicOf({ salt }), { ...read(salt), history: 200 * unitMs }),
   ),
 
   filter: of("stream", "stream", ([one], salt) => one.filter(passes(salt))),

@@ -40,7 +40,7 @@ function regroup(
     make: regrouping(mapper, serdes.keySerde),
   });
   program.add([grouped], { roles: ["pass"], sink: topic, make: writing(topic, serdes) });
-  const node = program.add([], { roles: ["pass"], source: topic, make: reading(serdes) });
+  const node = program.add([], { roles: ["pass"], source: topic, ...reading(serdes) });
   return { program, label, node, keySerde, valueSerde, topics: [topic] };
 }
 

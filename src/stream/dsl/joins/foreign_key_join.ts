@@ -58,7 +58,7 @@ export function joinByForeignKey(
   const subscribe = writing(asked, askedSerdes);
   program.add([subscriptions], { roles: ["pass"], sink: asked, make: subscribe });
   const answers = [
-    program.add([program.add([], { roles: ["pass"], source: asked, make: reading(askedSerdes) })], {
+    program.add([program.add([], { roles: ["pass"], source: asked, ...reading(askedSerdes) })], {
       kind,
       roles: ["pass"],
       stores: [store, ...ofRight.stores],
@@ -80,7 +80,7 @@ export function joinByForeignKey(
   });
   program.copartitioned.push([...right.topics, asked], [...left.topics, answered]);
 
-  const source = program.add([], { roles: ["pass"], source: answered, make: reading(answeredSerdes) });
+  const source = program.add([], { roles: ["pass"], source: answered, ...reading(answeredSerdes) });
   const node = program.add([source], {
     kind,
     roles: ["joinResponses"],
