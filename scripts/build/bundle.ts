@@ -35,8 +35,6 @@ interface BundleOptions {
   readonly plugins?: readonly Plugin[];
   /** The packages that stay outside. */
   readonly external?: readonly string[];
-  /** Whether the code keeps its line ends. Node prints the whole line that threw an uncaught error. */
-  readonly keepsLines?: boolean;
   /** More constants, as JavaScript by name. */
   readonly define?: Readonly<Record<string, string>>;
 }
@@ -47,7 +45,7 @@ interface BundleOptions {
  */
 export async function bundle(
   entries: Readonly<Record<string, string>>,
-  { folder, plugins = [], define, external = [], keepsLines = false }: BundleOptions,
+  { folder, plugins = [], define, external = [] }: BundleOptions,
 ): Promise<void> {
   await buildDashboard();
   const names = Object.keys(entries);
@@ -81,7 +79,7 @@ export async function bundle(
       paths: (name) => builtinModules.includes(name) ? name.replace(/^(node:)?/, "node:") : name,
       entryFileNames: "[name].js",
       chunkFileNames: "[hash].js",
-      minify: keepsLines ? { compress: true, mangle: true, codegen: { removeWhitespace: false } } : true,
+      minify: true,
     },
   });
 }

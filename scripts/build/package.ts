@@ -29,7 +29,6 @@ async function writeCode(): Promise<void> {
   await bundle({ client: client! }, {
     folder: `${root}${FOLDER}/client`,
     plugins: [rareParts],
-    keepsLines: true,
     // It only finds the command, which the client never starts. Users' bundlers would warn about it.
     define: { "import.meta.url": '""' },
   });
