@@ -54,15 +54,19 @@ export async function worksByKeyboard(page: Page, selector: string): Promise<voi
         !one.matches(CONTROLS)
       )
       .map((one) => `only for a mouse: ${one.outerHTML}`);
+    let height = 0;
+    const onPress = () => height = root.scrollHeight;
     const onFocus = () => {
       const one = document.activeElement!;
-      if (!unreached.delete(one)) return;
+      // Content that arrives during a press can push the control away. A later round then judges it.
+      if (root.scrollHeight !== height || !unreached.delete(one)) return;
       const { top, bottom, left, right } = one.getBoundingClientRect();
       const isInSight = bottom > 0 && top < innerHeight && right > 0 && left < innerWidth;
       if (!isInSight || getComputedStyle(one).outlineStyle === "none") {
         faults.push(`hidden focus: ${one.outerHTML}`);
       }
     };
+    addEventListener("keydown", onPress, true);
     addEventListener("keyup", onFocus);
     // The walk begins before the first control.
     root.tabIndex = -1;
@@ -71,6 +75,7 @@ export async function worksByKeyboard(page: Page, selector: string): Promise<voi
     // A live page may have removed a control meanwhile.
     const left = () => [...unreached].filter((one) => one.isConnected);
     const end = () => {
+      removeEventListener("keydown", onPress, true);
       removeEventListener("keyup", onFocus);
       return [...faults, ...left().map((one) => `not reached: ${one.outerHTML}`)].map((one) =>
         one.slice(0, 200)
