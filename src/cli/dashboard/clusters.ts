@@ -61,7 +61,7 @@ export async function clustersOf(
       };
       clusters.push({
         name,
-        access: await open({ ...given, ...own, clientConfig: contextFile(name, context) }),
+        access: await open({ ...given, ...own, context: name }),
       });
     } catch (error) {
       if (!(error instanceof UsageError || error instanceof CommandError)) throw error;

@@ -14,6 +14,7 @@ import { type CliContext, ExitCode, sayLine, steer, WIPE_LINE } from "../../cont
 import { CommandError } from "../../exit.ts";
 import { duration, message, option, optional, string, valueOf } from "../values/options.ts";
 import { outputFlags } from "../terminal/output.ts";
+import { addressVariable, noteConflict } from "./variables.ts";
 
 const DEFAULT_BOOTSTRAP: readonly Address[] = [{ host: "127.0.0.1", port: 9092 }];
 /** How long brokers may be unreachable before a command gives up, in milliseconds. */
@@ -59,15 +60,15 @@ export const connectionFlagsOfTopics = { ...placeFlags, ...accessFlagsOfTopics }
 
 export type ConnectionOptions = ValuesOf<typeof connectionFlags>;
 
-function bootstrapOf(
+async function bootstrapOf(
   options: ConnectionOptions,
   configured: readonly string[] | null,
-  { process }: CliContext,
-): readonly Address[] {
+  context: CliContext,
+): Promise<readonly Address[]> {
   if (options.bootstrap !== undefined) return options.bootstrap;
   if (configured !== null) return parseAddresses(configured.join());
-  const variable = process.env("SLUICE_BOOTSTRAP") ?? "";
-  if (variable === "") return DEFAULT_BOOTSTRAP;
+  const variable = await addressVariable("SLUICE_BOOTSTRAP", options, context);
+  if (variable === undefined) return DEFAULT_BOOTSTRAP;
   try {
     return parseAddresses(variable);
   } catch (error) {
@@ -105,9 +106,37 @@ export async function withClientConfig<O extends ConnectionOptions>(options: O, 
   }
   const clientConfig = options.clientConfig ?? (process.env("SLUICE_CLIENT_CONFIG") || undefined);
   const isNamed = (options.bootstrap ?? clientConfig) !== undefined || process.env("SLUICE_BOOTSTRAP");
+  if (isNamed && (options.bootstrap ?? options.clientConfig) === undefined) {
+    await compareVariables(options, context);
+  }
   const inUse = isNamed ? null : await contextInUse(context);
   // Scripts pass an empty --config to mean no file.
   return { options: { ...options, clientConfig: (clientConfig ?? inUse?.clientConfig) || undefined }, inUse };
+}
+
+/** Notes a conflict if two variables name different brokers. No flag names any. */
+async function compareVariables(options: ConnectionOptions, context: CliContext): Promise<void> {
+  const [file, bootstrap, name] = ["SLUICE_CLIENT_CONFIG", "SLUICE_BOOTSTRAP", "SLUICE_CONTEXT"]
+    .map((one) => context.process.env(one) || undefined);
+  if ([file, bootstrap, name].filter(Boolean).length < 2) return;
+  if (options.set.some(([config]) => config === "bootstrap.servers")) return;
+  const { clientSettings } = await import("./access.ts");
+  const { contextFile, contextNames } = await import("./context_files.ts");
+  const brokersIn = (clientConfig: string | undefined) =>
+    clientSettings({ ...options, clientConfig }, context).get("bootstrap.servers");
+  const ofFile = brokersIn(file);
+  const [winner, used] = ofFile
+    ? ["SLUICE_CLIENT_CONFIG", ofFile]
+    : bootstrap
+    ? ["SLUICE_BOOTSTRAP", bootstrap]
+    : ["SLUICE_CLIENT_CONFIG", ""];
+  const listOf = (text: string) => text.split(",").map((one) => one.trim());
+  // Two lists with a common broker name one cluster.
+  const isUsed = (text = "") => listOf(text).some((one) => one !== "" && listOf(used).includes(one));
+  if (bootstrap && !isUsed(bootstrap)) await noteConflict(winner, "SLUICE_BOOTSTRAP", context);
+  if (name && !(contextNames(context).includes(name) && isUsed(brokersIn(contextFile(name, context))))) {
+    await noteConflict(winner, `SLUICE_CONTEXT=${name}`, context);
+  }
 }
 
 async function contextInUse(context: CliContext, chosen?: string) {
@@ -128,7 +157,7 @@ async function contextInUse(context: CliContext, chosen?: string) {
 export async function clientOf(given: ConnectionOptions, context: CliContext) {
   const { options, inUse } = await withClientConfig(given, context);
   const access = await accessFor(options, context);
-  const bootstrap = bootstrapOf(options, access.bootstrap, context);
+  const bootstrap = await bootstrapOf(options, access.bootstrap, context);
   const client: ClusterOptions = {
     ...context.platform,
     network: access.network,

@@ -20,6 +20,7 @@ import {
 import { type CliContext, sayLine } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
 import { jaasWithPassword } from "../connection/login.ts";
+import { addressVariable, noteConflict } from "../connection/variables.ts";
 import { type RegistryAccess, RegistryClient, RegistryRefusal } from "./registry_client.ts";
 import { parseUrl, registryFlag } from "./registry_url.ts";
 
@@ -59,10 +60,18 @@ export async function hasNamedRegistry(given: RegistryOptions, context: CliConte
 
 /** Returns the client config, and the registry URL that the user has set (`named`, null if there is none). */
 async function settingsOf(given: RegistryOptions, context: CliContext) {
-  const { options } = await withClientConfig(given, context);
+  const { options, inUse } = await withClientConfig(given, context);
   const config = new ClientConfig(forRegistry(clientSettings(options, context)));
-  const url = given.registry || context.process.env("SLUICE_REGISTRY") ||
-    config.get("schema.registry.url")?.[0];
+  const configured = config.get("schema.registry.url")?.[0];
+  const variable = given.registry ? undefined : await addressVariable("SLUICE_REGISTRY", given, context);
+  if (variable !== undefined && inUse !== null && variable !== configured) {
+    // A schema command uses no brokers, so the variable replaces a context that is only the saved default as a whole.
+    const isReplaced = context.command.startsWith("sluice schema ") && !context.process.env("SLUICE_CONTEXT");
+    if (!isReplaced) {
+      await noteConflict("SLUICE_REGISTRY", `the registry of the context "${inUse.name}"`, context);
+    }
+  }
+  const url = given.registry || variable || configured;
   return {
     config,
     options,
