@@ -80,3 +80,8 @@ Deno.test("a column that is no path, or that every export has, is refused by nam
     assert(problems[0]!.includes(column));
   }
 });
+
+Deno.test("CSV: a column has the length of a key or value that is text, as a filter does", () => {
+  const text = { ...record("hello world"), key: "12345" };
+  assert.match(exportFormats["csv"]!.line(text, ["key.length", "value.length"]), /^0,7,-1,12345,5,11,/);
+});

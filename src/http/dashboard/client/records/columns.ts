@@ -1,7 +1,7 @@
 /** The columns that a user adds to the table of records and to a CSV export. Each is the path of a field. */
 
 import { isFields, parseExact, printExact } from "../../../../core/text/exact_json.ts";
-import { type StoredRecord, textOf } from "./stored_record.ts";
+import { decodedOf, type StoredRecord } from "./stored_record.ts";
 
 /** The columns of every CSV export, before and after those of the user. */
 export const FIRST_COLUMNS = ["partition", "offset", "timestamp", "key"];
@@ -59,6 +59,18 @@ export function columnsIn(text: string): Columns {
   };
 }
 
+/** Reads a key or value as a filter does: without a schema, only objects and arrays are JSON, and the rest is text. */
+function parsedPart(record: StoredRecord, part: "key" | "value"): unknown {
+  const decoded = decodedOf(record, part);
+  const text = decoded ?? record[part] ?? null;
+  if (text === null || (decoded === undefined && !/^\s*[[{]/.test(text))) return text;
+  try {
+    return parseExact(text);
+  } catch {
+    return text;
+  }
+}
+
 /** Returns the field at a path of {@link columnsIn} as text, or an empty string if the field is missing. */
 export function fieldOf(record: StoredRecord, path: string): string {
   const { part, names } = parsePath(path)!;
@@ -66,12 +78,7 @@ export function fieldOf(record: StoredRecord, path: string): string {
     const header = record.headers.findLast(({ key }) => key === names[0]);
     return header?.value ?? header?.valueBase64 ?? "";
   }
-  let value: unknown;
-  try {
-    value = parseExact(textOf(record, part) ?? "");
-  } catch {
-    return "";
-  }
+  let value = parsedPart(record, part);
   for (const name of names) {
     const hasFields = isFields(value) || Array.isArray(value) || typeof value === "string";
     value = hasFields && Object.hasOwn(value as object, name)
