@@ -126,7 +126,9 @@ export class Field {
       return await request;
     } catch (cause) {
       if (!(cause instanceof Error && REFUSALS.includes(cause.name))) throw cause;
-      throw Object.assign(this.impossible(cause.message), { cause });
+      // The error of a command has its advice on further lines.
+      const reason = cause.name === "CommandError" ? cause.message.replaceAll(/\.?\n/g, ". ") : cause.message;
+      throw Object.assign(this.impossible(reason), { cause });
     }
   }
 

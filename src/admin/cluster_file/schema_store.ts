@@ -5,11 +5,12 @@
 
 import { silentLogger } from "../../core/logger.ts";
 import { deleteSubject } from "../../registry/changes/delete.ts";
+import { RegistryError } from "../../registry/errors.ts";
 import type { ParsedSchemas } from "../../registry/parsed.ts";
 import type { RegistryConfig, StoredSchema } from "../../registry/records.ts";
 import { register } from "../../registry/changes/register.ts";
 import type { Basis, Decide, Registry } from "../../registry/registry.ts";
-import { plainSchema } from "../../registry/changes/sent.ts";
+import { lookUp, plainSchema } from "../../registry/changes/sent.ts";
 import { changeConfig, configOf, removeConfig } from "../../registry/changes/settings.ts";
 import { RegistryState } from "../../registry/state.ts";
 import type { SettingOwners } from "../schemas/registry_api.ts";
@@ -70,7 +71,11 @@ export function trialRegistry(
   parser: ParsedSchemas,
   versions: readonly StoredSchema[],
   configs: ReadonlyMap<string | null, RegistryConfig | null>,
-): { readonly state: RegistryState; readonly store: SchemaStore } {
+): {
+  readonly state: RegistryState;
+  readonly store: SchemaStore;
+  find(version: NewVersion): Promise<StoredSchema | undefined>;
+} {
   const state = new RegistryState();
   for (const one of versions) {
     // Drops the metadata and rules of each version. A cluster file cannot specify them, so they must not affect the
@@ -96,5 +101,11 @@ export function trialRegistry(
     for (const record of records) state.apply(record);
     return result;
   };
-  return { state, store: storeOf({ known, newest: () => Promise.resolve(known), change }) };
+  const find = (version: NewVersion) =>
+    lookUp({ ...plainSchema(version), references: version.references }, known, "without").catch((error) => {
+      // An invalid schema is no version. Registering it reports the reason.
+      if (error instanceof RegistryError) return undefined;
+      throw error;
+    });
+  return { state, find, store: storeOf({ known, newest: () => Promise.resolve(known), change }) };
 }

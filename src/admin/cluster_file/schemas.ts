@@ -156,8 +156,9 @@ class SchemaPlan {
   readonly #waiting: ReadonlyMap<string | null, WantedSubject["versions"][number][]>;
   readonly #existing: ReadonlySet<string>;
   readonly #configs: Configs;
-  /** For each subject, the version numbers that its entries in the file have in the registry copy. */
-  readonly #numbers = new Map<string, number[]>();
+  /** For each subject, the version numbers that its entries in the file have in the registry copy; null if skipped. */
+  readonly #numbers = new Map<string, (number | null)[]>();
+  readonly #skipped = new Set<Field>();
 
   constructor(
     store: SchemaStore,
@@ -185,6 +186,39 @@ class SchemaPlan {
   }
 
   /**
+   * Skips the entries that the registry lacks although it has a later one, and returns them. Registering such an entry
+   * would put an old schema after a newer one. Must be called before {@link register}.
+   */
+  async skipOutdated(): Promise<ReadonlySet<Field>> {
+    type Entry = WantedSubject["versions"][number];
+    const numbers = new Map<Entry, number | undefined>();
+    const numberOf = async (one: Entry | undefined): Promise<number | undefined> => {
+      if (one === undefined || !this.#existing.has(one.subject)) return undefined;
+      if (numbers.has(one)) return numbers.get(one);
+      // Ends a cycle of references.
+      numbers.set(one, undefined);
+      const references: SchemaReference[] = [];
+      for (const { entry, ...reference } of one.references) {
+        const entries = this.#waiting.get(subjectSeenFrom(contextOf(one.subject), reference.subject));
+        const version = entry === undefined ? reference.version : await numberOf(entries?.[entry - 1]);
+        if (version === undefined) return undefined;
+        references.push({ ...reference, version });
+      }
+      const { field, ...schema } = one;
+      const found = await field.requested(this.#trial.find({ ...schema, references }));
+      return numbers.set(one, found?.version).get(one);
+    };
+    for (const entries of this.#waiting.values()) {
+      let hasLater = false;
+      for (const one of entries.length > 1 ? entries.toReversed() : []) {
+        if (await numberOf(one) !== undefined) hasLater = true;
+        else if (hasLater) this.#skipped.add(one.field);
+      }
+    }
+    return this.#skipped;
+  }
+
+  /**
    * Registers the versions of a subject in order. If a version references other schemas, those are registered first.
    */
   async register(subject: string, upTo?: WantedReference): Promise<void> {
@@ -196,6 +230,10 @@ class SchemaPlan {
         : entry <= (this.#numbers.get(subject)?.length ?? 0);
     while (waiting.length > 0 && !(upTo && isReached(upTo))) {
       const { field, references, ...schema } = waiting.shift()!;
+      if (this.#skipped.has(field)) {
+        addTo(this.#numbers, subject, null);
+        continue;
+      }
       const resolvers: Resolver[] = [];
       for (const one of references) {
         resolvers.push(await this.#resolverOf(subjectSeenFrom(contextOf(subject), one.subject), one, field));
@@ -231,6 +269,9 @@ class SchemaPlan {
     const { entry, ...reference } = wanted;
     if (entry === undefined) return () => Promise.resolve(reference);
     const number = this.#numbers.get(subject)?.[entry - 1];
+    if (number === null) {
+      throw field.impossible(`entry ${entry} of subject "${subject}" is skipped, so it cannot be referenced`);
+    }
     const position = this.#trial.state.versions(subject).findIndex(({ version }) => version === number);
     const missing = () => field.invalid(`subject "${subject}" has no entry ${entry} in this file`);
     if (position < 0) throw missing();
@@ -384,6 +425,11 @@ export const schemasSection: Section = {
         if (level !== undefined) await field.requested(plan.setLevel(subject, level));
       }
       const named = [...wanted.keys()].filter((name) => name !== null);
+      for (const { place } of await plan.skipOutdated()) {
+        options.note(
+          `warning: ${place}: this version is skipped, because the registry lacks it and has a later one of the file`,
+        );
+      }
       for (const subject of named) await plan.register(subject);
       for (const subject of named) {
         const newer = plan.newerVersion(subject);
@@ -392,7 +438,7 @@ export const schemasSection: Section = {
           `warning: ${
             wanted.get(subject)!.field.place
           }: the registry has version ${newer}, which is newer than the one in the file; ` +
-            "apply deletes no version",
+            `apply deletes no version, so the latest version is ${newer}, and not the last schema of the file`,
         );
       }
       await section.requested(prune(plan, { ...content, wanted }, options));

@@ -32,6 +32,22 @@ export interface WantedConfig extends ConfigChange {
   readonly isSecret?: boolean;
 }
 
+/** Removes secrets from a response. A broker quotes a value that it refuses, or one element of a list. */
+export function withoutSecrets<T extends { readonly errorMessage?: string | null }>(
+  outcome: T,
+  configs: readonly WantedConfig[],
+): T {
+  const pieces = configs.flatMap(({ value, isSecret }) =>
+    isSecret && value ? [value, ...value.split(",")] : []
+  )
+    .map((one) => one.trim().replaceAll(/[^\w\s]/g, "\\$&")).filter(Boolean).sort((a, b) =>
+      b.length - a.length
+    );
+  if (!outcome.errorMessage || pieces.length === 0) return outcome;
+  const secret = new RegExp(`(?<!\\w)(${pieces.join("|")})(?!\\w)`, "gi");
+  return { ...outcome, errorMessage: outcome.errorMessage.replaceAll(secret, "[secret]") };
+}
+
 /** The source that brokers report for a config that is set on the resource itself. */
 export function ownSource({ type, name }: ConfigResource): ConfigEntry["source"] {
   if (type === ResourceType.TOPIC) return "topic";
@@ -102,7 +118,7 @@ export async function configStep(
   const send = async (validateOnly: boolean) =>
     mustSucceed(
       `cannot ${options.action ?? "set the configs of"} ${resourceText(resource)}`,
-      await alterConfigs(cluster, resource, sent, { validateOnly }),
+      withoutSecrets(await alterConfigs(cluster, resource, sent, { validateOnly }), sent),
     );
   return { ...step(change, () => send(false), () => send(true)), ground: [topic?.topicId, sent] };
 }

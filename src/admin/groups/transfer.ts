@@ -116,15 +116,27 @@ export const importOffsets = changeOperation({
   input: { offsets },
   async plan(cluster, input) {
     const steps: Step[] = [];
-    const warningOf = await rangeWarnings(cluster, input.offsets);
+    const ofRange = await rangeWarnings(cluster, input.offsets);
     for (const [group, offsets] of Map.groupBy(input.offsets, (one) => one.group)) {
+      const { type } = offsets[0]!;
+      const kindOf = (type: string | undefined) => type === SHARE_PROTOCOL ? "share" : "consumer";
+      const others = new Map(
+        offsets.filter((one) => kindOf(one.type) !== kindOf(type)).map((one) => [
+          keyOf(one),
+          `the offset is that of a ${kindOf(one.type)} group, but is imported for a ${
+            kindOf(type)
+          } group, like the group's first offset`,
+        ]),
+      );
+      const warningOf = (one: OffsetToCommit) =>
+        [others.get(keyOf(one)), ofRange(one)].filter(Boolean).join("; ") || undefined;
       const admin = new GroupAdmin(cluster, group);
       const { state, protocolType, coordinator } = await admin.describe();
       const committed = state === DEAD ? [] : await admin.committed(protocolType);
       steps.push(
         ...await copySteps(cluster, coordinator, {
           group,
-          type: offsets[0]!.type,
+          type,
           offsets,
           committed,
           warningOf,

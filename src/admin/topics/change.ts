@@ -23,7 +23,7 @@ import {
 import { freshTopic } from "./partitions.ts";
 import { type Change } from "../change.ts";
 import { batch, errorsByName, type Plan, planOf, type Result, type Step, step } from "../plan.ts";
-import { configStep, type WantedConfig } from "../configs/step.ts";
+import { configStep, type WantedConfig, withoutSecrets } from "../configs/step.ts";
 import { sentValue } from "../configs/values.ts";
 import { expiryWarning, force, guardOwnState } from "./own_state.ts";
 import { topicTable } from "../../config/table.ts";
@@ -78,7 +78,11 @@ export async function planCreation(
     const outcomes = await client.createTopics(cluster, topics, { validateOnly });
     accepted = outcomes.filter(({ errorCode }) => errorCode === ErrorCode.NONE)
       .map(({ name, partitions, replicationFactor }) => ({ name, partitions, replicationFactor }));
-    return errorsByName(names, outcomes, (name) => `create topic "${name}"`);
+    return errorsByName(
+      names,
+      outcomes.map((one) => withoutSecrets(one, settings.configs)),
+      (name) => `create topic "${name}"`,
+    );
   };
   const changes = names.map((name): Change => {
     const text = [warning ?? [], expiryWarning(name, new Map(configs)) ?? []].flat().join("; ");

@@ -145,7 +145,9 @@ async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<bo
   const interrupts = listenForInterrupts(context);
   const oddities = noOddities();
   try {
-    // Looks up the topic first, so that a missing topic is reported before any input is read.
+    // The schemas come first, because the look-up of the topic may create it.
+    if (writer !== null) await interrupts.orAsked(writer.open());
+    // A missing topic is reported before any input is read, and before a schema is registered for it.
     await interrupts.orAsked(cluster.topic(options.topic, { allowAutoCreate: true }));
     const configs = await interrupts.orAsked(readableTopicConfigs(cluster, options.topic));
     if (configs === undefined) {
@@ -155,7 +157,7 @@ async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<bo
     if (options.delayMs !== undefined) {
       await interrupts.orAsked(new Delays(cluster).checkRetention(options.topic, options.delayMs));
     }
-    if (writer !== null) await interrupts.orAsked(writer.open());
+    if (writer !== null) await interrupts.orAsked(writer.register());
     if (interrupts.asked) return true;
     const maxRecordBytes = Number(configs.get("max.message.bytes") ?? MAX_RECORD_BYTES);
     const hasJson = options.format !== "line" || writer !== null;

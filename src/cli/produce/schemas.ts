@@ -29,6 +29,8 @@ export class RecordWriter {
   readonly #writers = new Map<RecordPart, Writer>();
   /** The schemas that the originals of copies name. */
   readonly #ofOriginals = new Map<string, FencedSchema | null>();
+  /** The schemas from files that {@link register} registers. */
+  readonly #bodies = new Map<RecordPart, Awaited<ReturnType<typeof schemaOfFile>>["body"]>();
   readonly #told = new Set<string>();
 
   constructor(cluster: Cluster, options: ProduceOptions, context: CliContext) {
@@ -37,7 +39,7 @@ export class RecordWriter {
     this.#schemas = openSchemasLater(cluster, options, context);
   }
 
-  /** Looks up the schemas, and registers the schemas that come from files. */
+  /** Looks up the schemas, or reads them from their files. Changes nothing. */
   async open(): Promise<void> {
     const { schema, message, keySchema, keyMessage } = this.#options;
     if (keySchema !== undefined) await this.#open("key", keySchema, keyMessage);
@@ -46,7 +48,7 @@ export class RecordWriter {
 
   async #open(part: RecordPart, name: string, message: string | undefined): Promise<void> {
     const found = this.#options.unregistered || this.#context.platform.disk.exists(name)
-      ? await this.#registered(name, part)
+      ? await this.#fromFile(name, part)
       : await this.#schemas.newest(name);
     if (found === null) {
       throw new CommandError(`schema "${name}" not found: no file and no registry subject has this name`);
@@ -75,14 +77,18 @@ export class RecordWriter {
     );
   }
 
-  /**
-   * Reads a schema from a file and registers it, unless --no-register is given. If the subject already has this schema,
-   * the existing id is used.
-   */
-  async #registered(file: string, part: RecordPart): Promise<Writer> {
+  async #fromFile(file: string, part: RecordPart): Promise<Writer> {
     const { body, schema } = await schemaOfFile(file, this.#schemas.fence, this.#context);
-    if (this.#options.unregistered) return { id: null, schema };
-    return { id: await this.#schemas.register(`${this.#options.topic}-${part}`, body), schema };
+    if (!this.#options.unregistered) this.#bodies.set(part, body);
+    return { id: null, schema };
+  }
+
+  /** Registers the schemas from files. If a subject already has its schema, the existing id is used. */
+  async register(): Promise<void> {
+    for (const [part, body] of this.#bodies) {
+      const id = await this.#schemas.register(`${this.#options.topic}-${part}`, body);
+      this.#writers.set(part, { ...this.#writers.get(part)!, id });
+    }
   }
 
   /** Encodes the drafts. Returns for each draft either its record, or the reason why it does not match the schema. */
