@@ -1132,18 +1132,95 @@ Deno.test("an eligible leader takes no lost segment for a trim", async () => {
   await assertServedByBoth(staged, 0, 30);
 });
 
-Deno.test("a replica forgets its trim of records that an unclean election gave up", async () => {
+/** Broker 1 leads after an unclean election with 4 records. Broker 2 is down, and has added and trimmed some. */
+async function withGivenUpTrim(added: number, start: number): Promise<StagedCluster> {
   const staged = await twoReplicas({ "unclean.leader.election.enable": "true" });
-  await fill(staged, 2);
+  await fill(staged, 4);
+  await staged.stop(2, 1);
+  await staged.start();
+  await reassign(staged, [2, 1]);
+  await staged.preferLeaders();
   await staged.stop(1);
-  await fill(staged, 10);
-  await trim(staged, 8);
+  for (let count = 0; count < added; count++) await staged.write("t", [{ key: "given", value: "up" }]);
+  await trim(staged, start);
   await staged.stop(2);
   await staged.start(1);
-  await fill(staged, 8);
-  await staged.start();
-  await assertServedByBoth(staged, 0, 10);
-});
+  await staged.leaderOf("t");
+  const configs = [{ name: "unclean.leader.election.enable", configOperation: 0, value: "false" }];
+  await staged.send(1, incrementalAlterConfigs, {
+    resources: [{ resourceType: 2, resourceName: "t", configs }],
+    validateOnly: false,
+  });
+  return staged;
+}
+
+for (const isRestored of [false, true]) {
+  Deno.test(`the start of an empty log without epochs deletes no later record (restored: ${isRestored})`, async () => {
+    const staged = await withGivenUpTrim(6, 10);
+    const { machine } = staged.node(2);
+    machine.wasDamaged = true;
+    place(logOf(machine.medium.root), EPOCHS, null);
+    const backup = staged.backUp(2);
+    await fill(staged, 10);
+    await staged.start();
+    if (isRestored) {
+      await staged.preferLeaders();
+      await staged.stop(1, 2);
+      staged.restore(2, backup);
+      await staged.start();
+    }
+    await assertServedByBoth(staged, 0, 14);
+  });
+}
+
+for (const [added, start] of [[0, 2], [0, 4], [6, 2], [6, 8], [6, 10]] as const) {
+  for (const written of [0, 2, 10]) {
+    const sizes = `${start} of ${4 + added}, ${written} new`;
+    Deno.test(`a trim before an unclean election holds up to the divergence (${sizes})`, async () => {
+      const staged = await withGivenUpTrim(added, start);
+      await fill(staged, written);
+      await staged.start();
+      await assertServedByBoth(staged, Math.min(start, 4), 4 + written);
+    });
+
+    if (added === 0 || written === 0) continue;
+    Deno.test(`an old copy's trim before an unclean election deletes no later record (${sizes})`, async () => {
+      const staged = await withGivenUpTrim(added, start);
+      const backup = staged.backUp(2);
+      await staged.start();
+      await staged.preferLeaders();
+      await fill(staged, written);
+      await staged.stop(1, 2);
+      staged.restore(2, backup);
+      await staged.start();
+      await assertServedByBoth(staged, Math.min(start, 4), 4 + written);
+    });
+  }
+}
+
+for (const restarts of [1, 3]) {
+  Deno.test(`a broker stops if the only controller is an old copy that has gone on (${restarts} lost epochs)`, async () => {
+    const staged = new StagedCluster([BOTH, ["broker"]], {}, { lines: 100_000 });
+    await staged.start();
+    await staged.stop(2, 1);
+    const backup = staged.backUp(1);
+    for (let count = 0; count < restarts; count++) {
+      await staged.start();
+      await staged.createTopic(`lost${count}`, [2]);
+      await staged.wait(2000);
+      await staged.stop(2, 1);
+    }
+    staged.restore(1, backup);
+    await staged.start(1);
+    for (let count = 0; count < 25; count++) await staged.createTopic(`other${count}`, [1]);
+    staged.node(2).start();
+    await staged.world.runFor(10e6);
+    assert.match(
+      `${JSON.stringify(staged.world.findings.first)}\n${staged.transcript.lines().slice(-2000).join("\n")}`,
+      /the active controller is missing metadata records/,
+    );
+  });
+}
 
 for (const copied of ["disk", "folder"]) {
   for (const [tail, start] of [[5, 0], [5, 10], [5, 12], [5, 20], [20, 0], [40, 0], [40, 20]] as const) {

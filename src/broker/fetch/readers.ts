@@ -84,6 +84,8 @@ export interface FetchReader {
    * its records and retry the fetch, rather than truncate its log.
    */
   onAhead(partition: Partition): boolean;
+  /** Lets the leader learn of a trim from a follower's log start offset, even if their logs diverge. */
+  onLogStart?(partition: Partition, wanted: FetchedPartition): void;
   /** Whether the sender is a follower that has missed a tombstone or marker, and must copy the log from its start. */
   mustCopyAgain(partition: Partition, wanted: FetchedPartition): boolean;
   /**
@@ -238,6 +240,10 @@ class FollowerReader implements FetchReader {
 
   onAhead(partition: Partition): boolean {
     return partition.role.onFollowerAhead(this.#id);
+  }
+
+  onLogStart(partition: Partition, wanted: FetchedPartition): void {
+    partition.takeStart(this.#id, wanted);
   }
 
   mustCopyAgain({ log, leading }: Partition, { fetchOffset, logStartOffset }: FetchedPartition): boolean {

@@ -105,6 +105,8 @@ function continuationOf(partition: Partition, other: ReplicaAnswer): number | nu
   if (otherEpoch < Math.max(ownEpoch, deletedEpochOf(partition)) || otherEpoch > partition.leaderEpoch) {
     return null;
   }
+  const later = laterHistoryStart(partition, other);
+  if (later < logStartOffset && !partition.role.repeatsEndCheck) return later;
   const common = commonEnd(own, other);
   const isComparable = ownEpoch >= 0 && logStartOffset < logEndOffset && other.logStartOffset < logEndOffset;
   if (!isComparable || common >= logEndOffset) return other.logEndOffset > logEndOffset ? logEndOffset : null;
@@ -118,6 +120,19 @@ function continuationOf(partition: Partition, other: ReplicaAnswer): number | nu
   // Logs that share no record have diverged at or before the later of their starts.
   const start = Math.max(logStartOffset, other.logStartOffset);
   return start < other.logEndOffset ? start : null;
+}
+
+/**
+ * Returns the offset of the other replica's first record that is newer than all records that the local log has deleted,
+ * or Infinity. If it is below the local log start offset, that start belongs to a history that was given up.
+ */
+function laterHistoryStart({ log, role }: Partition, other: ReplicaAnswer): number {
+  const { epochs, logStartOffset, logEndOffset } = log;
+  // An empty old copy without epochs cannot show which records it has deleted, so all of the other replica's count.
+  if (epochs.earliestEpoch < 0 && !(role.checksOldCopy && logStartOffset === logEndOffset)) return Infinity;
+  const first = other.epochs.find(({ epoch }) => epoch > epochs.earliestEpoch);
+  const offset = Math.max(first?.startOffset ?? Infinity, other.logStartOffset);
+  return offset < other.logEndOffset ? offset : Infinity;
 }
 
 /**
@@ -150,8 +165,10 @@ async function takeEnd(
     log.context.report({ kind: "damaged", log: log.name, message });
   }
   if (!isWanted()) return false;
-  if (from < log.logEndOffset && from === first.logStartOffset && from > log.logStartOffset) {
-    // The other replica has deleted the records before `from`. The local ones may be uncommitted, so none is kept.
+  const isDeletedThere = from < log.logEndOffset && from === first.logStartOffset &&
+    from > log.logStartOffset;
+  if (isDeletedThere || from < log.logStartOffset) {
+    // One of the replicas has deleted the records before `from`. Local ones may be uncommitted, so none is kept.
     await log.truncateFullyAndStartAt(from, log.producers.encodeBefore(from));
   } else if (from < (first.deletionsEnd ?? 0) && from > log.logStartOffset) {
     // Tombstones or markers after `from` are gone, so the whole log is copied. It must not lead before that is done.

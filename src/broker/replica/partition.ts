@@ -56,6 +56,7 @@ export class Partition {
   leaderStartOffset = Infinity;
   /** The replicas that may know of a trim that this leader has missed, until they have fetched. */
   #trimWitnesses: readonly NodeId[] = [];
+  #isElectedCleanly = true;
   /**
    * The leader's view of its followers. Null if this broker is a follower, or if the partition has only one replica.
    */
@@ -209,7 +210,10 @@ export class Partition {
       log.integrity.isEndProven = true;
       log.integrity.expectedEnd = Math.min(log.integrity.expectedEnd, log.logEndOffset);
     }
-    if (state.leader !== before.leader) this.#trimWitnesses = trimWitnesses(before, state, localId);
+    if (state.leader !== before.leader) {
+      this.#trimWitnesses = trimWitnesses(before, state, localId);
+      this.#isElectedCleanly = state.leaderRecoveryState === 0;
+    }
     this.role.onAssigned(before);
     if (this.isLeader && wasLeader) this.#context.counters.onIsr(before.isr, state.isr);
     if (state.leader !== before.leader || state.leaderEpoch !== before.leaderEpoch) this.fetches.finish();
@@ -321,18 +325,36 @@ export class Partition {
         ? ErrorCode.NOT_LEADER_OR_FOLLOWER
         : ErrorCode.UNKNOWN_LEADER_EPOCH;
     }
-    if (this.#trimWitnesses.includes(fetch.replicaId)) this.#takeStart(fetch);
     if (leading.mayExpand(fetch.replicaId, point)) this.#context.onIsrWish(this);
     if (this.#deletions.size > 0) this.#deletions.onReached(this.lowWatermark);
     if (this.highWatermark < fetch.fetchOffset) this.#advance();
     return ErrorCode.NONE;
   }
 
-  /** Deletes what a follower has deleted while this replica was away. Remote storage knows the start by itself. */
-  #takeStart({ replicaId, logStartOffset }: FollowerFetch): void {
+  /**
+   * Deletes what a follower has deleted while this replica was away, up to the offset where their logs diverge. Call it
+   * before the follower truncates its log, which may lower its start. Remote storage knows the start by itself.
+   */
+  takeStart(
+    replicaId: NodeId,
+    { logStartOffset, lastFetchedEpoch }: {
+      readonly logStartOffset: number;
+      readonly lastFetchedEpoch: number;
+    },
+  ): void {
+    if (!this.#trimWitnesses.includes(replicaId)) return;
     this.#trimWitnesses = this.#trimWitnesses.filter((id) => id !== replicaId);
     const { log } = this;
-    const range = { from: log.logStartOffset, to: Math.min(logStartOffset, this.epochStartOffset) };
+    // Without an epoch, only a clean election shows that the follower has deleted the same records.
+    const sharedEnd = lastFetchedEpoch >= 0
+      ? this.endOfEpoch(lastFetchedEpoch).endOffset
+      : this.#isElectedCleanly
+      ? Infinity
+      : 0;
+    const range = {
+      from: log.logStartOffset,
+      to: Math.min(logStartOffset, sharedEnd, this.epochStartOffset),
+    };
     if (range.to <= range.from || log.config.tier !== null) return;
     this.raiseLogStart(range.to);
     this.#onExpired();
@@ -556,11 +578,10 @@ export class Partition {
 
 /**
  * Returns the replicas that may have trimmed the log without the new leader `localId`. An eligible leader replica
- * (KIP-966) has every committed record, but a trim does not wait for it. After an unclean election, the others may have
- * deleted different records at the same offsets.
+ * (KIP-966) has every committed record, but a trim does not wait for it. Nor does it wait for the winner of an unclean
+ * election.
  */
 function trimWitnesses(before: PartitionImage, state: PartitionImage, localId: NodeId): readonly NodeId[] {
-  const wasAway = state.leader === localId && !before.isr.includes(localId) &&
-    state.leaderRecoveryState === 0;
+  const wasAway = state.leader === localId && !before.isr.includes(localId);
   return wasAway ? [...before.isr, ...before.elr, ...before.lastKnownElr] : [];
 }

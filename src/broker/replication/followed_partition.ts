@@ -78,6 +78,16 @@ export class FollowedPartition {
     return this.partition.log.epochs.latestEpoch;
   }
 
+  /**
+   * Whether the log is empty, starts after the leader's, and has no epoch with which the leader could detect a
+   * divergence. Its start may then belong to a history that an unclean election gave up.
+   */
+  hasUnprovenStart({ logStartOffset: leaderStart }: FetchedData): boolean {
+    const { logStartOffset, logEndOffset, config } = this.partition.log;
+    return this.lastFetchedEpoch < 0 && logStartOffset === logEndOffset && config.tier === null &&
+      leaderStart >= 0 && leaderStart < logStartOffset;
+  }
+
   /** Appends the received records and applies the leader's high watermark and log start offset. Synchronous. */
   take({ records, highWatermark, logStartOffset }: News): Taken {
     const { partition } = this;

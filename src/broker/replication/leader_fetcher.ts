@@ -308,6 +308,7 @@ export class LeaderFetcher {
     if (divergingEpoch.epoch >= 0 || divergingEpoch.endOffset >= 0) {
       return this.#repairs.cut(followed, data);
     }
+    if (followed.hasUnprovenStart(data)) return this.#repairs.restart(followed, data);
     followed.isFull = !this.#parts.hasRoom(followed.partition);
     if (followed.isFull && data.records !== null && data.records.length > 0) {
       // Drops the records but takes the leader's log start offset, because a trim is what makes room on this disk.

@@ -129,6 +129,20 @@ export class LogRepairs {
     });
   }
 
+  /** Restarts an empty log at the leader's log start offset. */
+  restart(followed: FollowedPartition, { logStartOffset }: FetchedData): void {
+    const { logger, backoffMs, hold, resume } = this.#parts;
+    logger.info("restarting an empty log at the leader's log start offset", {
+      partition: followed.name,
+      from: followed.partition.log.logStartOffset,
+      to: logStartOffset,
+    });
+    hold(followed);
+    void this.#cutAt(followed, logStartOffset, { logStartOffset }).then((isCut) =>
+      resume(followed, isCut ? FIRST_BACKOFF_MS : backoffMs)
+    );
+  }
+
   /**
    * Handles fetched records that cannot be appended: their first batch overlaps the local log, they are corrupt, or the
    * disk is full.

@@ -22,7 +22,10 @@ export interface EpochEnd {
 const UNKNOWN_EPOCH_END: EpochEnd = { epoch: -1, endOffset: -1 };
 
 /** A read-only view of a log's leader epoch cache. Only the log itself changes the cache. */
-export type KnownEpochs = Pick<LeaderEpochCache, "entries" | "latestEpoch" | "endOffsetFor" | "epochAt">;
+export type KnownEpochs = Pick<
+  LeaderEpochCache,
+  "entries" | "earliestEpoch" | "latestEpoch" | "endOffsetFor" | "epochAt"
+>;
 
 export class LeaderEpochCache {
   /** Sorted in ascending order of both epoch and start offset. */
@@ -43,8 +46,7 @@ export class LeaderEpochCache {
   /**
    * Returns true if the entries differ from those in the checkpoint file.
    *
-   * The comparison ignores epochs that start at or after `logEndOffset`. They have no records, and would be dropped
-   * anyway when the log is opened.
+   * The comparison ignores epochs that start at or after `logEndOffset`. They have no records.
    */
   isUnsaved(logEndOffset = Infinity): boolean {
     const written = (entries: readonly EpochEntry[]) =>

@@ -252,7 +252,9 @@ function* assemble(
   for (const segment of list.slice(0, first)) segment.removeFiles();
   list = list.slice(first);
   epochs.truncateFromStart(logStartOffset);
-  epochs.truncateFromEnd(logEndOffset);
+  // A log that deletion has emptied keeps its epoch, which tells to which history its start offset belongs.
+  const isEmptied = logStartOffset > 0 && logStartOffset === logEndOffset;
+  epochs.truncateFromEnd(isEmptied ? logEndOffset + 1 : logEndOffset);
   // The index may have outlived the last records.
   list.at(-1)!.abortedTxns?.truncateToOffset(logEndOffset);
   // Reads missing leader epochs from the batches. This is not needed after a clean shutdown, because the epoch file is
