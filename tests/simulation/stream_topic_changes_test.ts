@@ -59,7 +59,29 @@ async function replace(lab: StreamLab, name: string): Promise<void> {
 }
 
 Deno.test("a program ends when the source of its stores gets more partitions", async () => {
-  await assert.rejects(run(counts, (lab) => grow(lab, "in")), /has 1 partitions, but the program needs 3/);
+  await assert.rejects(
+    run(counts, (lab) => grow(lab, "in")),
+    /has 1 partitions, but the program needs 3, because source topic "in" has grown/,
+  );
+});
+
+Deno.test("a program that depends on order warns once when a source gets more partitions", async () => {
+  const folded = () => stream("in").groupBy((_, key) => key).reduce((_, last) => last).to("out");
+  const { warnings } = await run(folded, (lab) => grow(lab, "in"));
+  assert.equal(warnings.match(/"in" has grown from 1 to 3 partitions.*may have missed/g)?.length, 1);
+});
+
+Deno.test("at-least-once: a program says what a crash does to its stores, if it has any", async () => {
+  for (const [declare, count] of [[counts, 1], [() => stream("in").to("out"), 0]] as const) {
+    const topology = topologyOf(await declared(declare), "app");
+    const lab = new StreamLab(realHost, 1);
+    await lab.run(async () => {
+      await lab.createTopics(["in", "out"], 1);
+      lab.start({ topology, guarantee: "at-least-once" });
+      await lab.sleep(2_000);
+    });
+    assert.equal(lab.warnings.filter((one) => /count a record twice/.test(one)).length, count);
+  }
 });
 
 Deno.test("new partitions are read before a repartition topic and for a global table", async () => {
@@ -67,7 +89,8 @@ Deno.test("new partitions are read before a repartition topic and for a global t
   assert.deepEqual(await run(regrouped, (lab) => grow(lab, "in")), { values: ["2"], warnings: "" });
   const joined = () =>
     stream("in").leftJoin(globalTable("rows"), (_, key) => key, (_, row) => row ?? 0).to("out");
-  const { values } = await run(joined, (lab) => grow(lab, "rows").then(() => send(lab, "rows")));
+  const { values, warnings } = await run(joined, (lab) => grow(lab, "rows").then(() => send(lab, "rows")));
+  assert.match(warnings, /"rows" has grown from 1 to 3 partitions.*may have missed/);
   assert.deepEqual(values, ["7"]);
 });
 

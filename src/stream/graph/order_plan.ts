@@ -40,6 +40,12 @@ function needsOrder(node: Node, subtopology: Subtopology): boolean {
     lookUpsOf(node, subtopology).length > 0;
 }
 
+/** Whether a record that is read too late can change the results of a program. */
+export function dependsOnOrder({ subtopologies, globalTables }: Topology): boolean {
+  return globalTables.length > 0 ||
+    subtopologies.some((one) => one.nodes.some((node) => needsOrder(node, one)));
+}
+
 /**
  * Whether the order of a topic shows in a sink. `nodes` are the operators that its records pass. The counts of a key
  * are the same in any order, until they are merged with other records.

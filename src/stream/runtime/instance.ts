@@ -15,7 +15,8 @@ import type { Timer } from "../../platform/platform.ts";
 import { within } from "../../platform/time/within.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { RegistryOutage } from "../serdes/schemas.ts";
-import { hasStores, internalTopics, topicsRead, type Topology } from "../graph/topology.ts";
+import { dependsOnOrder } from "../graph/order_plan.ts";
+import { changelogsOf, hasStores, internalTopics, topicsRead, type Topology } from "../graph/topology.ts";
 import { Application } from "./state/application.ts";
 import { StuckError } from "./output/failures.ts";
 import { endRetention, prepareTopics } from "./topics/internal_topics.ts";
@@ -42,6 +43,10 @@ const MAX_STALLS = 3;
  */
 const UPKEEP_INTERVAL_MS = 5_000;
 
+const INEXACT_STORES =
+  "the program has stores and runs at-least-once: after a crash an aggregate may count a " +
+  "record twice, and a result that passes several stores may be missing. Use exactly-once for exact results";
+
 /**
  * The error codes from which the instance recovers by rejoining the group and continuing from the last commit. Retrying
  * only the failed request would not help.
@@ -63,6 +68,8 @@ export class StreamInstance {
   readonly #problems: ProblemCounts;
   readonly #firstTopics: FirstTopics = new Map();
   readonly #warned = new Set<string>();
+  /** The partition counts of the topics that the last session read. */
+  readonly #partitions = new Map<string, number>();
   #application: Application | null = null;
   #queries: QueryServer | null = null;
   #hasPreparedQueries = false;
@@ -92,6 +99,8 @@ export class StreamInstance {
    */
   async run(): Promise<void> {
     const { clock, timers, random, logger } = this.#clusters.writes.options;
+    const { guarantee, topology } = this.#options;
+    if (guarantee === "at-least-once" && changelogsOf(topology).length > 0) logger.warn(INEXACT_STORES);
     try {
       for (let attempt = 1; !this.#isStopped; attempt++) {
         const startMs = clock.monotonicMs();
@@ -171,6 +180,7 @@ export class StreamInstance {
     await application.checkBeforeSession();
     this.#taskCounts = topology.subtopologies.map((one) => taskCount(one, counts));
     this.#warnOfOrder(topology, counts);
+    this.#warnOfGrowth(topology);
     await this.#startQueries();
     const session = this.#session = await Session.open(this.#clusters, { ...this.#options, topology }, {
       limits: await this.#readLimits(),
@@ -207,6 +217,23 @@ export class StreamInstance {
       if (!this.#warned.has(warning)) this.#clusters.writes.options.logger.warn(warning);
       this.#warned.add(warning);
     }, (topic) => counts.get(topic) ?? 1);
+  }
+
+  /** Until new partitions are found, tasks go on as if these had no records. */
+  #warnOfGrowth(topology: Topology): void {
+    const cluster = this.#clusters.writes;
+    for (const topic of topicsRead(topology)) {
+      const now = cluster.known(topic)?.partitions.length;
+      if (now === undefined) continue;
+      const before = this.#partitions.get(topic) ?? now;
+      this.#partitions.set(topic, now);
+      if (now <= before || !dependsOnOrder(topology)) continue;
+      cluster.options.logger.warn(
+        `topic "${topic}" has grown from ${before} to ${now} partitions while the program ran. The latest ` +
+          "results may have missed the records of the new partitions, or have got them out of order. Stop " +
+          "the program before you add partitions",
+      );
+    }
   }
 
   async #readLimits(): Promise<TopicLimits> {

@@ -29,6 +29,7 @@ import type { ProblemCounts } from "./problem_counts.ts";
 import type { StreamOptions } from "./options.ts";
 import { withOrderedVariants } from "./order/assignors.ts";
 import { OrderPlan } from "../graph/order_plan.ts";
+import { changelogsOf } from "../graph/topology.ts";
 import { WaitingTasks } from "./order/waiting_tasks.ts";
 import { Outbox } from "./output/outbox.ts";
 import { KeySchemas } from "./topics/key_schemas.ts";
@@ -253,7 +254,10 @@ export class Session {
         protocol: await newestProtocol(clusters.writes),
         timeoutMs: options.transactionTimeoutMs,
       })
-      : atLeastOnceWriter(clusters.writes, consumer, options.producer);
+      : atLeastOnceWriter(clusters.writes, consumer, {
+        ...options.producer,
+        changelogs: new Set(changelogsOf(topology).map(({ topic }) => topic)),
+      });
     return session = new Session(clusters, options, { ...parts, consumer, writer, plan });
   }
 
@@ -416,7 +420,9 @@ export class Session {
   async #runFor(turnMs: number, running: RunningTask): Promise<boolean> {
     const { clock, timers } = this.#clusters.reads.options;
     const endMs = clock.monotonicMs() + turnMs;
-    while (!this.#isOver && await running.run(SLICE_MS)) {
+    // Only a commit empties a full writer, and none runs while the group rebalances.
+    const mustWait = () => this.#commits.isHeld && this.#writer.isFull;
+    while (!this.#isOver && !mustWait() && await running.run(SLICE_MS)) {
       await this.#commits.runIfDue();
       if (clock.monotonicMs() >= endMs) return true;
       await timers.yield();

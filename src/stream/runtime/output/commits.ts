@@ -16,7 +16,7 @@ interface CommitsParts {
   readonly clusters: StreamClusters;
   readonly options: StreamOptions;
   readonly outbox: Pick<Outbox, "busy" | "isUsed">;
-  readonly writer: Pick<Writer, "commit" | "endOf">;
+  readonly writer: Pick<Writer, "commit" | "endOf" | "isFull">;
   readonly tasks: Pick<Tasks, "ready">;
 }
 
@@ -42,7 +42,7 @@ export class Commits {
   }
 
   async runIfDue(): Promise<void> {
-    if (!this.isHeld && this.#nowMs() >= this.#dueMs) await this.run();
+    if (!this.isHeld && (this.#parts.writer.isFull || this.#nowMs() >= this.#dueMs)) await this.run();
   }
 
   /**

@@ -2,7 +2,6 @@
 
 import type { Cluster } from "../../../client/cluster.ts";
 import { partitionOfKey } from "../../../client/partitioner.ts";
-import type { ProducerRecord } from "../../../client/producer/options.ts";
 import { Deque } from "../../../core/collections/deque.ts";
 import { copyOfRecord, type SinkRecord } from "../../records.ts";
 import type { Writer } from "./writer.ts";
@@ -71,7 +70,7 @@ export class Outbox {
     this.#sending = null;
   }
 
-  #placed(topic: string, record: SinkRecord): ProducerRecord {
+  #placed(topic: string, record: SinkRecord): SinkRecord {
     const { partitionKey, partitioner } = record;
     if (partitionKey === undefined && partitioner === undefined) return record;
     const count = this.#cluster.known(topic)!.partitions.length;

@@ -1,6 +1,6 @@
 /**
  * Writes the output of tasks and commits their offsets. With exactly-once, both happen in one transaction. Otherwise,
- * the output is written first.
+ * the output is stored first, then the changelogs, and then the offsets.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -10,13 +10,14 @@ import type { GroupConsumer } from "../../../client/group/member/group_consumer.
 import type { OffsetToCommit } from "../../../client/group/group_offsets.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
-import type { DeliveryReport, ProducerOptions, ProducerRecord } from "../../../client/producer/options.ts";
+import type { DeliveryReport, ProducerOptions } from "../../../client/producer/options.ts";
 import { Producer } from "../../../client/producer/producer.ts";
 import {
   TransactionalProducer,
   type TransactionalProducerOptions,
 } from "../../../client/transactions/transactional_producer.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { copyOfRecord, type SinkRecord } from "../../records.ts";
 import { MAX_RECORD_BYTES } from "../topics/topic_limits.ts";
 
 export type Guarantee = "exactly-once" | "at-least-once";
@@ -25,7 +26,9 @@ export interface Writer {
   /** Like `Producer.openCached`. */
   isReadyFor(topic: string): boolean;
   /** Like `Producer.send`. A record that cannot be stored makes {@link commit} fail. */
-  send(topic: string, record: ProducerRecord): Promise<void> | undefined;
+  send(topic: string, record: SinkRecord): Promise<void> | undefined;
+  /** Whether so many records wait for {@link commit} that tasks should not go on before it. */
+  readonly isFull: boolean;
   /** Resolves when all records are stored and the offsets are committed. */
   commit(offsets: readonly OffsetToCommit[]): Promise<void>;
   /** The offset after the last record that a broker has acknowledged; -1 when unknown. */
@@ -41,6 +44,11 @@ export interface Writer {
  * harmless, because each commit flushes.
  */
 const PRODUCER_OPTIONS = { batchBytes: 131_072, lingerMs: 100, maxRequestBytes: MAX_RECORD_BYTES } as const;
+
+/** How much memory the changelog records that wait for a commit may take before it is due, in bytes. */
+const MAX_HELD_BYTES = 16_777_216;
+/** About what a waiting record takes besides its key and its value, in bytes. */
+const HELD_RECORD_BYTES = 256;
 
 /** Tracks a producer's delivery reports: the first error, and the end offset of each partition. */
 class Deliveries {
@@ -79,6 +87,7 @@ export async function exactlyOnceWriter(
   return {
     endOf,
     timeoutMs: producer.timeoutMs,
+    isFull: false,
     isReadyFor: (topic) => producer.openCached(topic),
     send: (topic, record) => producer.send(topic, record),
     async commit(offsets) {
@@ -94,10 +103,14 @@ export async function exactlyOnceWriter(
   };
 }
 
+/**
+ * Holds the records for `changelogs` back until a commit has stored all output. Otherwise a store could remember, after
+ * a crash, that it has given out a result which no topic has.
+ */
 export function atLeastOnceWriter(
   cluster: Cluster,
   consumer: GroupConsumer,
-  options: Partial<ProducerOptions> = {},
+  { changelogs, ...options }: Partial<ProducerOptions> & { readonly changelogs: ReadonlySet<string> },
 ): Writer {
   const deliveries = new Deliveries();
   const producer = new Producer(cluster, {
@@ -105,14 +118,34 @@ export function atLeastOnceWriter(
     ...options,
     onDelivery: deliveries.onDelivery,
   });
+  const held: [topic: string, record: SinkRecord][] = [];
+  let heldBytes = 0;
+  const flush = async () => {
+    await producer.flush();
+    if (deliveries.failure !== null) throw deliveries.failure;
+  };
   return {
     endOf: deliveries.endOf,
     timeoutMs: Infinity,
-    isReadyFor: (topic) => producer.openCached(topic),
-    send: (topic, record) => producer.send(topic, record),
+    get isFull() {
+      return heldBytes >= MAX_HELD_BYTES;
+    },
+    isReadyFor: (topic) => changelogs.has(topic) || producer.openCached(topic),
+    send(topic, record) {
+      if (!changelogs.has(topic)) return producer.send(topic, record);
+      held.push([topic, copyOfRecord(record)]);
+      heldBytes += HELD_RECORD_BYTES + (record.key?.length ?? 0) + (record.value?.length ?? 0);
+      return undefined;
+    },
     async commit(offsets) {
-      await producer.flush();
-      if (deliveries.failure !== null) throw deliveries.failure;
+      const changes = held.splice(0);
+      heldBytes = 0;
+      await flush();
+      for (const [topic, record] of changes) {
+        const pending = producer.send(topic, record);
+        if (pending !== undefined) await pending;
+      }
+      await flush();
       await consumer.commit(offsets);
     },
     close: () => Promise.resolve(producer.abort()),

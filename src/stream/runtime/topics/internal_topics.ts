@@ -79,12 +79,15 @@ export async function prepareTopics(
   const existing = await countExisting(cluster, topology);
   const counts = countPartitions(topology, existing);
   const missing: NewTopic[] = [];
-  const want = (name: string, partitions: number, configs: Configs) => {
+  const internal = internalTopics(topology);
+  const want = (name: string, partitions: number, configs: Configs, sources: readonly string[] = []) => {
     const found = existing.get(name);
     if (found === undefined) missing.push({ name, partitions, replicationFactor: -1, configs });
     else if (found !== partitions) {
+      const grown = sources.find((topic) => !internal.has(topic) && counts.get(topic)! > found);
+      const cause = grown === undefined ? "" : `, because source topic "${grown}" has grown or is new to it`;
       throw new UsageError(
-        `internal topic "${name}" has ${found} partitions, but the program needs ${partitions}. To ` +
+        `internal topic "${name}" has ${found} partitions, but the program needs ${partitions}${cause}. To ` +
           `recreate the topic, run "sluice stream reset ${topology.applicationId}". The reset deletes all ` +
           "state, and the program then writes all results again",
       );
@@ -95,7 +98,7 @@ export async function prepareTopics(
       want(topic, partitions ?? counts.get(topic)!, repartitionConfigs);
     }
     for (const { changelog } of subtopology.stores) {
-      want(changelog.topic, taskCount(subtopology, counts), changelogConfigs(changelog));
+      want(changelog.topic, taskCount(subtopology, counts), changelogConfigs(changelog), subtopology.sources);
     }
   }
   await checkMissing(missing.map(({ name }) => name));

@@ -49,7 +49,7 @@ async function withTasks(
   const tasks = new Tasks({
     clusters: { reads: cluster, writes: cluster },
     options: { ...defaultStreamOptions, topology },
-    outbox: new Outbox(cluster, atLeastOnceWriter(cluster, consumer)),
+    outbox: new Outbox(cluster, atLeastOnceWriter(cluster, consumer, { changelogs: new Set() })),
     consumer,
     globals: new GlobalTables(topology, memory),
     state: stateParts(cluster, topology, memory),

@@ -44,7 +44,7 @@ Deno.test("an instance that its group has removed commits nothing", async () => 
       transactionalId: "app-1",
       timeoutMs: 60_000,
     });
-    await writer.send("out", { key: null, value: new Uint8Array(1) });
+    await writer.send("out", { key: null, value: new Uint8Array(1), timestamp: 1, headers: [] });
     await assert.rejects(writer.commit([{ topic: "in", partition: 0, offset: 7 }]), {
       code: ErrorCode.UNKNOWN_MEMBER_ID,
     });
@@ -76,6 +76,7 @@ Deno.test("what only timers have sent is committed with offsets, so that the gro
       options: { ...defaultStreamOptions, topology },
       outbox,
       writer: {
+        isFull: false,
         endOf: () => -1,
         commit: (offsets: readonly OffsetToCommit[]) => Promise.resolve(void commits.push(offsets)),
       },
