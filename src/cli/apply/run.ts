@@ -10,7 +10,6 @@ import { lazily } from "../../core/work/lazily.ts";
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { ParsedSchemas } from "../../registry/parsed.ts";
 import { withCluster } from "../shared/connection/connect.ts";
-import { mustKnowCluster } from "../shared/connection/variables.ts";
 import { type CliContext, print, sayLine } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { readAll } from "../shared/terminal/input.ts";
@@ -81,7 +80,6 @@ export async function runApply(options: ApplyOptions, context: CliContext): Prom
     const plan = await confirmedPlan(
       async () => planOf(...await planner(planOptions)),
       async (changes) => {
-        if (!options.plan) mustKnowCluster(changes, context);
         await sayWarnings(changes, context);
         return asks ? await pruningOf(changes, context) : null;
       },

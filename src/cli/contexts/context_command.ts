@@ -69,7 +69,7 @@ async function keptSettings(options: AccessOptions, context: CliContext): Promis
   }
   if (user === undefined) return settings;
   const { jaasOfUser, placeOfPassword } = await import("../shared/connection/login.ts");
-  const place = placeOfPassword(user, options, context);
+  const place = placeOfPassword(user, options);
   if (!hasPassword(place, context)) return settings;
   return settings.set("sasl.jaas.config", jaasOfUser(user, await readPassword(place, context)));
 }

@@ -17,7 +17,6 @@ import type { Cluster } from "../../client/cluster.ts";
 import { confirm } from "../confirm.ts";
 import { type CliContext, complain, ExitCode, sayLine, tell, warn } from "../context.ts";
 import { type ConnectionOptions, withCluster } from "./connection/connect.ts";
-import { mustKnowCluster } from "./connection/variables.ts";
 import { printResult } from "./terminal/output.ts";
 import { message, toggle } from "./values/options.ts";
 import { withCaveats } from "../../admin/access/caveats.ts";
@@ -77,7 +76,6 @@ export async function runPlan<Output>(
     readonly context: CliContext;
   },
 ): Promise<number> {
-  if (!dryRun) mustKnowCluster(changesIn(plan), context);
   await sayWarnings(changesIn(plan), context);
   const made = await carryOut(cluster, plan, { isPreview: dryRun });
   const results = dryRun && !hasStopped(made) ? await withCaveats(cluster, plan, made) : made;

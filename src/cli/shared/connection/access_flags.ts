@@ -40,8 +40,6 @@ export const accessFlagsOfTopics = {
 
 /** The parsed flags. */
 export type AccessOptions = ValuesOf<typeof accessFlags> & {
-  /** The value of --context. */
-  readonly context?: string | undefined;
   /** Returns true for a config that the command handles itself. Such configs are not passed to the client. */
   readonly isOwnConfig?: (name: string) => boolean;
 };

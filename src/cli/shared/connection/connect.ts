@@ -14,7 +14,7 @@ import { type CliContext, ExitCode, sayLine, steer, WIPE_LINE } from "../../cont
 import { CommandError } from "../../exit.ts";
 import { duration, message, option, optional, string, valueOf } from "../values/options.ts";
 import { outputFlags } from "../terminal/output.ts";
-import { addressVariable, noteConflict } from "./variables.ts";
+import { noteConflict } from "./variables.ts";
 
 const DEFAULT_BOOTSTRAP: readonly Address[] = [{ host: "127.0.0.1", port: 9092 }];
 /** How long brokers may be unreachable before a command gives up, in milliseconds. */
@@ -60,15 +60,15 @@ export const connectionFlagsOfTopics = { ...placeFlags, ...accessFlagsOfTopics }
 
 export type ConnectionOptions = ValuesOf<typeof connectionFlags>;
 
-async function bootstrapOf(
+function bootstrapOf(
   options: ConnectionOptions,
   configured: readonly string[] | null,
-  context: CliContext,
-): Promise<readonly Address[]> {
+  { process }: CliContext,
+): readonly Address[] {
   if (options.bootstrap !== undefined) return options.bootstrap;
   if (configured !== null) return parseAddresses(configured.join());
-  const variable = await addressVariable("SLUICE_BOOTSTRAP", options, context);
-  if (variable === undefined) return DEFAULT_BOOTSTRAP;
+  const variable = process.env("SLUICE_BOOTSTRAP") ?? "";
+  if (variable === "") return DEFAULT_BOOTSTRAP;
   try {
     return parseAddresses(variable);
   } catch (error) {
@@ -157,7 +157,7 @@ async function contextInUse(context: CliContext, chosen?: string) {
 export async function clientOf(given: ConnectionOptions, context: CliContext) {
   const { options, inUse } = await withClientConfig(given, context);
   const access = await accessFor(options, context);
-  const bootstrap = await bootstrapOf(options, access.bootstrap, context);
+  const bootstrap = bootstrapOf(options, access.bootstrap, context);
   const client: ClusterOptions = {
     ...context.platform,
     network: access.network,

@@ -14,7 +14,6 @@ import { OfferedLogin } from "../../../security/sasl/offered_login.ts";
 import type { AccessOptions } from "./access_flags.ts";
 import type { CliContext } from "../../context.ts";
 import { passwordFromCommand, type PasswordPlace, readPassword } from "./password.ts";
-import { passwordVariable } from "./variables.ts";
 
 /**
  * Builds the `sasl.jaas.config` value for a user. If `password` is omitted, {@link loginOf} reads or prompts for it
@@ -29,11 +28,9 @@ export function jaasOfUser(user: string, password?: string): string {
 }
 
 /** Returns the sources from which a user's password may be read. */
-export function placeOfPassword(user: string, options: AccessOptions, context: CliContext): PasswordPlace {
+export function placeOfPassword(user: string, { passwordFile }: AccessOptions): PasswordPlace {
   const question = `Password of ${user}: `;
-  // The login of --user is not that of a context.
-  const variable = passwordVariable(options.user === undefined ? options : {}, context);
-  return { file: options.passwordFile, flag: "--password-file", variable, question };
+  return { file: passwordFile, flag: "--password-file", variable: "SLUICE_PASSWORD", question };
 }
 
 /**
@@ -108,7 +105,7 @@ export async function jaasWithPassword(
   const key = JSON.stringify([user, command]);
   const password = known.get(key) ??
     await (command === null
-      ? readPassword(placeOfPassword(user, options, context), context)
+      ? readPassword(placeOfPassword(user, options), context)
       : passwordFromCommand(command));
   knownPasswords.set(context.process, known.set(key, password));
   return { ...jaas, options: new Map([...jaas.options, ["password", password]]) };

@@ -14,15 +14,14 @@ export interface PasswordPlace {
   /** A file whose first line is the password; "-" means standard input. */
   readonly file: string | undefined;
   readonly flag: string;
-  /** Null if no variable may be read. */
-  readonly variable: string | null;
+  readonly variable: string;
   /** The prompt on the terminal. */
   readonly question: string;
 }
 
 /** Whether a password is given, so that no prompt is needed. */
 export function hasPassword({ file, variable }: PasswordPlace, { process }: CliContext): boolean {
-  return file !== undefined || Boolean(variable && process.env(variable));
+  return file !== undefined || Boolean(process.env(variable));
 }
 
 /**
@@ -33,7 +32,7 @@ export async function readPassword(place: PasswordPlace, context: CliContext): P
   const { process } = context;
   const password = place.file !== undefined
     ? await fromFile(place.file, context)
-    : (place.variable && process.env(place.variable)) || await ask(place, context);
+    : process.env(place.variable) || await ask(place, context);
   if (password === "") throw new UsageError("the password is empty");
   return password;
 }
@@ -94,9 +93,7 @@ async function ask({ question, flag, variable }: PasswordPlace, context: CliCont
   const { stdin } = context.process;
   if (!stdin.isTerminal || stdin.setRaw === undefined) {
     throw new UsageError(
-      `missing password, and there is no terminal to ask for it; pass ${flag} FILE${
-        variable ? ` or set ${variable}` : ""
-      }`,
+      `missing password, and there is no terminal to ask for it; pass ${flag} FILE or set ${variable}`,
     );
   }
   await say(context, question);

@@ -20,7 +20,7 @@ import {
 import { type CliContext, sayLine } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
 import { jaasWithPassword } from "../connection/login.ts";
-import { addressVariable, noteConflict } from "../connection/variables.ts";
+import { noteConflict } from "../connection/variables.ts";
 import { type RegistryAccess, RegistryClient, RegistryRefusal } from "./registry_client.ts";
 import { parseUrl, registryFlag } from "./registry_url.ts";
 
@@ -63,13 +63,14 @@ async function settingsOf(given: RegistryOptions, context: CliContext) {
   const { options, inUse } = await withClientConfig(given, context);
   const config = new ClientConfig(forRegistry(clientSettings(options, context)));
   const configured = config.get("schema.registry.url")?.[0];
-  const variable = given.registry ? undefined : await addressVariable("SLUICE_REGISTRY", given, context);
+  let variable = given.registry ? undefined : context.process.env("SLUICE_REGISTRY") || undefined;
   if (variable !== undefined && inUse !== null && variable !== configured) {
-    // A schema command uses no brokers, so the variable replaces a context that is only the saved default as a whole.
-    const isReplaced = context.command.startsWith("sluice schema ") && !context.process.env("SLUICE_CONTEXT");
-    if (!isReplaced) {
-      await noteConflict("SLUICE_REGISTRY", `the registry of the context "${inUse.name}"`, context);
-    }
+    const name = `the context "${inUse.name}"`;
+    // The variable completes a context that the flag names, unless it comes with the brokers of another cluster.
+    if (given.context !== undefined && (configured || context.process.env("SLUICE_BOOTSTRAP"))) {
+      await noteConflict(name, "SLUICE_REGISTRY", context);
+      variable = undefined;
+    } else await noteConflict("SLUICE_REGISTRY", `the registry of ${name}`, context);
   }
   const url = given.registry || variable || configured;
   return {
