@@ -38,7 +38,6 @@ export function raftConfigOf(options: QuorumOptions, image: () => MetadataImage)
     bootstrapKRaftVersion: named.length > 0 ? 0 : 1,
     namesVoters: named.length > 0,
     firstElectionWaitMs: config.get("controller.quorum.first.election.wait.ms"),
-    soleVoterEpoch: epochOfTime(platform.clock.wallMs()),
     // By default, a controller in the configured voter list joins the quorum automatically. This lets it become a voter
     // again after it has lost its disk.
     autoJoin: config.get("controller.quorum.auto.join.enable") ||
@@ -57,12 +56,6 @@ export function raftConfigOf(options: QuorumOptions, image: () => MetadataImage)
     fetchMaxWaitMs: fetchMaxWaitMs(config),
     random: (bound) => platform.random.below(bound),
   };
-}
-
-/** Returns the seconds since 2020, or 0 if a wrong clock would use up the epochs, which have 31 bits. */
-function epochOfTime(wallMs: number): number {
-  const seconds = Math.floor((wallMs - Date.UTC(2020, 0)) / 1000);
-  return seconds < 2_000_000_000 ? seconds : 0;
 }
 
 /** How long a leader may hold a fetch that has nothing to return. */

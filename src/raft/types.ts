@@ -134,12 +134,6 @@ export interface RaftConfig {
    */
   readonly firstElectionWaitMs?: number;
   /**
-   * The lowest epoch in which the only voter stands again. It must grow from start to start without the help of the
-   * disk. A voter that was restored from a backup then reuses no epoch of the lost history, so observers see that their
-   * logs diverge. Default: 0.
-   */
-  readonly soleVoterEpoch?: number;
-  /**
    * Whether an observer automatically requests to become a voter, if it can be one (controller.quorum.auto.join.enable,
    * KIP-1186).
    */

@@ -1198,30 +1198,6 @@ for (const [added, start] of [[0, 2], [0, 4], [6, 2], [6, 8], [6, 10]] as const)
   }
 }
 
-for (const restarts of [1, 3]) {
-  Deno.test(`a broker stops if the only controller is an old copy that has gone on (${restarts} lost epochs)`, async () => {
-    const staged = new StagedCluster([BOTH, ["broker"]], {}, { lines: 100_000 });
-    await staged.start();
-    await staged.stop(2, 1);
-    const backup = staged.backUp(1);
-    for (let count = 0; count < restarts; count++) {
-      await staged.start();
-      await staged.createTopic(`lost${count}`, [2]);
-      await staged.wait(2000);
-      await staged.stop(2, 1);
-    }
-    staged.restore(1, backup);
-    await staged.start(1);
-    for (let count = 0; count < 25; count++) await staged.createTopic(`other${count}`, [1]);
-    staged.node(2).start();
-    await staged.world.runFor(10e6);
-    assert.match(
-      `${JSON.stringify(staged.world.findings.first)}\n${staged.transcript.lines().slice(-2000).join("\n")}`,
-      /the active controller is missing metadata records/,
-    );
-  });
-}
-
 for (const copied of ["disk", "folder"]) {
   for (const [tail, start] of [[5, 0], [5, 10], [5, 12], [5, 20], [20, 0], [40, 0], [40, 20]] as const) {
     Deno.test(`an old ${copied} of the last leader drops ${tail} uncommitted records (start ${start})`, async () => {

@@ -130,8 +130,7 @@ export function becomeProspective(replica: Replica): void {
 /** Becomes a candidate: increments the epoch and votes for itself (Raft section 5.2). */
 export function becomeCandidate(replica: Replica): void {
   assert(replica.canStand, "only voters stand for election");
-  const lowest = replica.isOnlyVoter && replica.epoch > 0 ? replica.config.soleVoterEpoch ?? 0 : 0;
-  moveToEpoch(replica, leaderEpoch(Math.max(replica.epoch + 1, lowest)));
+  moveToEpoch(replica, leaderEpoch(replica.epoch + 1));
   replica.votedKey = replica.localKey;
   const tally = newTally(replica);
   const electionDeadlineMs = replica.nowMs + replica.randomElectionTimeoutMs();
