@@ -166,6 +166,32 @@ Deno.test("work: a record that always gets status 503 does not keep the others f
   assert.deepEqual([await work.ended, [...seen]], [0, ["poison 1", "good 1"]]);
 });
 
+Deno.test("work: a response with status 200 that does not end is no success", async () => {
+  await sluice(["produce", "cut"], "job\n");
+  const deliveries: (string | null)[] = [];
+  await using service = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, ({ headers }) => {
+    const count = deliveries.push(headers.get("sluice-delivery-count"));
+    return new Response(
+      new ReadableStream({
+        start(body) {
+          body.enqueue(new Uint8Array(100_000));
+          if (count > 1) body.close();
+        },
+      }),
+    );
+  });
+  const work = startWork(
+    "cut",
+    "--exit",
+    "--timeout",
+    "2s",
+    "--post",
+    `http://127.0.0.1:${service.addr.port}`,
+  );
+  assert.deepEqual([await work.ended, deliveries.slice(0, 2)], [0, ["1", "2"]]);
+  assert.match(work.process.stderr.text, /timeout after 2000 ms/);
+});
+
 Deno.test("work: a failed TLS handshake uses up no delivery", async () => {
   await sluice(["produce", "plain"], "job\n");
   await using service = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, () => new Response());

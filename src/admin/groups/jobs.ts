@@ -68,7 +68,7 @@ export const listJobs = operation({
   tag: "Consumer groups",
   summary: "Lists the waiting, running and failed jobs of a share group",
   description:
-    "Dead letters are listed until a redrive has sent them back. Brokers hide the topics that a user may not describe. The user needs READ on the topics, DESCRIBE_CONFIGS on the group, and DESCRIBE on the group `GROUP.redrive`.",
+    "Dead letters are listed until a redrive has sent them back. Brokers hide the topics that a user may not describe. The user needs READ on the topics, DESCRIBE and DESCRIBE_CONFIGS on the group, and DESCRIBE on the group `GROUP.redrive`.",
   needs: [GroupRight.DESCRIBE, GroupRight.DESCRIBE_CONFIGS],
   input: {
     group: groupId,

@@ -6,10 +6,11 @@
 import type { Delivery, Outcome } from "../../client/share/deliveries.ts";
 import type { Deferral } from "../../client/share/job_slots.ts";
 import { toBase64 } from "../../core/bytes/base64.ts";
+import { concatenate } from "../../core/bytes/byte_writer.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { encodeUtf8, textOf } from "../../core/bytes/utf8.ts";
 import { isLoopback } from "../../platform/network/address.ts";
-import { bodyOf } from "../../platform/http_body.ts";
+import { checkEnd } from "../../platform/http_body.ts";
 import { Retries } from "../../platform/time/retries.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import { CommandError } from "../exit.ts";
@@ -25,7 +26,7 @@ const REJECT_STATUS = 422;
 const BUSY_STATUSES: ReadonlySet<number> = new Set([429, 503]);
 /** The longest Retry-After that is respected. */
 const MAX_RETRY_AFTER_MS = 3_600_000;
-/** Upper limit for the response body. A longer body is ignored. */
+/** How much of a response body is kept. */
 const MAX_RESPONSE_BYTES = 65_536;
 const DETAIL_LENGTH = 500;
 /** Matches the error messages with which JavaScript runtimes report that a request never reached the service. */
@@ -71,8 +72,11 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
         signal: abort.signal,
       });
       const response = await (isLocal ? http!.fetchDirect(request) : http!.fetch(request));
-      // Errors in reading the body are ignored, because the outcome depends only on the status.
-      const body = await bodyOf(response, MAX_RESPONSE_BYTES).catch(() => new Uint8Array(0));
+      // A service may send 200 before it works, so only a whole response is a success.
+      const body = await startOfBody(response).catch((error) => {
+        if (response.ok) throw new Error(`the response broke off: ${messageOf(error)}`);
+        return new Uint8Array(0);
+      });
       const { status } = response;
       const retryAfterMs = retryAfterMsOf(response, platform.clock.wallMs());
       if (BUSY_STATUSES.has(status) && status !== rejectCode) {
@@ -116,6 +120,18 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
   }
 
   return { ready, run, stop: () => void (isStopping = true), kill() {} };
+}
+
+/** Reads a body to its end, and returns its first bytes. */
+async function startOfBody({ body, headers }: Response): Promise<Uint8Array> {
+  const kept: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const chunk of body ?? []) {
+    if (bytes < MAX_RESPONSE_BYTES) kept.push(chunk);
+    bytes += chunk.length;
+  }
+  checkEnd(headers, bytes);
+  return concatenate(kept);
 }
 
 /** Reads the header Retry-After, which has seconds or a date (RFC 9110). A date counts from the service's clock. */
