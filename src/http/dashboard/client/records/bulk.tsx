@@ -147,8 +147,8 @@ function useCountedMatches(search: RecordSearch) {
 }
 
 export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClose: () => void }) {
+  const target = useTarget(search.topic);
   const { matches, stop, status } = useCountedMatches(search);
-  const target = useTarget(search.topic, [...matches?.schemaIds ?? []]);
   const repeatsUnknown = useSignal(false);
   /** Counts the steps of the send, so that each one draws the dialog again. */
   const steps = useSignal(0);
@@ -202,7 +202,7 @@ export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClo
     <FormDialog
       title="Send all matches again"
       action="Send"
-      ready={!search.isEdited && target.isReady && open > 0}
+      ready={!search.isEdited && target.topic !== "" && open > 0}
       closing={bulk === undefined ? "Cancel" : "Close"}
       onSubmit={send}
       onClose={onClose}

@@ -5,7 +5,6 @@
 
 import { messageOf } from "../../../../core/errors.ts";
 import { printExact } from "../../../../core/text/exact_json.ts";
-import { schemaIdsOf } from "./schema_ids.ts";
 import type { StoredRecord } from "./stored_record.ts";
 
 /** The maximum total length of the records in one request, in characters. A single record may be longer. */
@@ -22,7 +21,7 @@ export interface Failure {
  */
 export type Store = (records: readonly StoredRecord[]) => Promise<readonly (Failure | null)[]>;
 
-type Match = Pick<StoredRecord, "partition" | "offset" | "timestamp" | "keySchema" | "valueSchema">;
+type Match = Pick<StoredRecord, "partition" | "offset" | "timestamp">;
 
 const placeOf = ({ partition, offset }: Match) => `${partition}/${offset}`;
 
@@ -32,7 +31,6 @@ const placeOf = ({ partition, offset }: Match) => `${partition}/${offset}`;
  */
 export class CountedMatches {
   readonly #timestamps = new Map<string, Match["timestamp"]>();
-  readonly schemaIds = new Set<string>();
 
   get count(): number {
     return this.#timestamps.size;
@@ -40,7 +38,6 @@ export class CountedMatches {
 
   add(match: Match): void {
     this.#timestamps.set(placeOf(match), match.timestamp);
-    for (const id of schemaIdsOf(match)) this.schemaIds.add(id);
   }
 
   has(match: Match): boolean {

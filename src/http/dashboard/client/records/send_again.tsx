@@ -2,7 +2,6 @@
 /** Sends a stored record again, edited or not, to any topic of any cluster. */
 
 import { useSignal } from "@preact/signals";
-import { useEffect } from "preact/hooks";
 import type { OutputOf } from "../../../../admin/operation.ts";
 import type { listTopics } from "../../../../admin/topics/describe.ts";
 import { toBase64 } from "../../../../core/bytes/base64.ts";
@@ -19,38 +18,14 @@ import { topicShapes } from "../state/view.ts";
 import { withLineEnds } from "./line_ends.ts";
 import { type BinaryType, plainBytes } from "./plain_bytes.ts";
 import { type Failure } from "./bulk_send.ts";
-import { schemaIdsOf, schemaWarnings } from "./schema_ids.ts";
 
 const UUID_TEXT_LENGTH = 36;
-
-/** The warnings about schema ids that go to another cluster; null while the registries are asked. */
-function useSchemaWarnings(
-  ids: readonly string[],
-  { source, cluster, topic }: { source: string; cluster: string; topic: string },
-): readonly string[] | null {
-  const key = cluster === "" || topic === "" || ids.length === 0 ? null : [cluster, topic, ...ids].join();
-  const known = useSignal<ReadonlyMap<string, readonly string[]>>(new Map());
-  useEffect(() => {
-    if (key === null) return;
-    const side = (topic: string, prefix: string) => ({
-      topic,
-      get: (address: string) => request("GET", `/${prefix}${address.slice(1)}`),
-    });
-    void schemaWarnings(ids, side(source, ""), side(topic, cluster))
-      .then((texts) => known.value = new Map(known.value).set(key, texts));
-  }, [key]);
-  return key === null ? [] : known.value.get(key) ?? null;
-}
 
 /**
  * The form that chooses where copies of records of `source` go. A copy keeps its partition where the target has as many
  * as the source, because the producer of the original may have hashed its key in another way.
  */
-export function useTarget(
-  source: string,
-  schemaIds: readonly string[],
-  { first = "", isKeyEdited = false } = {},
-) {
+export function useTarget(source: string, { first = "", isKeyEdited = false } = {}) {
   /** `cluster` is the path of the target cluster, relative to this page; empty for the current cluster. */
   const [cluster, topic, chosen] = [useSignal(""), useSignal(first), useSignal("")];
   const { answer, problem } = useAnswer<OutputOf<typeof listTopics>>(`/${cluster.value}topics`);
@@ -70,7 +45,6 @@ export function useTarget(
       chosen.value = text;
     },
   };
-  const warnings = useSchemaWarnings(schemaIds, { source, cluster: cluster.value, topic: topic.value });
   const fields = (
     <>
       {clusters.length > 1 && (
@@ -93,7 +67,6 @@ export function useTarget(
         value={partition}
         options={[...to >= from ? [["same", "that of the original"] as const] : [], ["key", "by the key"]]}
       />
-      {warnings?.map((text) => <Note key={text} tone="warn">{text}</Note>)}
       {problem !== null && <Note tone="bad">{problem}</Note>}
     </>
   );
@@ -115,15 +88,7 @@ export function useTarget(
     if (found === undefined) throw new Error(`The topic ${topic.value} no longer exists.`);
     return found.topicId;
   };
-  return {
-    topic: topic.value,
-    isReady: topic.value !== "" && warnings !== null,
-    currentId,
-    address,
-    fields,
-    send,
-    store,
-  };
+  return { topic: topic.value, currentId, address, fields, send, store };
 }
 
 /** The type that the page shows a key or value as; null if it shows the stored text or base64. */
@@ -180,10 +145,7 @@ function usePart(record: StoredRecord, part: "key" | "value") {
 
 export function SendAgainDialog({ record, onClose }: { record: StoredRecord; onClose: () => void }) {
   const [key, value] = [usePart(record, "key"), usePart(record, "value")];
-  const target = useTarget(record.topic, schemaIdsOf(record), {
-    first: record.topic,
-    isKeyEdited: key.isEdited,
-  });
+  const target = useTarget(record.topic, { first: record.topic, isKeyEdited: key.isEdited });
   const headers = useSignal<readonly Header[]>(record.headers);
   const wasTombstone = record.value === null;
   const [isTombstone, commits] = [useSignal(wasTombstone), useSignal(false)];
@@ -207,7 +169,7 @@ export function SendAgainDialog({ record, onClose }: { record: StoredRecord; onC
     <FormDialog
       title="Send this record again"
       action="Send"
-      ready={target.isReady && (record.transaction === undefined || commits.value)}
+      ready={target.topic !== "" && (record.transaction === undefined || commits.value)}
       closing={sentTo.value === null ? "Cancel" : "Close"}
       onSubmit={send}
       onClose={onClose}
