@@ -192,6 +192,20 @@ Deno.test("work: a response with status 200 that does not end is no success", as
   assert.match(work.process.stderr.text, /timeout after 2000 ms/);
 });
 
+Deno.test("work: a 200 without a length is no success when the timeout cuts it off", async () => {
+  await sluice(["produce", "endless"], "job\n");
+  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const work = startWork("endless", "--timeout", "1s", "--post", `http://127.0.0.1:${listener.addr.port}`);
+  // The first connection only asks whether the service is up.
+  (await listener.accept()).close();
+  using connection = await listener.accept();
+  await connection.read(new Uint8Array(4096));
+  await connection.write(new TextEncoder().encode("HTTP/1.0 200 OK\r\n\r\nstep 1\n"));
+  await until(() => work.process.stderr.text.includes("released: timeout"), "the release");
+  work.process.signal("SIGTERM");
+  assert.equal(await work.ended, 0);
+});
+
 Deno.test("work: a failed TLS handshake uses up no delivery", async () => {
   await sluice(["produce", "plain"], "job\n");
   await using service = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, () => new Response());
@@ -268,4 +282,18 @@ Deno.test("work: a command line that cannot work is refused before a record is t
     assert.equal(await work.ended, code);
     assert.match(work.process.stderr.text, message);
   }
+});
+
+const binary = Deno.env.get("SLUICE_BINARY");
+
+Deno.test("work: the executable gives a command its input, and retries it after a real-time signal", {
+  ignore: binary === undefined || Deno.build.os !== "linux",
+}, async () => {
+  await sluice(["produce", "signals"], "job\n");
+  const job = script('cat; [ "$SLUICE_DELIVERY_COUNT" != 1 ] || kill -35 $$');
+  const { code, stdout, stderr } = await new Deno.Command(binary!, {
+    args: ["work", "signals", "-b", bootstrapOf(shared.address), "--exit", ...job],
+  }).output();
+  assert.deepEqual([code, new TextDecoder().decode(stdout)], [0, "jobjob"]);
+  assert.match(new TextDecoder().decode(stderr), /released: ended by signal 35/);
 });

@@ -77,6 +77,8 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
         if (response.ok) throw new Error(`the response broke off: ${messageOf(error)}`);
         return new Uint8Array(0);
       });
+      // A body without a length seems whole when the request is aborted.
+      if (response.ok) abort.signal.throwIfAborted();
       const { status } = response;
       const retryAfterMs = retryAfterMsOf(response, platform.clock.wallMs());
       if (BUSY_STATUSES.has(status) && status !== rejectCode) {
@@ -130,13 +132,15 @@ async function startOfBody({ body, headers }: Response): Promise<Uint8Array> {
     if (bytes < MAX_RESPONSE_BYTES) kept.push(chunk);
     bytes += chunk.length;
   }
-  checkEnd(headers, bytes);
+  if (body !== null) checkEnd(headers, bytes);
   return concatenate(kept);
 }
 
 /** Reads the header Retry-After, which has seconds or a date (RFC 9110). A date counts from the service's clock. */
 function retryAfterMsOf({ headers }: Response, wallMs: number): number | undefined {
   const text = headers.get("retry-after") ?? "";
+  // `Date.parse` would take a negative number for a year.
+  if (text.startsWith("-")) return undefined;
   const ms = /^\d+(\.\d+)?$/.test(text)
     ? Number(text) * 1000
     : Date.parse(text) - (Date.parse(headers.get("date") ?? "") || wallMs);

@@ -1,4 +1,4 @@
-/** Runs a command of the user, the same way on every runtime and never through a shell. */
+/** Runs a command of the user, never through a shell. */
 
 import { spawn } from "node:child_process";
 import fs from "node:fs";
@@ -31,26 +31,77 @@ const STDERR_WAIT_MS = 200;
 /** The maximum number of bytes that Linux reads from a `#!` line. */
 const SHEBANG_BYTES = 256;
 
-/** Starts the command in a process group of its own, so that Ctrl-C does not interrupt it. */
-export function startCommand([program, ...args]: readonly string[], options: CommandOptions): RunningCommand {
+/** A process that has started. */
+interface Child {
+  readonly pid: number | undefined;
+  /** Resolves with the exit code or the signal. */
+  readonly exited: Promise<number | string>;
+  /** Resolves when standard error has closed. */
+  readonly drained: Promise<unknown>;
+  kill(signal: "SIGTERM" | "SIGKILL"): void;
+}
+
+interface BunSpawn {
+  spawn(command: readonly string[], options: object): Pick<Child, "pid" | "kill"> & {
+    readonly exited: Promise<number>;
+    readonly signalCode: string | number | null;
+    readonly stderr: AsyncIterable<Uint8Array>;
+  };
+}
+
+function spawnOnNode([program, ...args]: readonly string[], options: CommandOptions): Child {
   const child = spawn(program!, args, {
     env: options.environment,
     stdio: ["pipe", "inherit", "pipe"],
     detached: hasProcessGroups,
   });
-  const ended = new Promise<number | string>((resolve, reject) => {
-    child.on("error", reject);
-    child.on("exit", (code, signal) => {
-      const timer = setTimeout(() => resolve(code ?? signal!), STDERR_WAIT_MS);
-      child.on("close", () => {
-        clearTimeout(timer);
-        resolve(code ?? signal!);
-      });
-    });
-  });
   child.stderr?.on("data", options.onStderr);
   // Ignores write errors, because the command may exit without reading its input.
   child.stdin?.on("error", () => {}).end(options.input);
+  return {
+    pid: child.pid,
+    exited: new Promise((resolve, reject) =>
+      child.on("error", reject).on("exit", (code, signal) => resolve(code ?? signal!))
+    ),
+    drained: new Promise((resolve) => child.on("close", resolve)),
+    kill: (signal) => child.kill(signal),
+  };
+}
+
+/** `node:child_process` reports a command that a real-time signal has ended as a success. */
+function spawnOnBun(bun: BunSpawn, command: readonly string[], options: CommandOptions): Child {
+  try {
+    const child = bun.spawn(command, {
+      env: options.environment,
+      stdio: [options.input, "inherit", "pipe"],
+      detached: hasProcessGroups,
+    });
+    const drain = async () => {
+      for await (const bytes of child.stderr) options.onStderr(bytes);
+    };
+    const endOf = (code: number, signal: string | number | null) =>
+      typeof signal === "number" ? `signal ${signal}` : signal ?? code;
+    return {
+      pid: child.pid,
+      exited: child.exited.then((code) => endOf(code, child.signalCode)),
+      drained: drain(),
+      kill: (signal) => child.kill(signal),
+    };
+  } catch (error) {
+    return { pid: undefined, exited: Promise.reject(error), drained: Promise.resolve(), kill() {} };
+  }
+}
+
+/** Starts the command in a process group of its own, so that Ctrl-C does not interrupt it. */
+export function startCommand(command: readonly string[], options: CommandOptions): RunningCommand {
+  const { Bun: bun } = globalThis as { readonly Bun?: BunSpawn };
+  const child = bun === undefined ? spawnOnNode(command, options) : spawnOnBun(bun, command, options);
+  const ended = child.exited.then(async (end) => {
+    const late = Promise.withResolvers<void>();
+    const timer = setTimeout(late.resolve, STDERR_WAIT_MS);
+    await Promise.race([child.drained, late.promise]).finally(() => clearTimeout(timer));
+    return end;
+  });
   return {
     ended,
     signal(signal) {

@@ -32,6 +32,12 @@ export async function directRequest(
     const sent = request.url.startsWith("https:")
       ? httpsRequest(request.url, options, resolve)
       : httpRequest(request.url, { ...options, agent: new Agent() }, resolve);
+    // A body without a length would seem whole after a reset.
+    sent.on("response", (answer) => sent.on("error", (error) => answer.destroy(error)));
+    sent.on("upgrade", (_, socket) => {
+      socket.destroy();
+      reject(new Error("status 101; expected a final response"));
+    });
     sent.on("error", reject).end(body);
   });
   const status = answer.statusCode ?? 500;
