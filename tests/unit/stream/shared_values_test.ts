@@ -130,7 +130,7 @@ Deno.test("a session that another key's record has split is reported", async () 
       stream("a").groupByKey().windowedBy(session(10, { grace })).count().toStream((_, { key }) => key).to(
         "out",
       );
-    }, [["a", 1, 100], ["a", 1, 110, "other"], ["a", 1, 110]]);
+    }, [["a", 1, 100], ["a", 1, 111, "other"], ["a", 1, 110]]);
   assert.match((await sessions(0)).warnings, /a session that has already closed/);
   const { rows, warnings } = await sessions(1);
   assert.deepEqual([rows["k"], warnings], [2, "[]"]);
