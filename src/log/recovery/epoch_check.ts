@@ -85,7 +85,8 @@ function* readRuns(epochs: LeaderEpochCache, { segments, logStartOffset }: Check
     if (segment.sizeBytes === 0) continue;
     yield* scanBatches(segment, {
       endOffset: segments[index + 1]?.baseOffset,
-      headersOnly: true,
+      // A damaged header could claim the offsets of the batches after it.
+      checkCrc: true,
       onFault: skipDamage,
       onBatch: ({ baseOffset, nextOffset: to, partitionLeaderEpoch: epoch }) => {
         if (epoch < 0 || to <= logStartOffset) return;

@@ -216,10 +216,10 @@ function markDamage(
  * however long it is. It is not truncated here, because the saved epochs may be wrong: another replica decides.
  */
 function missedEpoch(
-  { epochs: { latestEpoch }, logEndOffset }: PartitionLog,
+  { epochs: { latestEpoch }, logStartOffset, logEndOffset }: PartitionLog,
   { committedEpochs = [] }: OpenLogOptions,
 ): EpochEntry | undefined {
-  if (latestEpoch < 0) return undefined;
+  if (latestEpoch < 0 || logStartOffset === logEndOffset) return undefined;
   return committedEpochs.find(({ epoch, startOffset }) => epoch > latestEpoch && startOffset < logEndOffset);
 }
 

@@ -246,3 +246,22 @@ for (
     assert.equal(log.epochs.entries.map((one) => `${one.epoch}@${one.startOffset}`).join(" "), expected);
   });
 }
+
+Deno.test("a batch whose last offset has a flipped bit changes no leader epoch", async () => {
+  const disk = diskWith({ 0: [[0, 0, 3], [1, 1, 3], [2, 2, 4], [3, 3, 4]], 4: [] });
+  const LAST_OFFSET_DELTA_AT = 26;
+  disk.open(segmentPath(0)).write(Uint8Array.of(2), LAST_OFFSET_DELTA_AT);
+  writeEpochs(disk, "0\n2\n3 0\n4 2\n");
+  const { log } = await openTinyLog(disk, { recoveryPoint: 4, highWatermark: 4, isRepairable: true });
+  assert.deepEqual(log.epochs.entries, [{ epoch: 3, startOffset: 0 }, { epoch: 4, startOffset: 2 }]);
+});
+
+Deno.test("a log that a power cut has emptied up to its start is no older copy", async () => {
+  const committedEpochs = [{ epoch: 0, startOffset: 0 }, { epoch: 1, startOffset: 3 }];
+  const reportsFrom = async (logStartOffset: number) => {
+    const disk = diskWith({ 0: [[0, 4]] });
+    const { events } = await openTinyLog(disk, { logStartOffset, committedEpochs, isRepairable: true });
+    return events.filter(({ message }) => message.includes("older copy")).length;
+  };
+  assert.deepEqual([await reportsFrom(0), await reportsFrom(9)], [1, 0]);
+});
