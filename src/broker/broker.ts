@@ -30,6 +30,7 @@ import { FetchSessions } from "./fetch/session.ts";
 import { GroupCoordinator } from "./groups/group_coordinator.ts";
 import { produceHandler } from "./handlers/00_produce.ts";
 import { listOffsetsHandler } from "./handlers/02_list_offsets.ts";
+import { shareGroupDescribeHandler } from "./handlers/77_share_group_describe.ts";
 import { addPartitionsOfBroker } from "./handlers/24_add_partitions_to_txn.ts";
 import { writeTxnMarkers } from "./handlers/27_write_txn_markers.ts";
 import type { ClientLogin } from "../security/sasl/client_login.ts";
@@ -346,6 +347,7 @@ export class Broker {
     const shares: Shares = new Shares(context, sharePeers, {
       produce: () => produceHandler(context),
       listOffsets: () => listOffsetsHandler(context),
+      describeGroup: () => shareGroupDescribeHandler(context),
     });
     return context;
   }

@@ -66,7 +66,11 @@ export class SmallCluster {
   async start(): Promise<ClientConnection> {
     for (const each of this.cluster.nodes) each.start();
     await this.reach(() => this.cluster.areUp);
-    return await this.until(ClientConnection.open(this.cluster.nodes[2]!.address, {
+    return await this.connect(3);
+  }
+
+  async connect(id: number): Promise<ClientConnection> {
+    return await this.until(ClientConnection.open(this.cluster.node(id)!.address, {
       network: this.#platform.network,
       timers: this.#platform.timers,
       clientId: "test",

@@ -7,6 +7,8 @@ import { CoordinatorClient } from "../../src/client/group/coordinator_client.ts"
 import { Producer } from "../../src/client/producer/producer.ts";
 import { storeRecords } from "../../src/client/producer/store_records.ts";
 import { ShareWorker, type WorkerOptions } from "../../src/client/share/worker.ts";
+import { nameOf } from "../../src/coordinator/share/state_requests.ts";
+import { partitionForName } from "../../src/broker/coordination/led_shards.ts";
 import { sum } from "../../src/core/collections/lists.ts";
 import { silentLogger } from "../../src/core/logger.ts";
 import { SHARE_STATE_TOPIC } from "../../src/core/topic_names.ts";
@@ -15,6 +17,7 @@ import { connectWith } from "../../src/package/client/client.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { deleteGroups } from "../../src/protocol/messages/42_delete_groups.ts";
 import { alterPartitionReassignments } from "../../src/protocol/messages/45_alter_partition_reassignments.ts";
+import { deleteShareGroupState } from "../../src/protocol/messages/86_delete_share_group_state.ts";
 import { SmallCluster } from "./small_cluster.ts";
 
 const LOCK_MS = 30_000;
@@ -195,3 +198,34 @@ Deno.test("the dead letters get as many replicas as the jobs, although a broker 
   down.start();
   await small.reach(() => down.partitions.some(({ topic }) => topic === "dlq.jobs-workers"));
 });
+
+for (const when of ["before a fetch", "before an acknowledgement"]) {
+  Deno.test(`a group whose state is lost ${when} runs its jobs again`, async () => {
+    const { small, wait, send, work } = await newQueue();
+    const runs: number[] = [];
+    const running = Promise.withResolvers<void>();
+    work("10.0.3.1", async ({ offset }) => {
+      runs.push(offset);
+      if (offset === 1) await running.promise;
+      return { type: "accept" };
+    });
+    await send(2);
+    await small.reach(() => runs.length === 2);
+    if (when === "before a fetch") running.resolve();
+    await wait(1000);
+    const partitions = small.cluster.nodes.flatMap(({ partitions }) => partitions);
+    const { topicId } = partitions.find(({ topic }) => topic === "jobs")!;
+    const name = nameOf({ groupId: "jobs-workers", topicId, partition: 0 });
+    const states = partitions.filter(({ topic, isLeader }) => topic === SHARE_STATE_TOPIC && isLeader);
+    const { localId } = states.find(({ index }) => index === partitionForName(name, states.length))!;
+    const link = await small.connect(localId);
+    const topics = [{ topicId, partitions: [{ partition: 0 }] }];
+    await small.until(link.send(deleteShareGroupState, { groupId: "jobs-workers", topics }));
+    if (when === "before a fetch") {
+      for (const broker of small.cluster.nodes.slice(1)) broker.crash("process"), broker.start();
+    }
+    running.resolve();
+    await send();
+    await small.reach(() => runs.filter((offset) => offset === 0).length === 2 && runs.includes(2));
+  });
+}

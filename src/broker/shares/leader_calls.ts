@@ -1,29 +1,35 @@
-/** The ListOffsets and Produce requests that share groups send to partition leaders. The leader may be this broker. */
+/** The requests that share groups send to partition leaders and group coordinators. That may be this broker. */
 
+import type { ShareKey } from "../../coordinator/share/state_requests.ts";
+import { partitionForName } from "../../broker/coordination/led_shards.ts";
+import { OFFSETS_TOPIC } from "../../core/topic_names.ts";
 import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
 import { messageOf } from "../../core/errors.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import { outcomeOf } from "../../core/work/steps.ts";
 import type { TopicImage } from "../../metadata/image.ts";
 import { codecOf } from "../../protocol/codec.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { produce } from "../../protocol/messages/00_produce.ts";
 import { listOffsets } from "../../protocol/messages/02_list_offsets.ts";
+import { shareGroupDescribe } from "../../protocol/messages/77_share_group_describe.ts";
 import type { RequestError } from "../../protocol/refusals.ts";
 import type { Api, Decoded, Encodable, Message } from "../../protocol/schema.ts";
 import { NODE } from "../../security/principal.ts";
 import type { ConnectionInfo, Handler } from "../../server/handlers.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { Platform } from "../../platform/platform.ts";
+import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import type { Peers } from "../peers.ts";
 
 interface LeaderCallsParts {
   readonly nodeId: NodeId;
   readonly platform: Platform;
+  readonly metadata: MetadataCache;
 }
 
 /** The handlers of this broker, for the partitions that it leads itself. */
-export type LocalHandlers = Readonly<Record<"produce" | "listOffsets", () => Handler>>;
+export type LocalHandlers = Readonly<Record<"produce" | "listOffsets" | "describeGroup", () => Handler>>;
 
 /** In a ListOffsets request, this timestamp asks for the latest offset. */
 export const LATEST = -1;
@@ -76,6 +82,22 @@ export class LeaderCalls {
       topicData: [{ name: topic.name, topicId: topic.id, partitionData: [{ index, records }] }],
     });
     return "responses" in response ? response.responses[0]!.partitionResponses[0]! : response;
+  }
+
+  /** Whether a member of the group is assigned the partition. Null if the group's coordinator cannot answer now. */
+  async isAssigned({ groupId, topicId, partition }: ShareKey): Promise<boolean | null> {
+    const topic = this.#broker.metadata.topic(OFFSETS_TOPIC);
+    if (topic === undefined) return false;
+    const response = await this.#send(
+      { topic, index: partitionForName(groupId, topic.partitions.length) },
+      { api: shareGroupDescribe, local: "describeGroup" },
+      { groupIds: [groupId], includeAuthorizedOperations: false },
+    );
+    if (!("groups" in response)) return null;
+    const { errorCode, members } = response.groups[0]!;
+    if (errorInfo(errorCode).retriable) return null;
+    return members.flatMap(({ assignment }) => assignment.topicPartitions)
+      .some((one) => one.topicId === topicId && one.partitions.includes(partition));
   }
 
   async #send<A extends Api>(

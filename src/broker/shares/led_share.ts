@@ -21,6 +21,7 @@ import { EARLIEST, LATEST } from "./leader_calls.ts";
 import type { ShareConfig } from "./share_config.ts";
 import { ShareReader, type ShareReaderParts } from "./share_reads.ts";
 import { isUnavailable } from "./state_client.ts";
+import { isUninitialized, readState } from "./state_read.ts";
 
 /** The parts of the broker that a share partition uses. */
 export interface ShareServices extends DeadLetterParts, ShareReaderParts {
@@ -53,8 +54,6 @@ export const LINGER_MS = 5;
  * back-off.
  */
 const IDLE_MS = 300_000;
-/** How many of the log's latest leader epochs the share coordinator gets, to compare its state with. */
-const TOLD_EPOCHS = 100;
 
 export class LedShare {
   readonly key: ShareKey;
@@ -280,10 +279,7 @@ export class LedShare {
   async #load(): Promise<void> {
     while (this.#writing !== null) await this.#writing;
     this.#isReading = true;
-    const { logEndOffset: endOffset, epochs: { entries } } = this.partition.log;
-    const log = { endOffset, epochs: entries.slice(-TOLD_EPOCHS) };
-    const stored = await this.#parts.broker.shares.states
-      .ask(this.key, { type: "read", leaderEpoch: this.#leaderEpoch, log }, () => this.error === null);
+    const stored = await readState(this.#parts.broker.shares, this, this.#leaderEpoch);
     const isStored = stored.errorCode === ErrorCode.NONE;
     const startOffset = !isStored
       ? clientError(stored)
@@ -365,7 +361,8 @@ export class LedShare {
     const response = await this.#parts.broker.shares.states
       .ask(this.key, { type: "write", ...epochs, ...write }, () => this.error === null);
     const isStored = response.errorCode === ErrorCode.NONE;
-    const error = isStored ? NO_ERROR : clientError(response);
+    // The next fetch after NOT_LEADER loads the state again, which replaces a lost one.
+    const error = isStored ? NO_ERROR : isUninitialized(response) ? NOT_LEADER : clientError(response);
     this.#writing = null;
     this.#report(state.onWritten(write, isStored, this.now()));
     this.#parts.broker.shares.openBatches.forget(this, state.startOffset);
