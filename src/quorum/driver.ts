@@ -30,6 +30,7 @@ import { checkFetched, type FetchedBatches, type MetadataLog } from "./files/met
 import type { QuorumStateFile } from "./files/quorum_state_file.ts";
 import type { SnapshotDownload } from "./snapshots/snapshot_download.ts";
 import type { SnapshotContent } from "./snapshots/snapshot_files.ts";
+import { HistoryCheck, OtherHistoryError } from "./peers/history_check.ts";
 import type { PeerResponse } from "./peers/wire.ts";
 
 /**
@@ -108,6 +109,7 @@ export class Driver {
   readonly #options: DriverOptions;
   readonly #log: MetadataLog;
   readonly #elections: ElectionLog;
+  readonly #history: HistoryCheck;
   readonly #queue = new Deque<RaftEvent | Proposal>();
   /** True while the driver is processing events and their effects. */
   #isBusy = false;
@@ -140,6 +142,7 @@ export class Driver {
     this.#elections = new ElectionLog(options.logger);
     this.#flushed = options.summary.logEndOffset;
     this.raft = new Raft(options.raftConfig, options.saved, options.summary);
+    this.#history = new HistoryCheck({ raft: this.raft, log: options.log, ask: options.ask });
   }
 
   /** Counts the waiting requests, the fetch responses that await raft's decision, and the queued events. */
@@ -350,13 +353,14 @@ export class Driver {
 
   #send(effect: EffectOf<"send">): void {
     const { requestId, request } = effect;
-    this.#options.ask(effect).then(
+    this.#history.ask(effect).then(
       (answer) => {
         const response = answer === null ? null : this.#takeBytes(effect, answer);
         if (response === null) this.#step({ type: "requestFailed", requestId });
         else this.#step({ type: "response", requestId, response });
       },
       (error) => {
+        if (error instanceof OtherHistoryError) throw error;
         const refused = error instanceof NetworkError && PROCESS_IS_GONE.includes(error.code);
         const fields = { to: effect.to, request: request.type, reason: messageOf(error) };
         this.#options.logger.debug("a request to another controller failed", fields);

@@ -1,0 +1,96 @@
+/**
+ * Stops an observer whose leader has another history of the metadata.
+ *
+ * Raft compares logs by epoch and offset, which is sound while no voter forgets. A controller that is restored from a
+ * backup uses the epochs and offsets of the lost history again, and no other voter may be left to notice. So an observer
+ * compares its last batch with the leader's before it fetches, and again whenever it has lost touch.
+ */
+
+import { DecodeError, UsageError } from "../../core/errors.ts";
+import { offset } from "../../core/ids.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { EffectOf } from "../../raft/effects.ts";
+import type { FetchRequest } from "../../raft/messages.ts";
+import type { Raft } from "../../raft/raft.ts";
+import { BatchCursor, verifyBatch } from "../../records/batch.ts";
+import { COMMIT_MARK } from "../files/commit_mark.ts";
+import type { MetadataLog } from "../files/metadata_log.ts";
+import type { PeerResponse } from "./wire.ts";
+
+type Ask = (effect: EffectOf<"send">) => Promise<PeerResponse | null>;
+
+interface HistoryCheckParts {
+  readonly raft: Pick<Raft, "isVoter" | "voters">;
+  readonly log: Pick<MetadataLog, "read" | "startOffset" | "directory">;
+  readonly ask: Ask;
+}
+
+/** The active controller does not continue the metadata in this node's log directory. */
+export class OtherHistoryError extends UsageError {
+  constructor(directory: string, difference: string) {
+    super(
+      `the active controller is missing metadata records that this node has: ${difference}. To keep them, stop all ` +
+        `nodes and run "sluice cluster recover" on this node's directory. To discard this node's metadata, delete ` +
+        `${directory} and the file ${COMMIT_MARK} beside it`,
+    );
+  }
+}
+
+export class HistoryCheck {
+  readonly #parts: HistoryCheckParts;
+  #isCompared = false;
+
+  constructor(parts: HistoryCheckParts) {
+    this.#parts = parts;
+  }
+
+  /** Sends a request to a peer. Rejects with {@link OtherHistoryError}, or as `ask` does. */
+  async ask(effect: EffectOf<"send">): Promise<PeerResponse | null> {
+    const { raft, ask } = this.#parts;
+    const { request } = effect;
+    if (request.type !== "fetch" || raft.isVoter) return await ask(effect);
+    const isDue = !this.#isCompared && request.fetchOffset > this.#parts.log.startOffset;
+    this.#isCompared = false;
+    if (isDue) {
+      const last = { ...request, fetchOffset: offset(request.fetchOffset - 1), maxWaitMs: 0 };
+      const answer = await ask({ ...effect, request: last });
+      if (answer === null) return null;
+      if (answer.response.errorCode !== ErrorCode.NONE) return this.#checkEpoch(effect.to, request, answer);
+      if (answer.bytes !== null) await this.#compare(last, answer.bytes);
+    }
+    const answer = await ask(effect);
+    const response = answer?.response;
+    this.#isCompared = response?.type === "fetch" && response.errorCode === ErrorCode.NONE &&
+      response.divergingEpoch === null;
+    return answer && this.#checkEpoch(effect.to, request, answer);
+  }
+
+  /** The only voter has stored every epoch of this log, so it can lead an earlier one only after a restore. */
+  #checkEpoch(peer: number, { lastFetchedEpoch }: FetchRequest, answer: PeerResponse): PeerResponse {
+    const { leaderId, leaderEpoch } = answer.response;
+    const { voters } = this.#parts.raft;
+    const isOnlyVoter = voters.length === 1 && voters[0]!.id === peer;
+    if (!isOnlyVoter || leaderId !== peer || leaderEpoch >= lastFetchedEpoch) return answer;
+    throw new OtherHistoryError(
+      this.#parts.log.directory,
+      `it leads epoch ${leaderEpoch}, and this node has records of epoch ${lastFetchedEpoch}`,
+    );
+  }
+
+  /** A batch of a later epoch proves nothing: this node's batch was then never committed, and Raft removes it. */
+  async #compare({ fetchOffset, lastFetchedEpoch }: FetchRequest, bytes: Uint8Array): Promise<void> {
+    const { log } = this.#parts;
+    const stored = await log.read(fetchOffset, { upTo: offset(fetchOffset + 1), maxBytes: 1 }).catch(
+      (error) => {
+        // A damaged batch proves nothing either. The next start reports and repairs it.
+        if (error instanceof DecodeError) return new Uint8Array(0);
+        throw error;
+      },
+    );
+    const own = new BatchCursor(stored);
+    const theirs = new BatchCursor(bytes);
+    if (!own.next() || !theirs.next() || verifyBatch(bytes, theirs.at) !== null) return;
+    if (theirs.partitionLeaderEpoch > lastFetchedEpoch || theirs.crc === own.crc) return;
+    throw new OtherHistoryError(log.directory, `it has other records at offset ${fetchOffset}`);
+  }
+}
