@@ -9,6 +9,7 @@ import { type Schema, SchemaError } from "../schema.ts";
 import { type Check, checkerOf } from "./check.ts";
 import { findIncompatibilities } from "./compare/compare.ts";
 import { maxCheapBytes } from "./cost.ts";
+import { Defaults } from "./defaults.ts";
 import { largeNumbersIn, lostFractionIn, standInsFor } from "./numbers.ts";
 import { inShapeOf } from "./shape.ts";
 import { editTags } from "./tags.ts";
@@ -63,7 +64,9 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
     readTyped: (data) => typedValueOf(decodeText(schema, data)),
     converterFrom(writer) {
       const root = parseExact(text);
-      return (data) => encodeUtf8(printExact(inShapeOf(root, parseExact(decodeText(writer, data)))));
+      const defaults = new Defaults(text, references);
+      return (data) =>
+        encodeUtf8(printExact(inShapeOf(root, defaults.addTo(parseExact(decodeText(writer, data))))));
     },
     encode(json) {
       const problem = problemOf(json);

@@ -62,11 +62,8 @@ function shaped(value: unknown, part: Part, mayDrop: boolean): unknown {
       return current.map((one, index) => index < first ? one : inner(one, items));
     }
     if (!isFields(current) || !isFields(properties)) return current;
-    const listed = Object.entries(properties).flatMap(([name, one]) => {
-      if (Object.hasOwn(current, name)) return [[name, inner(current[name], one)]];
-      const found = chainOf(partOf(root, one)).chain.find(({ schema }) => "default" in schema);
-      return found === undefined ? [] : [[name, found.schema["default"]]];
-    });
+    const listed = Object.entries(properties).filter(([name]) => Object.hasOwn(current, name))
+      .map(([name, one]) => [name, inner(current[name], one)]);
     const isKept = (name: string) =>
       !drops || additionalProperties !== false ||
       (Array.isArray(required) && required.includes(name) && !Object.hasOwn(properties, name));
@@ -74,6 +71,6 @@ function shaped(value: unknown, part: Part, mayDrop: boolean): unknown {
   }, value);
 }
 
-/** Returns `value` with the defaults of the properties that it lacks, and without those that `root` cannot declare. */
+/** Returns `value` without the properties that `root` cannot declare. */
 export const inShapeOf = (root: unknown, value: unknown): unknown =>
   shaped(value, { schema: root, root }, true);

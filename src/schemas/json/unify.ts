@@ -23,7 +23,13 @@ const MAX_HOPS = 100;
 
 /** Converts a schema of any draft to the unified form. Throws {@link SchemaError} if the schema is invalid. */
 export function unify(schema: unknown, references: ReadonlyMap<string, unknown>): Definitions {
-  return new Unifier(new Documents(schema, references)).definitions;
+  const documents = new Documents(schema, references);
+  return unifyAt(documents, documents.root);
+}
+
+/** Converts the subschema at `place` to the unified form. */
+export function unifyAt(documents: Documents, place: Place): Definitions {
+  return new Unifier(documents, place).definitions;
 }
 
 class Unifier {
@@ -33,9 +39,9 @@ class Unifier {
   readonly #numbers = new Map<unknown, Map<string, number>>();
   readonly #waiting: { readonly place: Place; readonly path: string }[] = [];
 
-  constructor(documents: Documents) {
+  constructor(documents: Documents, root: Place) {
     this.#documents = documents;
-    this.#define(documents.root, "#");
+    this.#define(root, "#");
     // The list grows during the loop, because definitions refer to further definitions.
     for (const { place, path } of this.#waiting) {
       this.definitions.push(this.#subschema(place.schema, place, path));

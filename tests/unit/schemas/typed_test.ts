@@ -227,3 +227,40 @@ Deno.test("a JSON reader keeps each field that its schema may declare", () => {
     assert.deepEqual(JSON.parse(read), wanted, text);
   }
 });
+
+Deno.test("a JSON reader applies the defaults of each schema that applies to a value", () => {
+  const $schema = "https://json-schema.org/draft/2020-12/schema";
+  const has = (name: string, one: object = { default: 1 }) => ({ properties: { [name]: one } });
+  const kind = (name: string) => ({ properties: { k: { const: name }, [name]: { default: 1 } } });
+  const cases: [shape: object, given: unknown, wanted: unknown][] = [
+    [{ allOf: [has("a"), has("b")] }, {}, { a: 1, b: 1 }],
+    [has("a", { allOf: [{ default: 1 }] }), {}, { a: 1 }],
+    [{ ...has("a", { default: 2 }), allOf: [has("a")] }, {}, { a: 2 }],
+    [{ $schema, ...has("t", { $ref: "#x" }), $defs: { x: { $anchor: "x", ...has("a") } } }, { t: {} }, {
+      t: { a: 1 },
+    }],
+    [{ ...has("a", { $ref: "#x" }), definitions: { x: { $id: "#x", default: 1 } } }, {}, { a: 1 }],
+    [has("t", { $ref: "other.json" }), { t: {} }, { t: { o: 1 } }],
+    [has("t", { oneOf: [{ type: "null" }, has("a")] }), { t: {} }, { t: { a: 1 } }],
+    [{ oneOf: [kind("a"), kind("b")] }, { k: "b" }, { k: "b", b: 1 }],
+    [{ anyOf: [{ type: "null" }, { ...has("a"), required: ["a"] }] }, {}, { a: 1 }],
+    [{ if: { required: ["k"] }, then: has("a"), else: has("b") }, {}, { b: 1 }],
+    [{ $schema, dependentSchemas: { k: has("a"), j: has("b") } }, { k: 0 }, { k: 0, a: 1 }],
+    [{ patternProperties: { "^x": has("a") }, additionalProperties: has("b") }, { x: {}, y: {} }, {
+      x: { a: 1 },
+      y: { b: 1 },
+    }],
+    [{ $schema, prefixItems: [has("a")], items: has("b") }, [{}, {}], [{ a: 1 }, { b: 1 }]],
+    [{ items: [has("a")], additionalItems: has("b") }, [{}, {}], [{ a: 1 }, { b: 1 }]],
+    [{ properties: { a: { default: 1 }, t: { $ref: "#" } } }, { t: {} }, { a: 1, t: { a: 1 } }],
+  ];
+  const writer = parseJsonSchema("{}", new Map());
+  const references = new Map([["other.json", JSON.stringify(has("o"))]]);
+  for (const [shape, given, wanted] of cases) {
+    const text = JSON.stringify(shape);
+    const read = readAs(parseJsonSchema(text, references), writer, JSON.stringify(given));
+    assert.deepEqual(JSON.parse(read), wanted, text);
+  }
+  const exact = parseJsonSchema('{"allOf":[{"properties":{"a":{"default":9007199254740993}}}]}', new Map());
+  assert.equal(readAs(exact, writer, "{}"), '{"a":9007199254740993}');
+});

@@ -1,0 +1,132 @@
+/** Adds the defaults of a reader's schema to JSON. */
+
+import { isFields, parseExact, printExact } from "../../core/text/exact_json.ts";
+import { type Check, checkerOf } from "./check.ts";
+import { Documents, type Place } from "./documents.ts";
+import { finderOf } from "./pattern.ts";
+import { type Fields, unifyAt } from "./unify.ts";
+
+/** A schema object that applies to a value. */
+interface Part extends Place {
+  readonly schema: Fields;
+}
+
+const listOf = (value: unknown): readonly unknown[] => Array.isArray(value) ? value : [];
+const fieldsOf = (value: unknown): Fields => isFields(value) ? value : {};
+
+export class Defaults {
+  readonly #documents: Documents;
+  /** The default of each schema that has one, with the digits of its numbers. */
+  readonly #values = new Map<unknown, unknown>();
+  readonly #checks = new Map<unknown, Check>();
+  readonly #finders = new Map<string, ReturnType<typeof finderOf>>();
+
+  /** The texts must be valid schemas. */
+  constructor(text: string, references: ReadonlyMap<string, string>) {
+    const read = (json: string) => {
+      const document = JSON.parse(json);
+      this.#collect(document, parseExact(json));
+      return document;
+    };
+    this.#documents = new Documents(
+      read(text),
+      new Map([...references].map(([name, one]) => [name, read(one)])),
+    );
+  }
+
+  /** Returns `value`, which `parseExact` has made, with the defaults of the properties that it lacks. */
+  addTo(value: unknown): unknown {
+    return this.#values.size === 0 ? value : this.#filled(value, [this.#documents.root]);
+  }
+
+  #collect(plain: unknown, exact: unknown): void {
+    if (typeof plain !== "object" || plain === null) return;
+    if (Object.hasOwn(plain, "default")) this.#values.set(plain, (exact as Fields)["default"]);
+    for (const [name, one] of Object.entries(plain)) this.#collect(one, (exact as Fields)[name]);
+  }
+
+  #filled(value: unknown, places: readonly Place[]): unknown {
+    if (places.length === 0 || (!isFields(value) && !Array.isArray(value))) return value;
+    const parts = this.#partsOf(places, value);
+    const inner = (of: (schema: Fields) => readonly unknown[]) =>
+      parts.flatMap((part) => this.#placesOf(of(part.schema), part));
+    if (!isFields(value)) {
+      return value.map((one, index) => this.#filled(one, inner((schema) => [itemOf(schema, index)])));
+    }
+    const ofField = (name: string) => inner((schema) => this.#schemasOfField(schema, name));
+    const names = new Set(parts.flatMap(({ schema }) => Object.keys(fieldsOf(schema["properties"]))));
+    const added = [...names].filter((name) => !Object.hasOwn(value, name)).flatMap((name) => {
+      const found = this.#partsOf(ofField(name)).find(({ schema }) => this.#values.has(schema));
+      return found === undefined ? [] : [[name, this.#values.get(found.schema)]];
+    });
+    const own = Object.entries(value).map(([name, one]) => [name, this.#filled(one, ofField(name))]);
+    return Object.fromEntries([...own, ...added]);
+  }
+
+  #schemasOfField({ properties, patternProperties, additionalProperties }: Fields, name: string): unknown[] {
+    const declared = Object.entries(fieldsOf(patternProperties)).filter(([pattern]) => {
+      if (!this.#finders.has(pattern)) this.#finders.set(pattern, finderOf(pattern));
+      return this.#finders.get(pattern)?.(name);
+    }).map(([, schema]) => schema);
+    if (isFields(properties) && Object.hasOwn(properties, name)) declared.unshift(properties[name]);
+    return declared.length > 0 ? declared : [additionalProperties];
+  }
+
+  #placesOf(schemas: readonly unknown[], parent: Place): Place[] {
+    return schemas.filter(isFields).map((schema) => this.#documents.placeOf(schema, parent));
+  }
+
+  /**
+   * Returns `places` and the schemas that apply along with them, nearest first. A missing value has all alternatives,
+   * and meets no condition.
+   */
+  #partsOf(places: readonly Place[], value?: unknown): Part[] {
+    const parts = new Map<unknown, Part>();
+    const waiting = [...places];
+    for (const place of waiting) {
+      const { schema } = place;
+      if (!isFields(schema) || parts.has(schema)) continue;
+      parts.set(schema, { ...place, schema });
+      for (const keyword of ["$ref", "$dynamicRef", "$recursiveRef"]) {
+        const reference = schema[keyword];
+        if (typeof reference !== "string") continue;
+        waiting.push(this.#documents.find(reference, place, { isDynamic: keyword !== "$ref" }));
+      }
+      waiting.push(...this.#placesOf(listOf(schema["allOf"]), place));
+      for (const keyword of ["anyOf", "oneOf"]) {
+        const all = this.#placesOf(listOf(schema[keyword]), place);
+        waiting.push(...value === undefined ? all : this.#chosen(all, value));
+      }
+      if (value !== undefined) {
+        waiting.push(...this.#placesOf(this.#conditional(schema, place, value), place));
+      }
+    }
+    return [...parts.values()];
+  }
+
+  /** The alternatives that `value` fits; without one, the first that it fits once it has its defaults. */
+  #chosen(alternatives: readonly Place[], value: unknown): Place[] {
+    const fitting = alternatives.filter((one) => this.#fits(value, one));
+    if (fitting.length > 0) return fitting;
+    const first = alternatives.find((one) => this.#fits(this.#filled(value, [one]), one));
+    return first === undefined ? [] : [first];
+  }
+
+  #conditional(schema: Fields, place: Place, value: unknown): unknown[] {
+    const dependent = Object.entries(fieldsOf(schema["dependentSchemas"] ?? schema["dependencies"]))
+      .filter(([name]) => Object.hasOwn(fieldsOf(value), name)).map(([, one]) => one);
+    if (schema["if"] === undefined) return dependent;
+    const holds = this.#fits(value, this.#documents.placeOf(schema["if"], place));
+    return [schema[holds ? "then" : "else"], ...dependent];
+  }
+
+  #fits(value: unknown, place: Place): boolean {
+    const check = this.#checks.get(place.schema) ?? checkerOf(unifyAt(this.#documents, place));
+    this.#checks.set(place.schema, check);
+    return check(JSON.parse(printExact(value))) === null;
+  }
+}
+
+function itemOf({ items, prefixItems, additionalItems }: Fields, index: number): unknown {
+  return Array.isArray(items) ? items[index] ?? additionalItems : listOf(prefixItems)[index] ?? items;
+}
