@@ -53,8 +53,13 @@ export class ParsedSchemas {
     deleted: "with" | "without",
   ): FencedSchema {
     try {
-      const texts = new References(state, deleted).textsOf(contextOf(subject), references);
-      return new FencedSchema({ type, text, references: [...texts] }, this.#fence, { subject });
+      const found = new References(state, deleted);
+      const texts = found.textsOf(contextOf(subject), references);
+      // The bytes of Avro depend on the version that the writer's library has taken, which is the first that it met.
+      const nearest = type === "AVRO" ? [] : found.nearestTo(contextOf(subject), references);
+      return new FencedSchema({ type, text, references: [...new Map([...texts, ...nearest])] }, this.#fence, {
+        subject,
+      });
     } catch (failure) {
       if (!(failure instanceof SchemaError)) throw failure;
       return new FencedSchema({ type, text, references: [] }, this.#fence, { failure });
@@ -103,27 +108,59 @@ class References {
     return this.#texts;
   }
 
-  #add(context: string, { name, subject, version }: SchemaReference): void {
+  /**
+   * Returns the texts by name, whatever the order of the references. If a name has several targets, the one that is
+   * nearest to the schema counts, and among these the newest. Throws {@link SchemaError}.
+   */
+  nearestTo(context: string, references: readonly SchemaReference[]): ReadonlyMap<string, string> {
+    const texts = new Map<string, string>();
+    this.#length = 0;
+    for (let level = references.map((one) => ({ ...one, context })); level.length > 0;) {
+      const targets = level.filter(({ name }) => !texts.has(name))
+        .map((one) => ({ name: one.name, found: this.#find(one.context, one) }))
+        .sort((one, other) => other.found.version - one.found.version || other.found.id - one.found.id);
+      level = [];
+      for (const { name, found } of targets) {
+        if (texts.has(name)) continue;
+        this.#count(found, texts.size);
+        texts.set(name, found.schema);
+        level.push(...found.references.map((one) => ({ ...one, context: contextOf(found.subject) })));
+      }
+    }
+    return texts;
+  }
+
+  #find(context: string, { subject, version }: SchemaReference): StoredSchema {
     const referred = subjectSeenFrom(context, subject);
     const found = this.#state.version(referred, version, this.#deleted);
     if (found === undefined) {
       throw new SchemaError(`No schema reference found for subject "${referred}" and version ${version}`);
     }
-    if (this.#open.has(found)) {
-      throw new SchemaError(
-        `circular reference: "${referred}" version ${version} refers to itself`,
-      );
-    }
+    return found;
+  }
+
+  /** Throws if `found` exceeds a limit, after `count` other schemas. */
+  #count(found: StoredSchema, count: number): void {
     this.#length += found.schema.length;
-    if (this.#texts.size + this.#open.size >= MAX_REFERENCES || this.#length > MAX_REFERENCED_LENGTH) {
+    if (count >= MAX_REFERENCES || this.#length > MAX_REFERENCED_LENGTH) {
       throw new SchemaError(
         `the referenced schemas are too many or too large; the limits are ${MAX_REFERENCES} schemas and ` +
           `${MAX_REFERENCED_LENGTH} characters in total`,
       );
     }
+  }
+
+  #add(context: string, reference: SchemaReference): void {
+    const found = this.#find(context, reference);
+    if (this.#open.has(found)) {
+      throw new SchemaError(
+        `circular reference: "${found.subject}" version ${found.version} refers to itself`,
+      );
+    }
+    this.#count(found, this.#texts.size + this.#open.size);
     this.#open.add(found);
-    this.textsOf(contextOf(referred), found.references);
+    this.textsOf(contextOf(found.subject), found.references);
     this.#open.delete(found);
-    this.#texts.set(name, found.schema);
+    this.#texts.set(reference.name, found.schema);
   }
 }

@@ -6,6 +6,9 @@ import { RegistryError } from "../../../../src/registry/errors.ts";
 import { register } from "../../../../src/registry/changes/register.ts";
 import { findRegistered, lookUp, type SentSchema } from "../../../../src/registry/changes/sent.ts";
 import { changeConfig, changeMode } from "../../../../src/registry/changes/settings.ts";
+import { ParsedSchemas } from "../../../../src/registry/parsed.ts";
+import { fenceInProcess } from "../fence_in_process.ts";
+import { parsePlain } from "../plain_schema.ts";
 import { memoryRegistry, sent } from "../memory_registry.ts";
 
 function world(limits = {}) {
@@ -310,4 +313,34 @@ Deno.test("registry: one name of a reference cannot stand for two versions", asy
   });
   await refused(42201, add("c", "@r", to("a", "b")), /"r" names both version 1 of "a" and version 1 of "b"/);
   assert.deepEqual(await add("c", "@r", to("a", "a")), [3, 1]);
+});
+
+Deno.test("registry: the nearest and then the newest target of a name counts, in any order of references", async () => {
+  const { add, topic } = world();
+  const to = (subject: string, version = 1) => ({ name: subject, subject, version });
+  await add("m", "x");
+  await add("m", "x,y?");
+  await add("old", "a", { references: [to("m", 1)] });
+  await add("new", "b", { references: [to("m", 2)] });
+  const schemas = new ParsedSchemas(fenceInProcess(() => Promise.resolve(parsePlain)), {
+    monotonicMs: () => 0,
+  });
+  for (
+    const [given, wanted] of [
+      [[to("old"), to("m", 2)], "x,y?"],
+      [[to("new"), to("m", 1)], "x"],
+      [[to("old"), to("new")], "x,y?"],
+    ] as const
+  ) {
+    for (const references of [given, given.toReversed()]) {
+      for (const schemaType of ["PROTOBUF", "JSON"] as const) {
+        const { source } = schemas.of(
+          { subject: "t", schemaType, schema: "t", references },
+          topic.state,
+          "with",
+        );
+        assert.equal(new Map(source.references).get("m"), wanted, JSON.stringify(references));
+      }
+    }
+  }
 });
