@@ -46,13 +46,13 @@ for (const windows of [hopping("10s", "5s", { emit: "onClose" }), sliding("10s",
 }
 
 /** The session counts of "a", if another key comes between its records in the last millisecond of the gap. */
-async function atEndOfGap(emit: "onUpdate" | "onClose", isSuppressed = false) {
+async function atEndOfGap(emit: "onUpdate" | "onClose", isSuppressed = false, grace = 0) {
   const app = await testStream(() => {
-    const counts = grouped().windowedBy(session(5, { emit })).count();
+    const counts = grouped().windowedBy(session(5, { emit, grace })).count();
     (isSuppressed ? counts.suppress(untilWindowCloses()) : counts)
       .toStream((_, { key, start, end }) => `${key}@${start}-${end}`).to("out");
   });
-  for (const [key, timestamp] of [["a", 10], ["b", 15], ["a", 15], ["b", 21]] as const) {
+  for (const [key, timestamp] of [["a", 10], ["b", 15 + grace], ["a", 15], ["b", 30]] as const) {
     await app.send("in", { key, value: 1, timestamp });
   }
   const lines = app.read("out").map(({ key, value }) => `${key} ${value}`);
@@ -64,8 +64,12 @@ Deno.test("a session is open through its last millisecond (KAFKA-12718)", async 
   assert.deepEqual(await atEndOfGap("onClose"), { lines: ["a@10-15 2"], warnings: "" });
 });
 
-Deno.test("a session that suppress has emitted does not grow, and the program warns", async () => {
-  const { lines, warnings } = await atEndOfGap("onUpdate", true);
+Deno.test("suppress waits for the last millisecond of a session's gap", async () => {
+  assert.deepEqual(await atEndOfGap("onUpdate", true), { lines: ["a@10-15 2"], warnings: "" });
+});
+
+Deno.test("a session that suppress has emitted at the end of its grace does not grow, and the program warns", async () => {
+  const { lines, warnings } = await atEndOfGap("onUpdate", true, 2);
   assert.deepEqual(lines, ["a@10-10 1", "a@15-15 1"]);
   assert.match(warnings, /session/);
 });

@@ -28,7 +28,8 @@ interface WindowAggregate<K, A> {
 
 /** Returns how long after its end a window still accepts late records, in milliseconds. */
 function closesAfter(windows: Windows): number {
-  if (windows.kind === "session") return windows.gapMs + windows.graceMs;
+  // The last millisecond of the gap belongs to the session. That of a grace does not, as in Kafka Streams.
+  if (windows.kind === "session") return windows.gapMs + Math.max(1, windows.graceMs);
   // A sliding window includes its end.
   return windows.kind === "sliding" ? windows.graceMs + 1 : windows.graceMs;
 }
@@ -78,8 +79,8 @@ function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<W
   const usual = of.isOfValues ? made : { ...made, valueSerde: jsonSerde };
   const { keySerde, valueSerde } = chosenSerdes(checked(kind, options, STORE_OPTIONS), usual);
   const isSession = windows.kind === "session";
-  // A session is open in the last millisecond of its gap (KAFKA-12718). But `suppress` emits it in that millisecond, as
-  // in Kafka Streams, so a session that grew then would be emitted twice.
+  // A session is open in the last millisecond of its gap (KAFKA-12718). But `suppress` emits it in the last millisecond
+  // of a grace, as in Kafka Streams, so a session that grew then would be emitted twice.
   let isSuppressed = false;
   const state = {
     store: timeStore({
@@ -89,7 +90,7 @@ function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<W
       ...layoutOf(windows),
       closing: closingOf(windows),
       retentionMs: retentionOf(windows),
-      includesLimit: () => isSession && !isSuppressed,
+      includesLimit: () => isSession && !(isSuppressed && windows.graceMs > 0),
       secondBytes: isSession ? 8 : 4,
     }),
     sendsPrevious: false,

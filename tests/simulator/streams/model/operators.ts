@@ -180,7 +180,8 @@ class Groups {
       : slidingWindows(events.filter(isComplete), windows, fold);
     const openMs = windows.kind === "session" ? windows.gapMs : windows.kind === "sliding" ? 1 : 0;
     const closesAfterMs = openMs + windows.graceMs;
-    if (!windows.onClose) return new Table(changes, sink, { closesAfterMs });
+    const heldMs = windows.kind === "session" && windows.graceMs === 0 ? closesAfterMs + 1 : closesAfterMs;
+    if (!windows.onClose) return new Table(changes, sink, { closesAfterMs: heldMs });
     // A session is still open at the end of its gap.
     const lastMs = windows.kind === "session" ? closesAfterMs : closesAfterMs - 1;
     return new Table(
