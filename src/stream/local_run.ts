@@ -6,6 +6,7 @@ import { copyOfRecord, type SinkRecord, type SourceRecord } from "./records.ts";
 import { type Failure, type LateRecord, type RecordProblem, Task } from "./task/task.ts";
 import { OUT_OF_ORDER } from "./task/record_problems.ts";
 import { Flow } from "./graph/flow.ts";
+import { OrderPlan } from "./graph/order_plan.ts";
 import { LocalTime } from "./local_time.ts";
 import { readersOf, type Topology } from "./graph/topology.ts";
 
@@ -38,6 +39,8 @@ export class LocalRun {
   /** The groups of topics whose order matters to each other, and the largest time that each topic has had. */
   readonly #merged: readonly (readonly string[])[];
   readonly #passedMs = new Map<string, number>();
+  /** The topics that lead to rows which go before the records of their time. */
+  readonly #ofRows: ReadonlySet<string>;
   #offset = 0;
   /** The wall-clock time and the stream time when the last record was processed. */
   #last = { wallMs: 0, timeMs: -1 };
@@ -52,6 +55,11 @@ export class LocalRun {
     const flow = new Flow(topology);
     this.#merged = topology.subtopologies.filter((one) => flow.dependsOnMerge(one))
       .map(({ sources }) => sources.flatMap((topic) => [topic, ...flow.ancestorsOf(topic)]));
+    const plan = new OrderPlan(topology);
+    this.#ofRows = new Set(
+      topology.subtopologies.flatMap(({ sources }) => sources).filter((topic) => plan.of(topic).isRows)
+        .flatMap((topic) => [topic, ...flow.ancestorsOf(topic)]),
+    );
     const host = {
       send: (topic: string, record: SinkRecord) => this.#written(topic, record),
       failed: (failure: Failure) => options.failed(failure),
@@ -124,7 +132,11 @@ export class LocalRun {
     if (time < 0) return;
     const ms = Math.max(time, this.#passedMs.get(topic) ?? -1);
     this.#passedMs.set(topic, ms);
-    if (others.some((other) => (this.#passedMs.get(other) ?? -1) > ms)) {
+    const isAhead = (other: string) => {
+      const otherMs = this.#passedMs.get(other) ?? -1;
+      return otherMs > ms || (otherMs === ms && this.#ofRows.has(topic) && !this.#ofRows.has(other));
+    };
+    if (others.some(isAhead)) {
       this.#options.warn?.({ topic, record, problem: OUT_OF_ORDER });
     }
   }

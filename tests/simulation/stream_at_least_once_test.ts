@@ -6,7 +6,7 @@ import { alterConfigs, ResourceType } from "../../src/client/admin/configs.ts";
 import { encodeUtf8, textOf } from "../../src/core/bytes/bytes.ts";
 import { declared } from "../../src/stream/graph/program.ts";
 import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
-import { stream, table } from "../../src/stream/index.ts";
+import { store, stream, table, untilTimeLimit } from "../../src/stream/index.ts";
 import { StreamInstance } from "../../src/stream/runtime/instance.ts";
 import { StreamLab } from "../simulator/streams/stream_lab.ts";
 
@@ -54,4 +54,47 @@ Deno.test("changes wait for the commit, which comes early when they fill their b
     await lab.sleep(2_000);
     assert.ok((await lab.read("app-n-changelog")).length > 30);
   });
+});
+
+Deno.test("a result that passes two stores is not lost when only one changelog takes its change", async () => {
+  const declare = () =>
+    stream("in").processValues(({ stores: { seen }, forward }) => ({ key, value }) => {
+      if (seen.get(key) !== null) return;
+      seen.put(key, 1);
+      forward({ value });
+    }, { stores: { seen: store<number>() } }).groupByKey().count({ store: "n" })
+      .suppress(untilTimeLimit(10)).toStream().to("out");
+  for (const refused of [/-n-changelog/, /suppress/]) {
+    const topology = topologyOf(await declared(declare), "app");
+    const options = { topology, guarantee: "at-least-once" } as const;
+    const changelog = topology.subtopologies[0]!.stores.map(({ changelog }) => changelog.topic)
+      .find((topic) => refused.test(topic))!;
+    const lab = new StreamLab(realHost, 1);
+    const limit = async (value: string) => {
+      await alterConfigs(lab.client, { type: ResourceType.TOPIC, name: changelog }, [{
+        name: "max.message.bytes",
+        value,
+      }]);
+      await lab.sleep(200);
+    };
+    await lab.run(async () => {
+      await lab.createTopics(["in", "out"], 1);
+      await send(lab, "first");
+      const ended = assert.rejects(new StreamInstance(lab.client, options).run(), /rejected/);
+      await lab.untilDone(topology, 300);
+      await limit("10");
+      await send(lab, "k");
+      await ended;
+      await limit("1000000");
+      await lab.produce("in", [{
+        key: encodeUtf8("last"),
+        value: encodeUtf8("7"),
+        timestamp: 99,
+        headers: [],
+      }]);
+      lab.start(options);
+      await lab.untilDone(topology, 300);
+      assert.deepEqual((await lab.read("out")).map(({ key }) => textOf(key!)), ["first", "k"], changelog);
+    });
+  }
 });

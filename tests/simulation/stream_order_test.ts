@@ -487,7 +487,7 @@ for (
       const { kill } = start();
       await results();
       kill();
-      await produce(topic, [["k", 1, OLD_MS]]);
+      await produce(topic, rows(9, (at) => [`k${at}`, 1, OLD_MS]));
       start();
       await results();
       assert.match(lab.warnings.join(), warnings);
@@ -548,4 +548,86 @@ for (
     await lab.sleep(15_000);
     assert.match(lab.warnings.join("\n"), /^a quiet partition holds back results .*--idle-timeout[^\n]*$/);
   });
+}
+
+for (
+  const [rowMs, warning] of [[-1, /arrived after newer/], [0, /arrived after newer/], [1, /^$/]] as const
+) {
+  test(
+    `a row that arrives ${rowMs} ms from a processed record is told unless it is newer`,
+    () => stream("a").leftJoin(table("b"), () => 1).to("out"),
+    async ({ lab, produce, start, results }) => {
+      await produce("a", [["k", 1, OLD_MS]]);
+      start();
+      await results();
+      await produce("b", [["k", 1, OLD_MS + rowMs]]);
+      await results();
+      assert.match(lab.warnings.join(), warning);
+    },
+  );
+
+  test(
+    `a global row that arrives ${rowMs} ms from a joined record while the program is stopped is told once, unless it is newer`,
+    () => stream("a").leftJoin(globalTable("b"), (_, key) => key, () => 1).to("out"),
+    async ({ lab, produce, start, results }) => {
+      const runOnce = async () => {
+        const { instance } = start();
+        await lab.sleep(5_000);
+        await results();
+        await instance.stop();
+        return lab.warnings.splice(0).join();
+      };
+      await produce("b", rows(9, (at) => [`k${at}`, 1, OLD_MS - 5]));
+      await produce("a", [["k", 1, OLD_MS]]);
+      assert.equal(await runOnce(), "");
+      await produce("b", [["k", 1, OLD_MS + rowMs]]);
+      assert.match(await runOnce(), warning);
+      assert.equal(await runOnce(), "");
+    },
+  );
+}
+
+test(
+  "a global table with more partitions than a commit has room for says that it cannot check them",
+  () => stream("a").leftJoin(globalTable("wide"), (_, key) => key, () => 1).to("out"),
+  async ({ lab, produce, start, results }) => {
+    await lab.createTopics(["wide"], 70);
+    await produce("a", [["k", 1, OLD_MS]]);
+    const { instance } = start();
+    await results();
+    await instance.stop();
+    await lab.produce("wide", [{
+      key: encodeUtf8("k"),
+      value: null,
+      timestamp: 1,
+      partition: 69,
+      headers: [],
+    }]);
+    start();
+    await lab.sleep(5_000);
+    assert.match(lab.warnings.join(), /too many partitions to check/);
+  },
+);
+
+const inOneWindow = () => stream<number>("a").groupBy(() => "all").window("1h", { grace: "1h" });
+
+for (
+  const [name, declare, warning] of [
+    ["reduce", () => inOneWindow().reduce((_, last) => last), /arrived after newer/],
+    ["count", () => inOneWindow().count(), /^$/],
+  ] as const
+) {
+  test(
+    `a record that is 1 ms behind another partition is told only if the order matters: ${name}`,
+    () => declare().toStream((_, { key }) => key).to("out"),
+    async ({ lab, start, results }) => {
+      start();
+      for (const partition of [0, 1]) {
+        const [key, value] = [encodeUtf8("k"), encodeUtf8("1")];
+        await lab.produce("a", [{ key, value, timestamp: OLD_MS - partition, partition, headers: [] }]);
+        await results();
+      }
+      assert.match(lab.warnings.join(), warning);
+    },
+  );
 }

@@ -9,7 +9,8 @@ import { serdeAt } from "../serdes/schemas.ts";
 import { type AnySerde, innerOf, type NamedTypes, type SerdeName, serdeOf } from "../serdes/serde.ts";
 import { checkedTopic, extracting, reading, type ReadingOptions } from "../steps/topics.ts";
 import { keyValueStore } from "../stores/key_value_store.ts";
-import { NEWER_GLOBAL_ROW, TOLERANCE_MS } from "../task/record_problems.ts";
+import { lookUpMark } from "../task/global_tables.ts";
+import { NEWER_GLOBAL_ROW } from "../task/record_problems.ts";
 import { GlobalKTable } from "./global_ktable.ts";
 import { KStream } from "./kstream.ts";
 import { KTable } from "./ktable.ts";
@@ -164,14 +165,17 @@ export function globalTable(
     view: () => ({
       stores: [],
       open: (task) => {
-        const { rows, removals, lookedUp } = task.global(spec.name);
-        // The task may have joined records before a restart or a move.
-        lookedUp.ms = Math.max(lookedUp.ms, task.streamTimeMs);
+        const { rows, removals, lookUps } = task.global(spec.name);
+        const lookedUp = task.mark(lookUpMark(spec.name));
+        // An earlier release has committed only the stream time.
+        if (lookedUp.ms < 0) lookUps.addUnknown(task.streamTimeMs);
         return (key, asOfMs = Infinity) => {
-          if (asOfMs > lookedUp.ms && asOfMs < Infinity) lookedUp.ms = asOfMs;
           const row = rows.get(key);
-          const changedMs = row?.timestamp ?? removals.timeOf(key);
-          if (changedMs > asOfMs + TOLERANCE_MS) task.warn(NEWER_GLOBAL_ROW);
+          if (asOfMs === Infinity) return row;
+          const id = rows.keys.idOf(key);
+          lookUps.add(id, asOfMs);
+          if (asOfMs > lookedUp.ms) lookedUp.ms = asOfMs;
+          if ((row?.timestamp ?? removals.timeOf(id)) > asOfMs) task.warn(NEWER_GLOBAL_ROW);
           return row;
         };
       },

@@ -3,12 +3,17 @@
 import { changedStores, Flow, nodesFrom } from "./flow.ts";
 import { reachable } from "../../core/collections/reachable.ts";
 import type { Node } from "./node.ts";
+import type { Role } from "./proof/rules.ts";
 import { internalTopics, type Subtopology, type Topology } from "./topology.ts";
 
 /** How a task merges one of its topics with the others. */
 export interface InputPlan {
   /** Among records with the same time, those of the topic with the lowest rank go first. */
   readonly rank: number;
+  /** Whether it has the rows of a table, which go before the records of their time. */
+  readonly isRows: boolean;
+  /** Whether its records are only counted, so that any order gives the same results unless a record is late. */
+  readonly takesAnyOrder: boolean;
   /**
    * The topics whose unprocessed records may still lead to records in this topic, in the order in which records pass
    * them. Empty if the task does not wait for them.
@@ -55,6 +60,20 @@ function showsOrder(nodes: readonly Node[], isInternal: boolean): boolean {
   const uncounted = reachable(sources, ({ roles, children }) => roles.includes("count") ? [] : children);
   return nodes.some(({ roles }) => roles.includes("merge")) ||
     (isInternal && [...uncounted].some(({ roles }) => roles.includes("sink")));
+}
+
+/** The roles that give the same last counts for any order of the records. */
+const OF_COUNTS: readonly Role[] = ["pass", "window", "count", "close", "rename", "sink"];
+
+function isOnlyCounted(nodes: readonly Node[]): boolean {
+  const uncounted = reachable(
+    nodes.filter(({ source }) => source !== undefined),
+    ({ roles, children }) => roles.includes("count") || roles.includes("window") ? [] : children,
+  );
+  return nodes.every(({ roles, hasTimers }) =>
+    !hasTimers && roles.every((role) => OF_COUNTS.includes(role))
+  ) &&
+    ![...uncounted].some(({ roles }) => roles.includes("sink"));
 }
 
 export class OrderPlan {
@@ -110,10 +129,13 @@ export class OrderPlan {
       other !== topic &&
       [other, ...flow.ancestorsOf(other)].some((one) => [topic, ...ancestors].includes(one))
     );
+    const isRows = isTable && !isRelated;
     const stages = [...Map.groupBy(matters ? ancestors : [], (one) => flow.depthOf(one))];
     return {
       // A record finds a row of its own time, unless both come from the same record and the row's turn is later.
-      rank: isTable && !isRelated ? -1 : flow.turnOf(topic),
+      rank: isRows ? -1 : flow.turnOf(topic),
+      isRows,
+      takesAnyOrder: !isTable && descendants.length === 1 && isOnlyCounted(flow.nodesOf(topic)),
       isRelated: isRelated && !isInLoop,
       upstream: stages.sort(([one], [other]) => one - other).map(([, topics]) => topics),
       isOrdered: isInternal && matters && !isInLoop,

@@ -45,7 +45,8 @@ const UPKEEP_INTERVAL_MS = 5_000;
 
 const INEXACT_STORES =
   "the program has stores and runs at-least-once: after a crash an aggregate may count a " +
-  "record twice, and a result that passes several stores may be missing. Use exactly-once for exact results";
+  "record twice, and a step that changes several rows at once, as a merge of sessions does, may keep only " +
+  "some of these changes. Use exactly-once for exact results";
 
 /**
  * The error codes from which the instance recovers by rejoining the group and continuing from the last commit. Retrying

@@ -38,6 +38,8 @@ export interface RunningTaskParts {
   readonly clock: Clock;
   /** Returns a promise to await before the next record, or null if there is no need to wait. */
   readonly busy: () => Promise<void> | null;
+  /** Called before each commit. It may change the task's marks. */
+  readonly onFlush?: () => Promise<void>;
 }
 
 /** The longest time that the user's program has blocked a task since the last commit. */
@@ -64,6 +66,7 @@ export class RunningTask {
   readonly inputs: readonly Input[];
   readonly #clock: Clock;
   readonly #busy: () => Promise<void> | null;
+  readonly #onFlush: RunningTaskParts["onFlush"];
   readonly merge: Merge;
   /** The only lane, if its records need neither merging nor a look at their times. */
   readonly #plainLane: Lane | null;
@@ -90,6 +93,7 @@ export class RunningTask {
     this.inputs = inputs;
     this.#clock = clock;
     this.#busy = busy;
+    this.#onFlush = parts.onFlush;
     this.merge = new Merge(task, inputs, plan, local.state.marks);
     this.#hasOneSource = hasOneSource === true;
     const isPlain = inputs.length === 1 && !(inputs[0] instanceof SortedInput) && !local.state.isTimeHeld;
@@ -178,6 +182,7 @@ export class RunningTask {
     await this.task.flush();
     this.local.check();
     if (startMs !== null) this.#noteStall(this.#clock.monotonicMs() - startMs, null);
+    await this.#onFlush?.();
   }
 
   /** A human-readable description of the records received since the last commit; empty when there are none. */

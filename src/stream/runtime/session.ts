@@ -23,13 +23,14 @@ import { StateMemory } from "../stores/rows/memory.ts";
 import { endAbandoned, newTransactionalId } from "./output/abandoned.ts";
 import { Commits } from "./output/commits.ts";
 import { RecordFailure, withRecords } from "./output/failures.ts";
+import { GlobalProgress } from "./state/global_progress.ts";
 import { GlobalReader } from "./state/global_reader.ts";
 import type { LateRecords } from "./late_records.ts";
 import type { ProblemCounts } from "./problem_counts.ts";
 import type { StreamOptions } from "./options.ts";
 import { withOrderedVariants } from "./order/assignors.ts";
 import { OrderPlan } from "../graph/order_plan.ts";
-import { changelogsOf } from "../graph/topology.ts";
+import { changelogRanks } from "../graph/changelog_order.ts";
 import { WaitingTasks } from "./order/waiting_tasks.ts";
 import { Outbox } from "./output/outbox.ts";
 import { KeySchemas } from "./topics/key_schemas.ts";
@@ -117,6 +118,7 @@ export class Session {
   readonly #commits: Commits;
   readonly #tasks: Tasks;
   readonly #globals: GlobalTables;
+  readonly #globalProgress: GlobalProgress;
   readonly #standbys: Standbys | null;
   /**
    * The standby replicas that the last rebalance assigned to this instance. Reset to null once the assignment has been
@@ -166,6 +168,7 @@ export class Session {
     this.#keySerdes = new KeySerdes(clusters.writes, topology);
     this.#keySchemas = new KeySchemas(clusters.writes, topology);
     this.#globals = new GlobalTables(topology, memory);
+    this.#globalProgress = new GlobalProgress(clusters.writes, topology.globalTables, parts.problems);
     this.#standbys = options.standbyReplicas === 0 ? null : new Standbys({
       ...state,
       committed,
@@ -184,6 +187,7 @@ export class Session {
       stepTimeoutMs: Math.floor(STEP_SHARE * parts.writer.timeoutMs),
       standbys: this.#standbys,
       globals: this.#globals,
+      globalProgress: this.#globalProgress,
       onError: (error) => this.#fail(error),
     });
     this.#commits = new Commits({ clusters, options, outbox, writer: parts.writer, tasks: this.#tasks });
@@ -256,7 +260,7 @@ export class Session {
       })
       : atLeastOnceWriter(clusters.writes, consumer, {
         ...options.producer,
-        changelogs: new Set(changelogsOf(topology).map(({ topic }) => topic)),
+        changelogs: changelogRanks(topology),
       });
     return session = new Session(clusters, options, { ...parts, consumer, writer, plan });
   }
@@ -328,6 +332,7 @@ export class Session {
     if (database !== null) this.#globals.state.attach(database, null);
     const reader = this.#globalReader = new GlobalReader(this.#clusters.reads.options, {
       tables: this.#globals,
+      onRead: (place, offset) => this.#globalProgress.onRead(place, offset),
       failed: (failure, partition) => this.#onGlobalFailure(new RecordFailure(failure, partition)),
       warn: (problem, partition) => this.#parts.problems.add(problem, partition),
       metadataMaxAgeMs: this.#options.metadataMaxAgeMs,

@@ -22,6 +22,7 @@ import { restoreStores } from "./state/restore.ts";
 import { staysBehind } from "../graph/upstream.ts";
 import { RunningTask, type Stall } from "./running_task.ts";
 import type { StreamClusters } from "./session.ts";
+import type { GlobalProgress } from "./state/global_progress.ts";
 import type { Standbys } from "./state/standbys.ts";
 import { TableFill } from "./state/table_fill.ts";
 
@@ -31,6 +32,7 @@ interface TasksParts {
   readonly outbox: Outbox;
   readonly consumer: GroupConsumer;
   readonly globals: GlobalTables;
+  readonly globalProgress: Pick<GlobalProgress, "follow">;
   readonly state: StateParts;
   readonly plan: OrderPlan;
   /** Whether all members of the group know order headers. */
@@ -234,7 +236,7 @@ export class Tasks {
     });
     const inputs = unsorted.map((input) =>
       plan.isOrdered(input.topic) && this.#isSpread(plan.sourcesOfWriters(input.topic))
-        ? new SortedInput(input, local.state.marks, this.#sortMemory)
+        ? new SortedInput(input, local.state.marks, { ...plan.of(input.topic), memory: this.#sortMemory })
         : input
     );
     const { upstream, isAfterLoop } = plan.of(inputs[0]!.topic);
@@ -249,6 +251,7 @@ export class Tasks {
       mustCommit: options.startAt === "end",
       clock,
       busy: () => outbox.busy,
+      onFlush: this.#parts.globalProgress.follow(local.state.marks),
     });
     if (subtopology.stores.length === 0) task.start();
     for (const input of inputs) this.#byPlace.set(keyOf(input), running);

@@ -4,19 +4,19 @@ import { UsageError } from "../../core/errors.ts";
 import type { SourceRecord } from "../records.ts";
 import { missingFor } from "../serdes/serde.ts";
 import { StateMemory } from "../stores/rows/memory.ts";
-import { OLDER_GLOBAL_ROW, TOLERANCE_MS } from "./record_problems.ts";
-import { Removals } from "./removals.ts";
+import { OLDER_GLOBAL_ROW } from "./record_problems.ts";
+import { KeyTimes } from "./key_times.ts";
+import type { Marks } from "./marks.ts";
 import type { GlobalRows } from "./task_parts.ts";
 import { TaskState } from "./task_state.ts";
 import type { GlobalTable, Topology } from "../graph/topology.ts";
 
-interface Table extends GlobalRows {
-  readonly removals: Removals;
-}
+/** The name of a task's mark for the largest time of the records that have looked up a row of `table`. */
+export const lookUpMark = (table: string): string => `${table}:lookUp`;
 
 export class GlobalTables {
   readonly #byTopic: ReadonlyMap<string, readonly GlobalTable[]>;
-  readonly #byName = new Map<string, Table>();
+  readonly #byName = new Map<string, GlobalRows>();
 
   /** The stores of the global tables. They have no changelogs, because their topics are read again at each start. */
   readonly state: TaskState;
@@ -34,7 +34,7 @@ export class GlobalTables {
     this.state = new TaskState(stores, memory, { keyForm });
     for (const { name } of stores) {
       const rows = this.state.store(name) as GlobalRows["rows"];
-      this.#byName.set(name, { rows, removals: new Removals(rows.keys), lookedUp: { ms: -1 } });
+      this.#byName.set(name, { rows, removals: new KeyTimes(), lookUps: new KeyTimes() });
     }
   }
 
@@ -47,18 +47,27 @@ export class GlobalTables {
     if (key === null) return undefined;
     const later: Promise<void>[] = [];
     for (const table of this.#byTopic.get(topic) ?? []) {
-      const { rows, removals, lookedUp } = this.table(table.spec.name);
-      if (Number(timestamp) + TOLERANCE_MS < lookedUp.ms) warn(OLDER_GLOBAL_ROW);
+      const { rows, removals, lookUps } = this.table(table.spec.name);
+      const onChange = (id: string) => {
+        // A row goes before the records of its own time.
+        if (Number(timestamp) <= lookUps.timeOf(id) && Number(timestamp) >= 0) warn(OLDER_GLOBAL_ROW);
+        if (value === null) removals.add(id, Number(timestamp));
+      };
       const isSame = table.keySerde.inner === undefined && table.valueSerde.inner === undefined;
       if (isSame) {
         rows.restore(key, value, Number(timestamp));
-        if (value === null) removals.add(rows.keys.restoredId(key), Number(timestamp));
-      } else later.push(translate(table, { rows, removals }, record));
+        onChange(rows.keys.restoredId(key));
+      } else later.push(translate(table, { rows, onChange }, record));
     }
     return later.length === 0 ? undefined : Promise.all(later).then(() => this.state.log(0));
   }
 
-  table(name: string): Table {
+  /** Takes the marks with which a task begins, because it may have joined records before a restart or a move. */
+  onTask(marks: Marks): void {
+    for (const [name, { lookUps }] of this.#byName) lookUps.addUnknown(marks.msOf(lookUpMark(name)));
+  }
+
+  table(name: string): GlobalRows {
     const table = this.#byName.get(name);
     if (table === undefined) throw new UsageError(`unknown global table "${name}"`);
     return table;
@@ -71,7 +80,7 @@ export class GlobalTables {
  */
 async function translate(
   table: GlobalTable,
-  { rows, removals }: Omit<Table, "lookedUp">,
+  { rows, onChange }: Pick<GlobalRows, "rows"> & { readonly onChange: (id: string) => void },
   record: SourceRecord,
 ): Promise<void> {
   const { topic, keySerde, valueSerde } = table;
@@ -81,7 +90,7 @@ async function translate(
   }
   const { key, value, timestamp, headers } = record;
   const rowKey = keySerde.deserialize(key!, topic, headers);
-  if (value === null) removals.add(rows.keys.idOf(rowKey), Number(timestamp));
+  onChange(rows.keys.idOf(rowKey));
   rows.put(
     rowKey,
     value === null ? null : valueSerde.deserialize(value, topic, headers),

@@ -11,9 +11,6 @@ export const NO_AGGREGATE = "an aggregator returned undefined, which deletes the
 export const EMPTY_SLIDING =
   "an aggregator returned null in a sliding window, so later windows may begin from an older " +
   "aggregate; return the initial value instead";
-/** How far the times of two topics may be apart without a warning, in milliseconds. Producers and clocks differ. */
-export const TOLERANCE_MS = 1_000;
-
 export const NEWER_GLOBAL_ROW =
   "a record was joined with a row of a global table that is newer than the record, or that was deleted " +
   "after it, so the result depends on when the program ran; join with table() to get " +
@@ -25,8 +22,8 @@ export const OVERTAKEN =
   "a record arrived after newer records of another topic or partition had been processed, so the results " +
   "may differ from those of a run that finds all input at its start";
 export const OUT_OF_ORDER =
-  "the record is older than an earlier one of another topic; a run over a backlog merges its topics by time " +
-  "and may give other results, so sort the test's input by time";
+  "the record is older than an earlier one of another topic, or is a row with the same time; a run over a " +
+  "backlog merges its topics by time and may give other results, so sort the test's input by time, rows first";
 export const TIED =
   "several records with the same key and time have reached an operator by two ways from the same input, so " +
   "their order may differ from that of a test; set their key and call repartition() before the ways part";

@@ -14,7 +14,6 @@ import { GlobalTables } from "./global_tables.ts";
 import { asJson } from "../serdes/key_form.ts";
 import type { Node, Step, TopicName } from "../graph/node.ts";
 import { OperatorTime } from "./operator_time.ts";
-import { TOLERANCE_MS } from "./record_problems.ts";
 import { heldRecord, ownedRecord, type SinkRecord, type SourceRecord } from "../records.ts";
 import { type AnySerde, isOfJson, keyInForm } from "../serdes/serde.ts";
 import { StateMemory } from "../stores/rows/memory.ts";
@@ -109,6 +108,13 @@ export const ORDER_MARK = "order";
 
 const NO_HEADERS: SinkRecord["headers"] = [];
 
+/** FNV-1a, as a number that a mark can hold. */
+function hashOf(key: Uint8Array): number {
+  let hash = 0x811c9dc5;
+  for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key[at]!, 0x01000193);
+  return hash >>> 0;
+}
+
 /** How a task reads one of its topics. */
 interface TaskInput {
   readonly step: Step;
@@ -121,10 +127,10 @@ interface TaskInput {
   /** The source operators, if the task gives the records of the topic their places in the order. */
   readonly placed: readonly Node[];
   /**
-   * The offset and the place of the last record, and the largest time so far. Until there is a record, the place and
-   * the time that the task had before.
+   * The offset and the place of the last record, and the largest time so far with the hash of its key. Until there is
+   * a record, those that the task had before.
    */
-  readonly last: { offset: number; orderMs: number; timeMs: number };
+  readonly last: { offset: number; orderMs: number; timeMs: number; keyHash: number };
 }
 
 export class Task implements TaskParts {
@@ -140,6 +146,9 @@ export class Task implements TaskParts {
   readonly #time: OperatorTime;
   /** The stream time that the task had reached before this run. */
   readonly #formerTimeMs: number;
+  readonly #formerKeyHash: number;
+  /** The hash of the key whose record has last advanced the time of an input. */
+  readonly #newestKey: Mark;
   /** The stream times of the operators, by name. The map is ordered from downstream to upstream. */
   /** Set by {@link watchTime}. */
   isTimeWatched = false;
@@ -189,6 +198,7 @@ export class Task implements TaskParts {
       this.#host.send(topic, { key, value, timestamp, headers: NO_HEADERS, partition: this.partition });
     this.#state.wallMs = () => this.wallMs;
     this.#state.marks.takeCommitted(options.marks ?? "");
+    this.#globals.onTask(this.#state.marks);
     const journal = this.#host.endsAtFailure ? null : this.#state.journal;
     this.#attempts = new Attempts(journal, (failure) => this.#host.failed(failure));
     const { order } = this.#host;
@@ -197,6 +207,8 @@ export class Task implements TaskParts {
     this.#loopOrder = hasLoop ? this.mark("loopOrder") : { ms: -1 };
     this.#time = this.time("time");
     this.#formerTimeMs = this.#time.ms;
+    this.#newestKey = this.#state.marks.of("key");
+    this.#formerKeyHash = this.#newestKey.ms;
     this.#time.onAdvance = () => this.#timers.stream.run(this.#time.ms);
   }
 
@@ -446,14 +458,19 @@ export class Task implements TaskParts {
   /** Tells the proof if the current record has no place of its own in the order. `timeMs` is null if it has no time. */
   #notePlace(timeMs: number | null): void {
     const { placed, last } = this.#inputOf(this.sourceTopic);
+    const { key } = this.source;
     const isTwin = this.#host.order !== undefined && this.#orderMs === last.orderMs &&
       this.source.offset !== last.offset;
     for (const { habits } of placed) {
       if (timeMs === null) habits?.note("untimed");
-      else if (timeMs + TOLERANCE_MS < last.timeMs) habits?.note("behind");
+      // Behind a record of its own key, a record has the same place on any number of partitions.
+      else if (timeMs < last.timeMs && (key === null || hashOf(key) !== last.keyHash)) habits?.note("behind");
       if (isTwin) habits?.note("twins");
     }
-    if (timeMs !== null && timeMs > last.timeMs) last.timeMs = timeMs;
+    if (timeMs !== null && timeMs > last.timeMs) {
+      last.timeMs = timeMs;
+      last.keyHash = this.#newestKey.ms = key === null ? -1 : hashOf(key);
+    }
     last.offset = this.source.offset;
     last.orderMs = this.#orderMs;
   }
@@ -578,7 +595,7 @@ export class Task implements TaskParts {
       isInLoop: this.#host.order?.of(topic).isInLoop ?? false,
       timed: readers.find(({ timeOf }) => timeOf !== undefined),
       placed: this.#internal.has(topic) ? [] : readers,
-      last: { offset: -1, orderMs: this.#order.ms, timeMs: this.#formerTimeMs },
+      last: { offset: -1, orderMs: this.#order.ms, timeMs: this.#formerTimeMs, keyHash: this.#formerKeyHash },
     };
     this.#inputs.set(topic, input);
     return input;

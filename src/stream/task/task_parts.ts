@@ -3,6 +3,7 @@
 import type { AsyncWork } from "./async_work.ts";
 import type { Cause } from "./attempts.ts";
 import type { Step, TopicName } from "../graph/node.ts";
+import type { KeyTimes } from "./key_times.ts";
 import type { OperatorTime } from "./operator_time.ts";
 import type { SinkRecord, SourceRecord } from "../records.ts";
 import type { AnySerde } from "../serdes/serde.ts";
@@ -28,9 +29,9 @@ export interface Origin {
 /** The rows of a global table, and the times at which rows were deleted. */
 export interface GlobalRows {
   readonly rows: KeyValueStore<unknown, unknown>;
-  readonly removals: { timeOf(key: unknown): number };
-  /** The largest time of the records that have looked up a row. */
-  readonly lookedUp: Mark;
+  readonly removals: KeyTimes;
+  /** The times of the records that have looked up each key. */
+  readonly lookUps: KeyTimes;
 }
 
 export interface TaskParts {

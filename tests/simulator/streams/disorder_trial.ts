@@ -2,7 +2,6 @@
 
 import { messageOf } from "../../../src/core/errors.ts";
 import { Prng } from "../../../src/core/prng.ts";
-import { TOLERANCE_MS } from "../../../src/stream/task/record_problems.ts";
 import { BEGINNING_MS } from "../machine_time.ts";
 import type { Host } from "../scheduler.ts";
 import { runInCluster } from "./cluster_trial.ts";
@@ -22,8 +21,8 @@ import {
   WEEK_MS,
 } from "./trial.ts";
 
-/** Any two times of the input are further apart than a program tolerates without a warning. */
-const UNIT_MS = TOLERANCE_MS + 1;
+/** The least distance between two times of the input. A unit above 1 gives some windows a long grace. */
+const UNIT_MS = 2;
 
 export function generateDisorder(seed: number): Trial {
   const prng = new Prng(seed);

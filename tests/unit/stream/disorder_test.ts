@@ -36,7 +36,8 @@ Deno.test("a left join waits for a partner until the grace is over, and a later 
   const joined = (grace: number, rows: readonly Row[]) =>
     run(() => stream("a").leftJoin(stream("b"), both, { within: 10, grace }).to("out"), rows);
   const waited = await joined(600, [["b", "x", 0, 60], ["a", "k", 1, 20], ["b", "k", 2, 25]]);
-  assert.deepEqual(waited, { out: ["1+2"], late: 0, told: "" });
+  assert.deepEqual([waited.out, waited.late], [["1+2"], 0]);
+  assert.match(waited.told, /^the results of to\("out"\) .* the same order, but .* older than earlier ones/);
   const missed = await joined(0, [["a", "k", 1, 20], ["b", "x", 0, 31], ["b", "k", 2, 25]]);
   assert.deepEqual([missed.out, missed.late], [["1+null", "1+2"], 1]);
 });
@@ -74,4 +75,18 @@ Deno.test("a join of tables is warned of its input's order only if each of its c
   assert.match((await run(() => joined().toStream().groupByKey().count().to("out"), rows)).told, /is older/);
   assert.equal((await run(() => joined().filter(() => true).toStream().to("out"), rows)).told, "");
   assert.equal((await run(() => joined().groupBy((value) => [value, 1]).count().to("out"), rows)).told, "");
+});
+
+Deno.test("one millisecond of disorder gets a warning, and so does a row behind a record of its time", async () => {
+  const local = () => stream("a").leftJoin(table("b"), both).to("out");
+  const global = () => stream("a").leftJoin(globalTable("b"), (_, key) => key, both).to("out");
+  const cases: [() => void, Row[], RegExp][] = [
+    [local, [["a", "j", 1, 21], ["a", "k", 1, 20]], /older than earlier ones/],
+    [local, [["a", "k", 1, 20], ["b", "k", 2, 20]], /a row with the same time/],
+    [local, [["b", "k", 2, 20], ["a", "k", 1, 20]], /^$/],
+    [global, [["b", "k", 2, 21], ["a", "k", 1, 20]], /newer than the record/],
+    [global, [["a", "k", 1, 20], ["b", "k", 2, 20]], /arrived after/],
+    [global, [["a", "k", 1, 20], ["b", "other", 2, 10]], /^$/],
+  ];
+  for (const [declare, rows, warning] of cases) assert.match((await run(declare, rows)).told, warning);
 });

@@ -130,7 +130,7 @@ Deno.test("a test warns when a backlog of its input would be processed in anothe
   ];
   for (const declare of programs) {
     const app = await testStream(declare);
-    for (const [topic, value] of [["b", 1], ["a", 5], ["a", 2], ["b", 5], ["a", 9]] as const) {
+    for (const [topic, value] of [["b", 1], ["a", 5], ["a", 2], ["b", 6], ["a", 9]] as const) {
       await app.send(topic, { key: "k", value });
     }
     assert.deepEqual(app.warnings, []);

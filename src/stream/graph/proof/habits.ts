@@ -3,7 +3,7 @@
 /**
  * The habits of a source:
  * - "twins" are records of one partition that have the same place in the order, because their times do not increase.
- * - "behind" is a record that is older than an earlier one of its partition, beyond the tolerance.
+ * - "behind" is a record that is older than an earlier one of another key in its partition.
  * - "untimed" is a tombstone of a topic whose times are in its values.
  */
 export type Habit = "twins" | "behind" | "untimed" | "newKeys" | "otherRows" | "streamTime" | "wallClock";

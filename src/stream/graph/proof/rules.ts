@@ -30,8 +30,7 @@ const FOREIGN: Doubt =
   "a foreign-key join comes at its own pace and skips outdated results, so only its last rows are certain; " +
   "go on with operators of tables, or give the first part a program of its own";
 const WAITED: Doubt = "the task reads on while records wait in an asynchronous step; put it before that step";
-const BEHIND: Doubt =
-  "the input has records that are more than a second older than earlier ones, so their places depend on " +
+const BEHIND: Doubt = "the input has records that are older than earlier ones, so their places depend on " +
   "which keys share a partition; write the input in the order of its times";
 const UNTIMED: Doubt =
   'a tombstone has no value for the "timestamp" function, so its time depends on the records around it; ' +

@@ -6,7 +6,7 @@
  */
 
 import type { Marks } from "../../task/marks.ts";
-import { OVERTAKEN, TIED, TOLERANCE_MS } from "../../task/record_problems.ts";
+import { OVERTAKEN, TIED } from "../../task/record_problems.ts";
 import type { Task } from "../../task/task.ts";
 import type { Mark } from "../../task/task_parts.ts";
 import type { Input } from "../input.ts";
@@ -69,7 +69,8 @@ export class Merge {
     // The task tells the proof of a record that is behind within its own partition.
     const ms = lane.passed.ms = Math.max(lane.passed.ms, lane.timeMs);
     this.#passed.ms = Math.max(this.#passed.ms, ms);
-    const isOvertaken = this.#passed.ms > ms + TOLERANCE_MS;
+    const isOvertaken = this.#passed.ms > ms ||
+      (lane.plan.isRows && this.lanes.some(({ plan, passed }) => !plan.isRows && passed.ms === ms));
     const isTied = this.#ties.isAmbiguous(lane);
     return lane.input.problem ?? (isOvertaken ? OVERTAKEN : isTied ? TIED : null);
   }

@@ -11,10 +11,11 @@ import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
 import { toNumber } from "../../../core/bytes/long.ts";
 import { Deque } from "../../../core/collections/deque.ts";
 import { Heap } from "../../../core/collections/heap.ts";
+import type { InputPlan } from "../../graph/order_plan.ts";
 import type { SourceRecord } from "../../records.ts";
 import type { Marks } from "../../task/marks.ts";
 import { orderIn } from "../../task/order_header.ts";
-import { OVERTAKEN, SORT_FULL, TOLERANCE_MS } from "../../task/record_problems.ts";
+import { OVERTAKEN, SORT_FULL } from "../../task/record_problems.ts";
 import type { Mark } from "../../task/task_parts.ts";
 import { Input } from "../input.ts";
 
@@ -25,6 +26,10 @@ const ENTRY_BYTES = 400;
 export interface SortMemory {
   readonly limitBytes: number;
   usedBytes: number;
+}
+
+interface SortOptions extends Pick<InputPlan, "takesAnyOrder"> {
+  readonly memory: SortMemory;
 }
 
 /** An input may always use this much, so that inputs which wait for long cannot take all memory from the others. */
@@ -41,6 +46,7 @@ export class SortedInput extends Input {
   /** The order of the last record that left the buffer early, because the buffer was full. */
   #overflowMs = -1;
   readonly #memory: SortMemory;
+  readonly #takesAnyOrder: boolean;
   readonly #byOrder = new Heap<Entry>((a, b) =>
     a.orderMs < b.orderMs || (a.orderMs === b.orderMs && a.offset < b.offset)
   );
@@ -59,11 +65,12 @@ export class SortedInput extends Input {
   readonly #lastMs: Mark;
   readonly #lastOffset: Mark;
 
-  constructor(input: Input, marks: Marks, memory: SortMemory) {
+  constructor(input: Input, marks: Marks, { memory, takesAnyOrder }: SortOptions) {
     super(input, input.offset);
     this.topicId = input.topicId;
     this.leaderEpoch = input.leaderEpoch;
     this.#memory = memory;
+    this.#takesAnyOrder = takesAnyOrder;
     const markOf = (name: string) => marks.of(`${input.topic}:${name}`);
     this.#from = markOf("from");
     this.#read = markOf("read");
@@ -90,7 +97,7 @@ export class SortedInput extends Input {
     const orderMs = (this.#straggler && orderIn(this.#straggler.headers)) ?? Infinity;
     return orderMs < this.#overflowMs
       ? SORT_FULL
-      : orderMs + TOLERANCE_MS < this.#lastMs.ms
+      : !this.#takesAnyOrder && orderMs < this.#lastMs.ms
       ? OVERTAKEN
       : null;
   }

@@ -105,12 +105,13 @@ export async function exactlyOnceWriter(
 
 /**
  * Holds the records for `changelogs` back until a commit has stored all output. Otherwise a store could remember, after
- * a crash, that it has given out a result which no topic has.
+ * a crash, that it has given out a result which no topic has. For the same reason, each changelog waits for those with a
+ * lower rank.
  */
 export function atLeastOnceWriter(
   cluster: Cluster,
   consumer: GroupConsumer,
-  { changelogs, ...options }: Partial<ProducerOptions> & { readonly changelogs: ReadonlySet<string> },
+  { changelogs, ...options }: Partial<ProducerOptions> & { readonly changelogs: ReadonlyMap<string, number> },
 ): Writer {
   const deliveries = new Deliveries();
   const producer = new Producer(cluster, {
@@ -141,11 +142,14 @@ export function atLeastOnceWriter(
       const changes = held.splice(0);
       heldBytes = 0;
       await flush();
-      for (const [topic, record] of changes) {
-        const pending = producer.send(topic, record);
-        if (pending !== undefined) await pending;
+      const ranks = Map.groupBy(changes, ([topic]) => changelogs.get(topic)!);
+      for (const [, ofRank] of [...ranks].sort(([one], [other]) => one - other)) {
+        for (const [topic, record] of ofRank) {
+          const pending = producer.send(topic, record);
+          if (pending !== undefined) await pending;
+        }
+        await flush();
       }
-      await flush();
       await consumer.commit(offsets);
     },
     close: () => Promise.resolve(producer.abort()),

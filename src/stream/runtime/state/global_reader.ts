@@ -21,6 +21,8 @@ interface GlobalReaderOptions {
   /** Called for a record that cannot be parsed. If the callback returns without throwing, the record is skipped. */
   readonly failed: (failure: Failure, partition: number) => void;
   readonly warn: (problem: RecordProblem, partition: number) => void;
+  /** Called for each record, with its offset. */
+  readonly onRead?: (place: TopicPartition, offset: number) => void;
   /** How often to look for partitions that were added, in milliseconds. */
   readonly metadataMaxAgeMs: number;
 }
@@ -128,6 +130,7 @@ export class GlobalReader {
 
   /** Applies a record to the global tables. The caller must await a returned promise before the next record. */
   #apply({ topic, partition }: TopicPartition, record: SourceRecord): Promise<void> | undefined {
+    this.#options.onRead?.({ topic, partition }, record.offset);
     const onError = (error: unknown): undefined => {
       if (endsTask(error)) throw error;
       this.#options.failed({ topic, record, error }, partition);

@@ -47,9 +47,10 @@ async function withTasks(
   const memory = new StateMemory();
   const errors: unknown[] = [];
   const tasks = new Tasks({
+    globalProgress: { follow: () => () => Promise.resolve() },
     clusters: { reads: cluster, writes: cluster },
     options: { ...defaultStreamOptions, topology },
-    outbox: new Outbox(cluster, atLeastOnceWriter(cluster, consumer, { changelogs: new Set() })),
+    outbox: new Outbox(cluster, atLeastOnceWriter(cluster, consumer, { changelogs: new Map() })),
     consumer,
     globals: new GlobalTables(topology, memory),
     state: stateParts(cluster, topology, memory),
