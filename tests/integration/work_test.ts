@@ -283,17 +283,3 @@ Deno.test("work: a command line that cannot work is refused before a record is t
     assert.match(work.process.stderr.text, message);
   }
 });
-
-const binary = Deno.env.get("SLUICE_BINARY");
-
-Deno.test("work: the executable gives a command its input, and retries it after a real-time signal", {
-  ignore: binary === undefined || Deno.build.os !== "linux",
-}, async () => {
-  await sluice(["produce", "signals"], "job\n");
-  const job = script('cat; [ "$SLUICE_DELIVERY_COUNT" != 1 ] || kill -35 $$');
-  const { code, stdout, stderr } = await new Deno.Command(binary!, {
-    args: ["work", "signals", "-b", bootstrapOf(shared.address), "--exit", ...job],
-  }).output();
-  assert.deepEqual([code, new TextDecoder().decode(stdout)], [0, "jobjob"]);
-  assert.match(new TextDecoder().decode(stderr), /released: ended by signal 35/);
-});

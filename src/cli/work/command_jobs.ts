@@ -3,14 +3,16 @@
  * an argument.
  */
 
+import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { Delivery, Outcome } from "../../client/share/deliveries.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { sum } from "../../core/collections/lists.ts";
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
-import { type RunningCommand, startCommand, whyNotRunnable } from "../../platform/adapters/user_command.ts";
+import { whyNotRunnable } from "../../platform/adapters/commands/executables.ts";
+import { type RunningCommand, startCommand } from "../../platform/adapters/commands/user_command.ts";
 import { BrokenPipeError } from "../../platform/process.ts";
 import { within } from "../../platform/time/within.ts";
-import type { CliContext } from "../context.ts";
+import { type CliContext, warn } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import type { WorkOptions } from "./command.ts";
 import { ACCEPTED, failure, fieldsOf, type Jobs, OPTIONAL_FIELD } from "./jobs.ts";
@@ -26,11 +28,13 @@ const REJECT_CODE = 65;
  * longer than 128 KiB.
  */
 const MAX_VARIABLE_BYTES = 120_000;
-/** How long a timed-out command may take to exit after SIGTERM, before it gets SIGKILL. */
+/** How long the processes of a job may take to exit after SIGTERM, before they get SIGKILL. */
 const KILL_AFTER_MS = 2_000;
 const POLL_MS = 20;
 /** How a command ends that writes to a closed pipe: by the signal, or with the exit code that a shell makes of it. */
 const BROKEN_PIPE: readonly unknown[] = ["SIGPIPE", 141];
+/** The exit codes of a shell, or of env(1), that could not start a program. */
+const NOT_STARTED: readonly unknown[] = [126, 127];
 /** How many characters from the end of a command's standard error are kept for the failure reason. */
 const DETAIL_LENGTH = 500;
 
@@ -40,9 +44,12 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
   if (rejectCode > 255) {
     throw new UsageError(`invalid --reject-code ${rejectCode}; expected an exit code of at most 255`);
   }
-  // Checks the command in advance, because a mistyped command would use up a record's delivery attempts.
-  const obstacle = whyNotRunnable(words[0]!);
-  if (obstacle !== null) throw new CommandError(`cannot run "${words[0]}": ${obstacle}`);
+  const cannotRun = (reason: string) => new CommandError(`cannot run "${words[0]}": ${reason}`);
+  function checkCommand(): void {
+    const obstacle = whyNotRunnable(words[0]!);
+    if (obstacle !== null) throw cannotRun(obstacle);
+  }
+  checkCommand();
   // This process may itself be a job of another worker. It has then inherited variables such as SLUICE_KEY that
   // describe the other worker's record. These variables are not passed on.
   const inherited = Object.entries(process.environment())
@@ -50,29 +57,43 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
   const running = new Set<RunningCommand>();
 
   /**
-   * Waits for a command to end, and returns its exit code or signal. If the job times out or `signal` aborts, stops the
-   * command and returns null.
+   * Waits for a command to end, and returns its exit code or signal, or null if the job times out or `signal` aborts.
+   * Before a retry it ends the job's processes, so that none runs beside that retry.
    */
-  async function endOf(command: RunningCommand, signal: AbortSignal): Promise<number | string | null> {
+  async function endOf(
+    command: RunningCommand,
+    delivery: Delivery,
+    signal: AbortSignal,
+  ): Promise<number | string | null> {
     running.add(command);
     try {
       const aborted = new Promise<null>((resolve) => signal.addEventListener("abort", () => resolve(null)));
       const ending = Promise.race([command.ended, aborted]);
       const end = await (jobTimeoutMs === undefined ? ending : within(timers, jobTimeoutMs, ending));
-      if (end !== null) return end;
-      command.signal("SIGTERM");
-      const killMs = clock.monotonicMs() + KILL_AFTER_MS;
-      await within(timers, KILL_AFTER_MS, command.ended);
-      // A wrapper script exits at once, while its children still clean up.
-      while (command.hasProcesses() && clock.monotonicMs() < killMs) {
-        await new Promise<void>((resolve) => timers.after(POLL_MS, resolve));
-      }
-      command.signal("SIGKILL");
-      await command.ended;
-      return null;
+      if (end === 0 || end === rejectCode || await endProcesses(command)) return end;
+      const job = `${keyOf(delivery)} at offset ${delivery.offset}`;
+      await warn(context, [
+        `a process that the job of ${job} has started is still running, and may run beside a retry; it is a daemon, or belongs to another user`,
+      ]).catch(() => {});
+      return end;
     } finally {
       running.delete(command);
     }
+  }
+
+  /** Returns false if a process is known to be left. */
+  async function endProcesses(command: RunningCommand): Promise<boolean> {
+    const killMs = clock.monotonicMs() + KILL_AFTER_MS;
+    for (let isFirst = true; command.hasProcesses(); isFirst = false) {
+      const lateMs = clock.monotonicMs() - killMs;
+      if (isFirst || lateMs >= 0) command.signal(isFirst ? "SIGTERM" : "SIGKILL");
+      if (lateMs >= KILL_AFTER_MS) {
+        await command.ended;
+        return !command.hasProcesses();
+      }
+      await timers.sleep(POLL_MS);
+    }
+    return await command.isDrained();
   }
 
   /** Throws if nobody reads standard output any more, because every job would then fail. Only a write shows that. */
@@ -107,12 +128,15 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
             process.stderr.write(part).catch(() => {});
           },
         }),
+        delivery,
         signal,
       );
     } catch (error) {
-      throw new CommandError(`cannot run "${words[0]}": ${messageOf(error)}`);
+      checkCommand();
+      throw cannotRun(messageOf(error));
     }
     if (end === 0) return ACCEPTED;
+    if (NOT_STARTED.includes(end)) checkCommand();
     if (BROKEN_PIPE.includes(end)) await checkOutput();
     const summary = end === null
       ? signal.aborted ? messageOf(signal.reason) : `timeout after ${jobTimeoutMs} ms`

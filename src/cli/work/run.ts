@@ -19,6 +19,7 @@ const WAITING =
 export async function runWork(options: WorkOptions, context: CliContext): Promise<void> {
   const jobs = jobsOf(options, context);
   const counts = { accept: 0, release: 0, reject: 0, givenUp: 0 };
+  const failures: unknown[] = [];
   await withCluster(options, context, async (cluster) => {
     const worker: ShareWorker = new ShareWorker(cluster, {
       topic: options.topic,
@@ -28,7 +29,12 @@ export async function runWork(options: WorkOptions, context: CliContext): Promis
       ready: jobs.ready?.(),
       onWaiting: () => void sayLine(context, `${context.command}: ${WAITING}`).catch(() => {}),
       async handle(delivery, lock) {
-        const outcome = await jobs.run(delivery, lock.signal);
+        const outcome = await jobs.run(delivery, lock.signal).catch((error) => {
+          // No job can run. This one is not at fault, so it keeps its deliveries.
+          failures.push(error);
+          worker.stop();
+          return { type: "defer" } as const;
+        });
         // The worker has warned of a lost lock. The broker never hears of that outcome.
         if (outcome.type === "defer" || !lock.isHeld()) return outcome;
         const end = outcome.type === "release" ? worker.endAtLimit(delivery) : null;
@@ -57,6 +63,7 @@ export async function runWork(options: WorkOptions, context: CliContext): Promis
       for (const release of [...releases, interrupts.release]) release();
     }
   });
+  if (failures.length > 0) throw failures[0];
   const [accepted, released, rejected, givenUp] = Object.values(counts).map((count) => withCommas(count));
   const rest = counts.givenUp === 0 ? "" : `, ${givenUp} given up`;
   await tell(context, `${accepted} accepted, ${released} released, ${rejected} rejected${rest}`);
