@@ -7,6 +7,7 @@ import { recordBytes } from "../../client/producer/batch.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { BatchBuilder } from "../../records/batch_builder.ts";
+import { type BatchLimit, batchLimitOf } from "../../records/batch_limit.ts";
 import { partitionsOf } from "../topics/partitions.ts";
 
 export type Compression = "none" | "gzip" | "zstd";
@@ -22,6 +23,7 @@ export class Destination {
   readonly partitionCount: number | null;
   /** Empty if the user may not read them. */
   readonly #configs: ReadonlyMap<string, string | null>;
+  readonly #limit: BatchLimit;
 
   private constructor(
     topic: string,
@@ -31,6 +33,7 @@ export class Destination {
     this.topic = topic;
     this.partitionCount = partitionCount;
     this.#configs = configs;
+    this.#limit = batchLimitOf((name) => Number(configs.get(name) ?? Infinity));
   }
 
   static denied(topic: string): Destination {
@@ -71,8 +74,8 @@ export class Destination {
     }
     if (this.#fitsUncompressed(record)) return null;
     const length = batchBytes(record, this.compressionOf(record));
-    if (length <= this.#maxBytes) return null;
-    return `it takes ${length} bytes, and topic "${topic}" has ${this.#limit}=${this.#maxBytes}`;
+    if (length <= this.#limit.bytes) return null;
+    return `it takes ${length} bytes, and topic "${topic}" has ${this.#limit.config}=${this.#limit.bytes}`;
   }
 
   /**
@@ -80,35 +83,20 @@ export class Destination {
    * fit only with zstd, which finds repetitions that are far apart.
    */
   compressionOf(record: ProducerRecord): Compression {
-    if (this.#maxBytes === Infinity) return "gzip";
+    if (this.#limit.bytes === Infinity) return "gzip";
     if (this.#fitsUncompressed(record)) return "none";
-    return batchBytes(record, "gzip") <= this.#maxBytes ? "gzip" : "zstd";
+    return batchBytes(record, "gzip") <= this.#limit.bytes ? "gzip" : "zstd";
   }
 
   /** Whether the topic may refuse a record for a reason that only its broker knows. */
   isDoubtful(record: ProducerRecord): boolean {
-    return recordBytes(record) + BATCH_BYTES > Math.min(LARGE_BYTES, this.#maxBytes) ||
+    return recordBytes(record) + BATCH_BYTES > Math.min(LARGE_BYTES, this.#limit.bytes) ||
       ["key", "value"].some((part) => this.#configs.get(`confluent.${part}.schema.validation`) === "true");
   }
 
   #fitsUncompressed(record: ProducerRecord): boolean {
-    return recordBytes(record) + BATCH_BYTES <= this.#maxBytes ||
-      batchBytes(record, "none") <= this.#maxBytes;
-  }
-
-  get #maxBytes(): number {
-    return this.#bytesOf(this.#limit);
-  }
-
-  /** The config that limits the size of a batch. */
-  get #limit(): string {
-    return this.#bytesOf("segment.bytes") < this.#bytesOf("max.message.bytes")
-      ? "segment.bytes"
-      : "max.message.bytes";
-  }
-
-  #bytesOf(config: string): number {
-    return Number(this.#configs.get(config) ?? Infinity);
+    return recordBytes(record) + BATCH_BYTES <= this.#limit.bytes ||
+      batchBytes(record, "none") <= this.#limit.bytes;
   }
 }
 

@@ -19,6 +19,7 @@ import { configResourceKey, ConfigResourceType, type TopicImage } from "../../me
 import type { Platform, Timer } from "../../platform/platform.ts";
 import { backoffMs } from "../../platform/time/backoff.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
+import { type BatchLimit, batchLimitOf } from "../../records/batch_limit.ts";
 import { payloadOf } from "../../records/payload.ts";
 import { compressionOf, recordsOf } from "../../records/record.ts";
 import type { BrokerConfig } from "../../config/broker_config.ts";
@@ -222,14 +223,14 @@ export class DeadLetterWriter {
     );
   }
 
-  /** The config that limits the size of a batch in the topic, and its value. */
-  #batchLimit(topic: TopicImage): { readonly config: string; readonly bytes: number } {
-    const limitOf = (config: string, fallback: "message.max.bytes" | "log.segment.bytes") => (
-      { config, bytes: Number(this.#topicConfig(topic, config)) || this.#broker.config.get(fallback) }
+  #batchLimit(topic: TopicImage): BatchLimit {
+    const defaults = {
+      "max.message.bytes": "message.max.bytes",
+      "segment.bytes": "log.segment.bytes",
+    } as const;
+    return batchLimitOf((name) =>
+      Number(this.#topicConfig(topic, name)) || this.#broker.config.get(defaults[name])
     );
-    const message = limitOf("max.message.bytes", "message.max.bytes");
-    const segment = limitOf("segment.bytes", "log.segment.bytes");
-    return segment.bytes < message.bytes ? segment : message;
   }
 
   /** Builds the dead letters for the first records in `pending`, up to the limit on their size. */
