@@ -6,6 +6,9 @@
 import type { Address } from "./network/network.ts";
 import type { TlsMaterial, TlsServerSide } from "./network/tls.ts";
 
+/** A request has failed before the server could read it, as without a connection or a TLS handshake. */
+export class NotSentError extends Error {}
+
 /** Information about a request that is not in the `Request` object. */
 export interface HttpRequestInfo {
   /** The address of the client. */
@@ -83,7 +86,8 @@ export interface Http {
    */
   serve(address: Address, handler: HttpHandler, tls?: HttpTls): Promise<HttpServer>;
   /**
-   * Sends a request and resolves when the response headers have arrived. Rejects when the server is unreachable.
+   * Sends a request and resolves when the response headers have arrived. Rejects with {@link NotSentError} when
+   * the server is known to be unreachable, and with another error if the request may have arrived.
    * Without `credentials`, HTTPS trusts the runtime's default CAs.
    */
   fetch(request: Request, credentials?: HttpCredentials | ExtraAuthorities | null): Promise<Response>;

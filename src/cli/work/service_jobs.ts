@@ -10,6 +10,8 @@ import { concatenate } from "../../core/bytes/byte_writer.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { encodeUtf8, textOf } from "../../core/bytes/utf8.ts";
 import { isLoopback } from "../../platform/network/address.ts";
+import { NetworkError, type NetworkErrorCode } from "../../platform/network/network.ts";
+import { NotSentError } from "../../platform/http.ts";
 import { checkEnd } from "../../platform/http_body.ts";
 import { Retries } from "../../platform/time/retries.ts";
 import { type CliContext, sayLine } from "../context.ts";
@@ -29,9 +31,8 @@ const MAX_RETRY_AFTER_MS = 3_600_000;
 /** How much of a response body is kept. */
 const MAX_RESPONSE_BYTES = 65_536;
 const DETAIL_LENGTH = 500;
-/** Matches the error messages with which JavaScript runtimes report that a request never reached the service. */
-const NOT_SENT =
-  /connection refused|cannot be resolved|failed to lookup|no route to host|certificate|TLS handshake|received corrupt message|wrong version number/i;
+/** The failures of a connection that mean that the service is down. */
+const DOWN: readonly NetworkErrorCode[] = ["refused", "unresolved", "unreachable"];
 const PROXY_VARIABLE = /^(https?|all)_proxy$/i;
 const PROBE_TIMEOUT_MS = 2_000;
 
@@ -92,8 +93,8 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
       const detail = (textOf(body) ?? "").replaceAll(/\s+/g, " ").slice(0, DETAIL_LENGTH);
       return { ...failure(`status ${status}`, { isRejected: status === rejectCode, detail }), retryAfterMs };
     } catch (error) {
-      const reason = messageOf(abort.signal.aborted ? abort.signal.reason : error);
-      return NOT_SENT.test(reason) ? await defer(() => tellDown(error)) : { type: "release", reason };
+      if (error instanceof NotSentError && !abort.signal.aborted) return await defer(() => tellDown(error));
+      return { type: "release", reason: messageOf(abort.signal.aborted ? abort.signal.reason : error) };
     } finally {
       timer?.cancel();
     }
@@ -113,7 +114,7 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
         return (await platform.network.connect(address, { timeoutMs: PROBE_TIMEOUT_MS })).close();
       } catch (error) {
         // Stops waiting on any other error. The first job will hit that error and report it.
-        if (!NOT_SENT.test(messageOf(error))) return;
+        if (!(error instanceof NetworkError && DOWN.includes(error.code))) return;
         if (!isDown) await tellDown(error).catch(() => {});
         isDown = true;
       }

@@ -10,6 +10,7 @@ export type NetworkErrorCode =
   | "timeout"
   | "address-in-use"
   | "unresolved"
+  | "unreachable"
   | "denied"
   | "closed"
   | "tls"

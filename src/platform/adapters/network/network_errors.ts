@@ -1,9 +1,10 @@
 /** Converts the errors of runtimes to {@link NetworkError}, with the same messages on every runtime. */
 
 import { messageOf } from "../../../core/errors.ts";
+import { NotSentError } from "../../http.ts";
 import { formatAddress } from "../../network/address.ts";
 import { type Address, NetworkError, type NetworkErrorCode } from "../../network/network.ts";
-import { handshakeError } from "./tls_errors.ts";
+import { handshakeError, isHandshakeFailure } from "./tls_errors.ts";
 
 /** The error code and message that Sluice reports for a network error of the JavaScript runtime. */
 type Meaning = readonly [code: NetworkErrorCode, reason: string];
@@ -16,7 +17,7 @@ const unresolved: Meaning = ["unresolved", "the name cannot be resolved"];
 const denied: Meaning = ["denied", "permission denied"];
 const closed: Meaning = ["closed", "the connection is closed"];
 const foreign: Meaning = ["io", "the address is not available on this machine"];
-const unreachable: Meaning = ["io", "no route to host"];
+const unreachable: Meaning = ["unreachable", "no route to host"];
 
 /** Known network errors, keyed by libuv's error code or by the name of Deno's error class. */
 const meanings: Readonly<Record<string, Meaning>> = {
@@ -72,13 +73,18 @@ export function networkError(action: string, address: Address, cause: unknown): 
 
 /**
  * Creates the error for an HTTP request that got no response. Extracts the real reason, which the runtime puts either
- * in `cause` or inside a longer message.
+ * in `cause` or inside a longer message. Returns {@link NotSentError} if the request has not arrived.
  */
 export function fetchError(thrown: unknown): Error {
   const cause = (Object(thrown) as { cause?: unknown }).cause ?? thrown;
-  const known = meanings[String((Object(cause) as { code?: unknown }).code)];
+  const code = String((Object(cause) as { code?: unknown }).code);
+  const known = meanings[code];
   const text = messageOf(cause).replace(/^error sending request .*(?<!certificate): /, "");
-  return new Error(known?.[1] ?? text, { cause: thrown });
+  // Deno has no codes, but names the step that has failed.
+  const isNotSent = known === refused || known === unresolved || known === unreachable ||
+    code === "UND_ERR_CONNECT_TIMEOUT" || messageOf(cause).includes("client error (Connect)") ||
+    isHandshakeFailure(code, text);
+  return new (isNotSent ? NotSentError : Error)(known?.[1] ?? text, { cause: thrown });
 }
 
 /** The error of using a connection after this side closed it. */

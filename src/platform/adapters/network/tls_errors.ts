@@ -57,6 +57,12 @@ export function distrustOf(error: unknown): string | null {
   return distrusts[name] ?? String(message ?? name);
 }
 
+/** Whether a runtime's error comes from a handshake, and not from the data after it. */
+export function isHandshakeFailure(code: string, text: string): boolean {
+  return code === "EPROTO" || code in distrusts || failures.some(([part]) => code.includes(part)) ||
+    /certificate|before secure TLS connection/i.test(text) || code.includes("CERT");
+}
+
 /** The error of a failed handshake. */
 export function handshakeError(peer: Address, cause: unknown): NetworkError {
   const { code, message, reason: named } = Object(cause) as Record<string, unknown>;

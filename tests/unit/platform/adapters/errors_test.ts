@@ -1,7 +1,12 @@
 import assert from "node:assert/strict";
 import { diskError, onDisk } from "../../../../src/platform/adapters/disk/disk_errors.ts";
-import { networkError, plainHost } from "../../../../src/platform/adapters/network/network_errors.ts";
+import {
+  fetchError,
+  networkError,
+  plainHost,
+} from "../../../../src/platform/adapters/network/network_errors.ts";
 import { DiskError } from "../../../../src/platform/disk.ts";
+import { NotSentError } from "../../../../src/platform/http.ts";
 
 function systemError(code: string, message: string): Error {
   return Object.assign(new Error(message), { code });
@@ -54,6 +59,32 @@ Deno.test("network errors of every runtime get the same code", () => {
   };
   for (const [code, causes] of Object.entries(codes)) {
     for (const cause of causes) assert.equal(networkError("use", { host: "h", port: 1 }, cause).code, code);
+  }
+});
+
+Deno.test("a request that has not arrived is told from one that may have, on every runtime", () => {
+  const deno = (step: string) =>
+    new Error(`error sending request for url (https://h/certificates): client error ${step}`);
+  const notSent = [
+    ...["ECONNREFUSED", "ENOTFOUND", "EHOSTUNREACH", "EPROTO", "ERR_SSL_WRONG_VERSION_NUMBER"].map((code) =>
+      systemError(code, "")
+    ),
+    systemError("DEPTH_ZERO_SELF_SIGNED_CERT", "self-signed certificate"),
+    systemError(
+      "ECONNRESET",
+      "Client network socket disconnected before secure TLS connection was established",
+    ),
+    deno("(Connect): tls handshake eof"),
+  ];
+  const maybeSent = [
+    systemError("ECONNRESET", "The socket connection was closed unexpectedly"),
+    systemError("UND_ERR_SOCKET", "other side closed"),
+    systemError("ERR_SSL_DECRYPTION_FAILED_OR_BAD_RECORD_MAC", "bad record mac"),
+    deno("(SendRequest): connection closed before message completed"),
+  ];
+  for (const cause of [...notSent, ...maybeSent]) {
+    const error = fetchError(new TypeError("fetch failed", { cause }));
+    assert.equal(error instanceof NotSentError, notSent.includes(cause), error.message);
   }
 });
 
