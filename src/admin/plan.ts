@@ -57,6 +57,8 @@ export interface Plan<Output = void> {
    * names the end of a busy topic would be stale at once.
    */
   readonly pinnedInput?: object;
+  /** Asks a long run to end as soon as its results can say exactly what was done. It then fails. */
+  stop?(): void;
   /** Builds the operation's output from the results of a run or a preview. */
   output(results: readonly Result[]): Output | Promise<Output>;
 }

@@ -6,6 +6,8 @@
 export const DeadLetterConfig = {
   /** A group config. */
   topic: "errors.deadletterqueue.topic.name",
+  /** A group config: a record waits until the topic has taken all of it. */
+  whole: "errors.deadletterqueue.whole.record.enable",
   /** A cluster-wide config. */
   prefix: "errors.deadletterqueue.topic.name.prefix",
   createsTopics: "errors.deadletterqueue.auto.create.topics.enable",

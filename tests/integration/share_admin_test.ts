@@ -1,8 +1,10 @@
 /** Share groups in `sluice group`, and the redrive of their dead letters. */
 
 import assert from "node:assert/strict";
+import { main } from "../../src/cli/main.ts";
 import { toBase64 } from "../../src/core/bytes/base64.ts";
 import { connect } from "../../src/package/client/client.ts";
+import { currentPlatform } from "../../src/platform/adapters/current.ts";
 import { bootstrapOf, sharedBroker } from "../harness/broker.ts";
 import { runCommand } from "../harness/command.ts";
 import { becomes } from "../harness/eventually.ts";
@@ -19,6 +21,7 @@ import {
 } from "../harness/share_member.ts";
 import { deleteBelow } from "../harness/tiered.ts";
 import { wireTests } from "../harness/wire_test_case.ts";
+import { FakeProcess } from "../unit/cli/fake_process.ts";
 
 const shared = sharedBroker({ configs: SHARE_CONFIGS });
 const test = wireTests(shared);
@@ -244,6 +247,48 @@ test("a redrive sends no letter twice when a small one is refused, and its plan 
   }
 });
 
+test("a redrive keeps the position of --from, and says what it has sent when it is interrupted", async (client) => {
+  const [letters, topic] = [`dlq.${freshTopic()}`, freshTopic()];
+  await createTopic(client, letters);
+  await createTopic(client, topic);
+  const { groupId } = await newQueue(client, { "errors.deadletterqueue.topic.name": letters });
+  for (let offset = 0; offset < 20; offset++) {
+    const facts = Object.entries({ topic, partition: "0", offset: `${offset}`, group: groupId });
+    const headers = facts.map(([name, value]): [string, string] => [`__dlq.errors.${name}`, value]);
+    await send(client, { topic: letters }, [{ value: "x".repeat(200_000), headers }]);
+  }
+  const unsent = async () => JSON.parse(await group(`redrive ${groupId} --dry-run -o json`)).sent;
+  assert.match((await run(`redrive ${groupId} --from 20 --dry-run`)).stderr, /skip offsets 0 to 19/);
+  assert.match((await run(`redrive ${groupId} --from 21`)).stderr, /stay for the next redrive/);
+  assert.equal(await unsent(), 20);
+  await group(`redrive ${groupId} --from latest`);
+  assert.equal(await unsent(), 0);
+
+  const process = new FakeProcess({
+    args: ["group", "redrive", groupId, "--from", "0", "-b", bootstrapOf(shared.address)],
+  });
+  const real = await currentPlatform();
+  const { network } = real;
+  // Presses Ctrl-C with the first request that is large enough to hold a record.
+  let isPressed = false;
+  const connect: typeof network.connect = async (...words) => {
+    const connection = await network.connect(...words);
+    const write = connection.write.bind(connection);
+    connection.write = (bytes) => {
+      if (!isPressed && bytes.length >= 200_000) {
+        isPressed = true;
+        process.signal("SIGINT");
+      }
+      return write(bytes);
+    };
+    return connection;
+  };
+  const platform = { ...real, network: Object.assign(Object.create(network), { connect }) };
+  assert.equal(await main(process, () => Promise.resolve(platform)), 130, process.stderr.text);
+  assert.match(process.stderr.text, /done: .* offset 0, 1 letter sent back\n[^]*interrupted/);
+  assert.deepEqual([(await readAll(client, { topic })).length, await unsent()], [1, 19]);
+});
+
 test("a job that is told to run now stays ready when its group gets due times", async (client) => {
   const queue = await newQueue(client);
   const { groupId, topic } = queue;
@@ -359,6 +404,24 @@ test("the doctor names dead-letter topics that cannot be written", async (client
     topics.map((topic) => new RegExp(`topic "${topic}" (does not \\w+)`).exec(stdout)?.[1]),
     ["does not begin", "does not exist", "does not have", undefined],
   );
+});
+
+test("the doctor names a dead letter that its topic refuses", async (client) => {
+  const letters = `dlq.${freshTopic()}`;
+  const configs = { "errors.deadletterqueue.group.enable": "true", "max.message.bytes": "1000" };
+  await createTopic(client, letters, { configs });
+  const settings = {
+    "errors.deadletterqueue.topic.name": letters,
+    "errors.deadletterqueue.whole.record.enable": true,
+  };
+  const [queue, unused] = [await newQueue(client, settings), await newQueue(client, settings)];
+  await send(client, queue, [toBase64(crypto.getRandomValues(new Uint8Array(4_000)))]);
+  const member = new ShareMember(client, queue);
+  await member.take();
+  await member.close([[0, 0, REJECT]]);
+  const { stdout } = await runCommand(["doctor", "-b", bootstrapOf(shared.address)]);
+  assert.match(stdout, new RegExp(`wrong.*${queue.groupId}.*${queue.topic}-0@0 waits for its dead letter`));
+  assert.doesNotMatch(stdout, new RegExp(`of ${unused.groupId}\\b`));
 });
 
 test("a copy of a group names each part that it lacks", async (client) => {

@@ -164,7 +164,7 @@ test("warnings name a redrive into a compacted topic, and letters that would be 
   await worker.close();
   const redrive = async (...words: string[]) =>
     (await runCommand(["group", "redrive", group, ...words, "-b", bootstrapOf(shared.address)])).stderr;
-  assert.match(await redrive("--from", "latest"), /earlier ones stay for the next redrive/);
+  assert.match(await redrive("--from", "99"), /earlier ones stay for the next redrive/);
   assert.match(await redrive("--dry-run"), /1 letter for the compacted topic .* replaces a newer job/);
   const change = [
     "config",

@@ -20,7 +20,7 @@ import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
 import { type Change, offsetsText } from "../change.ts";
 import { groupId, partitionIndex, position, warnings, warningsOf } from "../fields.ts";
 import { type Caller, changeOperation } from "../operation.ts";
-import { type Attempt, type Step, step } from "../plan.ts";
+import { type Attempt, needing, type Step, step } from "../plan.ts";
 import { OperationError } from "../errors.ts";
 import { boolean, integer, list, optional, string, struct, withDefault } from "../schema.ts";
 import { type Compression, Destination } from "./destination.ts";
@@ -144,18 +144,31 @@ export const redriveGroup = changeOperation({
           needs: () => [[GroupRight.READ, redriveGroupOf(group)], ...writes],
           ground: [group, skipUnsendable],
         });
+      } else if (next !== position && next <= all[index]!.end) {
+        // `from` moves the position even if no letter is sent from there.
+        const change = {
+          action: "change",
+          kind: "offset",
+          name: `${redriveGroupOf(group)} ${keyOf(range)}`,
+          details: [`${position} -> ${next}`],
+          warning,
+        } as const;
+        steps.push(
+          needing([GroupRight.READ, redriveGroupOf(group)], step(change, () => real.commit(range, next))),
+        );
       }
       if (obstacle === null) continue;
       const refuse = () => Promise.reject(obstacle);
       steps.push(step(changeOf(range, next, range.end), refuse, refuse));
       break;
     }
-    const idle = all.filter(({ begin, end }, at) => begin >= end && unsent[at]!.begin < end).map((range) =>
+    const idle = all.filter(({ begin, end }, at) => begin > end && unsent[at]!.begin < end).map((range) =>
       `no letter of ${keyOf(range)} is that late, so its earlier ones stay for the next redrive`
     );
     const pinned = ranges.map(({ partition, end }) => ({ partition, offset: end }));
     return {
       steps,
+      stop: () => real.stop(),
       // With `from`, a second try would begin there again, so only the stored position is repeatable.
       ...from === undefined && { pinnedInput: { limit, skipUnsendable, ends: pinned } },
       output() {
@@ -212,7 +225,7 @@ function deletionWarning({ deleted = 0, ...range }: LetterRange): string | undef
   return `retention or a trim has deleted ${offsets} of ${keyOf(range)}, which no redrive had read`;
 }
 
-/** A letter that cannot be sent. Nothing from it on has been stored. */
+/** A letter at which a redrive stops. Nothing from it on has been stored. */
 class Obstacle extends OperationError {}
 
 /** How far a redrive has come in one range. */
@@ -316,6 +329,7 @@ class Redrive {
   readonly #cluster: Cluster;
   readonly #options: RedriveOptions;
   #lettersRead = 0;
+  #isStopped = false;
   /**
    * The original records that were already handled. This set prevents resending a record twice, because a leader change
    * can create two dead letters for one record.
@@ -336,6 +350,11 @@ class Redrive {
     return this.#lettersRead >= this.#options.limit;
   }
 
+  /** Ends the run before its next parcel. */
+  stop(): void {
+    this.#isStopped = true;
+  }
+
   /** Sends the dead letters of one range back, until the limit is reached. Without producers, only counts them. */
   async run(range: LetterRange, producers: Producers | null): Promise<void> {
     const { group, limit } = this.#options;
@@ -349,7 +368,7 @@ class Redrive {
     };
     const sentBefore = this.sent;
     const advance = async (next: number) => {
-      if (producers !== null) await this.#commit(range, next);
+      if (producers !== null) await this.commit(range, next);
       Object.assign(progress, { next, sent: this.sent - sentBefore });
     };
     while (progress.next < range.end && !this.isAtLimit) {
@@ -371,7 +390,8 @@ class Redrive {
     this.progress.goneAt.push(at);
   }
 
-  async #commit({ topic, partition }: LetterRange, offset: number): Promise<void> {
+  /** Stores the position at which the next redrive begins. */
+  async commit({ topic, partition }: LetterRange, offset: number): Promise<void> {
     const { group } = this.#options;
     const progress = new GroupAdmin(this.#cluster, redriveGroupOf(group));
     const [result] = await progress.commit([{ topic, partition, offset }], CONSUMER_PROTOCOL, {
@@ -439,6 +459,13 @@ class Redrive {
     { destination, records, refusal }: Parcel,
     producers: Producers | null,
   ): Promise<{ readonly at: number; readonly error: unknown } | null> {
+    if (this.#isStopped) {
+      const { at } = records[0]!;
+      const message = `interrupted after ${
+        counted(this.sent, "letter")
+      }; the next redrive begins at offset ${at} of ${keyOf(this.progress.range)}`;
+      return { at, error: new Obstacle("conflict", message) };
+    }
     const { topic } = destination;
     const producer = producers && producers[destination.compressionOf(records[0]!.record)];
     if (refusal === null) this.progress.topics.add(topic);

@@ -2,20 +2,34 @@
 
 import { describeConfigs, groupsWithConfigs, ResourceType } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
+import { BrokerError } from "../../client/errors.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
 import { letterTopicProblem } from "../../client/share/letter_topic.ts";
 import { DeadLetterConfig } from "../../core/dead_letters.ts";
 import { messageOf } from "../../core/errors.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { listJobs } from "../groups/jobs.ts";
 import type { Finding } from "./finding.ts";
+
+/** How long the write of a dead letter may take before it is reported. */
+const WRITE_MS = 1_000;
 
 export async function deadLetterFindings(cluster: Cluster): Promise<Finding[]> {
   const findings: Finding[] = [];
   try {
     for (const group of await groupsWithConfigs(cluster) ?? []) {
       const configs = await describeConfigs(cluster, { type: ResourceType.GROUP, name: group });
-      const topic = configs.find(({ name }) => name === DeadLetterConfig.topic)?.value ?? "";
-      const problem = topic === "" ? null : await letterTopicProblem(cluster, topic);
-      if (problem !== null) {
-        findings.push({ status: "wrong", check: `dead letters of ${group}`, detail: problem });
+      const valueOf = (wanted: string) => configs.find(({ name }) => name === wanted)?.value ?? "";
+      const [topic, check] = [valueOf(DeadLetterConfig.topic), `dead letters of ${group}`];
+      if (topic === "") continue;
+      try {
+        const detail = await letterTopicProblem(cluster, topic) ??
+          (valueOf(DeadLetterConfig.whole).toLowerCase() === "true"
+            ? await refusedLetters(cluster, group, topic)
+            : null);
+        if (detail !== null) findings.push({ status: "wrong", check, detail });
+      } catch (error) {
+        findings.push({ status: "note", check, detail: `cannot be checked: ${messageOf(error)}` });
       }
     }
   } catch (error) {
@@ -26,4 +40,26 @@ export async function deadLetterFindings(cluster: Cluster): Promise<Finding[]> {
     });
   }
   return findings;
+}
+
+/** Describes the jobs whose letters the topic does not take; null if there are none. */
+async function refusedLetters(cluster: Cluster, group: string, topic: string): Promise<string | null> {
+  const before = await failedJobs(cluster, group);
+  if (before.length === 0) return null;
+  await cluster.options.timers.sleep(WRITE_MS);
+  const [first, ...others] = (await failedJobs(cluster, group)).filter((job) => before.includes(job));
+  if (first === undefined) return null;
+  return `job ${first} waits for its dead letter${others.length > 0 ? ", and so do others" : ""}; ` +
+    `the broker's log says why topic "${topic}" does not take it, such as its max.message.bytes or cleanup.policy`;
+}
+
+async function failedJobs(cluster: Cluster, group: string): Promise<string[]> {
+  try {
+    const { jobs } = await listJobs.run(cluster, { group, state: ["failed"] });
+    return jobs.map((job) => `${keyOf(job)}@${job.offset}`);
+  } catch (error) {
+    // A group may have configs before its first worker has started.
+    if (error instanceof BrokerError && error.code === ErrorCode.GROUP_ID_NOT_FOUND) return [];
+    throw error;
+  }
 }

@@ -14,9 +14,12 @@ import {
 } from "../../admin/plan.ts";
 import type { Shape } from "../../admin/schema.ts";
 import type { Cluster } from "../../client/cluster.ts";
+import { messageOf } from "../../core/errors.ts";
 import { confirm } from "../confirm.ts";
 import { type CliContext, complain, ExitCode, sayLine, tell, warn } from "../context.ts";
+import { CommandError } from "../exit.ts";
 import { type ConnectionOptions, withCluster } from "./connection/connect.ts";
+import { listenForInterrupts } from "./terminal/interrupt.ts";
 import { printResult } from "./terminal/output.ts";
 import { message, toggle } from "./values/options.ts";
 import { withCaveats } from "../../admin/access/caveats.ts";
@@ -77,7 +80,8 @@ export async function runPlan<Output>(
   },
 ): Promise<number> {
   await sayWarnings(changesIn(plan), context);
-  const made = await carryOut(cluster, plan, { isPreview: dryRun });
+  const interrupts = plan.stop && !dryRun ? listenForInterrupts(context, plan.stop) : undefined;
+  const made = await carryOut(cluster, plan, { isPreview: dryRun }).finally(interrupts?.release);
   const results = dryRun && !hasStopped(made) ? await withCaveats(cluster, plan, made) : made;
   const unignored = results.filter(({ error }) =>
     !(error && "code" in error && error.code === showing.ignoredCode)
@@ -85,7 +89,11 @@ export async function runPlan<Output>(
   const accepted = results.filter(({ error }) => error === null);
   // Scripts take each item of a preview for a change that a run would make.
   context.report?.plans.push((dryRun ? accepted : unignored).map(shownResult));
-  if (hasStopped(results)) await failWith(results, context);
+  if (hasStopped(results)) {
+    await failWith(results, context).catch((error) => {
+      throw interrupts?.asked ? new CommandError(messageOf(error), ExitCode.INTERRUPTED) : error;
+    });
+  }
   await sayCaveats(results, context);
   if (showing.showsDryRun) await sayRisks(results, context);
   if (!dryRun || showing.showsDryRun) await showing.show?.(await plan.output(results));

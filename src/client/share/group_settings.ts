@@ -21,7 +21,7 @@ export const DELIVERY_LIMIT = "share.delivery.count.limit";
 export const KEY_ORDER = "share.key.order.enable";
 const BACKOFF = "share.retry.backoff.ms";
 const ISOLATION = "share.isolation.level";
-const WHOLE_LETTERS = "errors.deadletterqueue.whole.record.enable";
+const WHOLE_LETTERS = DeadLetterConfig.whole;
 const COPIED_LETTERS = "errors.deadletterqueue.copy.record.enable";
 
 /** The configs that every group of a worker gets, and those that only a new group gets. */
