@@ -162,3 +162,14 @@ Deno.test("a file that names an alias changes and names the subject behind it, o
   await assert.rejects(apply(node, 'schemas: { "": { compatibility: NONE } }'), /invalid subject name/);
   assert.deepEqual(await node.rest.done("GET", "/subjects/real/versions"), [1, 2]);
 });
+
+Deno.test("a prune checks a new version against the level that its subject has afterwards", async () => {
+  await using node = await startRestNode();
+  const fileOf = (type: string, more = "") => `schemas: { x: { schema: '"${type}"', ${more} } }`;
+  await apply(node, fileOf("int", "compatibility: NONE"));
+  await assert.rejects(apply(node, fileOf("string"), "--prune", "--yes"), /BACKWARD/);
+  assert.equal((await node.rest.done("GET", "/config/x")).compatibilityLevel, "NONE");
+  await apply(node, fileOf("int", "compatibility: FULL"));
+  await apply(node, fileOf("long"), "--prune", "--yes");
+  assert.deepEqual(await node.rest.done("GET", "/subjects/x/versions"), [1, 2]);
+});

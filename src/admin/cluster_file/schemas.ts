@@ -356,14 +356,14 @@ function exportedVersions(
   }));
 }
 
-/** Plans what `--prune` deletes and resets, and warns of what it has to leave. */
+/** Plans the levels that `--prune` resets, and warns of what it has to leave. Returns the subjects to delete. */
 async function prune(
   plan: SchemaPlan,
   { versions, configs, wanted }: Awaited<ReturnType<typeof contentOf>> & {
     readonly wanted: ReadonlyMap<string | null, WantedSubject>;
   },
   options: PlanOptions,
-): Promise<void> {
+): Promise<ReadonlySet<string>> {
   const stays = (subject: string, what: string) =>
     options.note(`warning: --prune leaves subject "${subject}" ${what}`);
   const existing = new Set(versions.map(({ subject }) => subject));
@@ -397,7 +397,7 @@ async function prune(
     else if (existing.has(subject)) removed.add(subject);
     else if (config !== null) stays(subject, "with its settings: it has no versions");
   }
-  await plan.remove(removed);
+  return removed;
 }
 
 export const schemasSection: Section = {
@@ -424,6 +424,8 @@ export const schemasSection: Section = {
       for (const [subject, { field, level }] of wanted) {
         if (level !== undefined) await field.requested(plan.setLevel(subject, level));
       }
+      // All levels change first, so that a new version is checked against the level that its subject keeps.
+      const removed = await section.requested(prune(plan, { ...content, wanted }, options));
       const named = [...wanted.keys()].filter((name) => name !== null);
       for (const { place } of await plan.skipOutdated()) {
         options.note(
@@ -441,7 +443,7 @@ export const schemasSection: Section = {
             `apply deletes no version, so the latest version is ${newer}, and not the last schema of the file`,
         );
       }
-      await section.requested(prune(plan, { ...content, wanted }, options));
+      await section.requested(plan.remove(removed));
       return plan.steps;
     };
   },
