@@ -1,6 +1,7 @@
 /** Input and output fields that several operations share. */
 
 import { type Long, parseLong } from "../core/bytes/long.ts";
+import { longOf } from "../core/text/exact_json.ts";
 import { MOMENT_PATTERN, parseMoment } from "../core/text/moment.ts";
 import type { ConfigChange } from "../client/admin/configs.ts";
 import type { Position } from "../client/consumer/positions.ts";
@@ -168,7 +169,8 @@ export function timeParameter(description: string): Schema<Long> {
 export function position(description: string): Schema<Position> {
   return {
     json: {
-      type: "string",
+      type: ["string", "integer"],
+      minimum: 0,
       description:
         `${description} \`earliest\`, \`latest\`, an offset, \`-N\` for N records before the end, ` +
         `\`@\` and Unix milliseconds, or a time such as \`2026-01-31T12:00:00Z\`.`,
@@ -176,8 +178,13 @@ export function position(description: string): Schema<Position> {
       examples: ["earliest", "-10", "2026-01-31T12:00:00Z"],
     },
     read: (value) => {
-      if (typeof value !== "string") throw noPosition(quoted(value));
-      return parsePosition(value);
+      if (typeof value === "string") return parsePosition(value);
+      // A negative number is refused, because in Kafka's protocol -1 is the end and -2 the start.
+      const offset = longOf(value);
+      if (offset !== null && offset >= 0) return parsePosition(String(offset));
+      throw new InvalidValue(
+        `${quoted(value)} is not an offset; write any other position as a string, such as "latest" or "-10"`,
+      );
     },
     parse: parsePosition,
   };

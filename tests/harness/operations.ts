@@ -106,7 +106,7 @@ async function cluster(ask: Operator): Promise<void> {
 
 async function groups(ask: Operator): Promise<void> {
   const group = "/consumer-groups/ops-group";
-  await ask.done("POST", `${group}/reset`, { to: "6", topics: [{ topic: "ops", partitions: [0] }] });
+  await ask.done("POST", `${group}/reset`, { to: 6, topics: [{ topic: "ops", partitions: [0] }] });
   await ask.shows(group, ({ lag, state }) => [lag, state], [4, "Empty"]);
   const { moves } = await ask.done("POST", `${group}/reset`, { shift: -100 });
   assert.deepEqual(moves.map(({ before, after }: Body) => [before, after]), [[6, 4]]);
