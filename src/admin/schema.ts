@@ -109,7 +109,15 @@ export function string(options: {
   const accepts = (value: unknown) =>
     typeof value === "string" && value.length >= minLength && value.length <= maxLength &&
     pattern?.test(value) !== false;
-  return scalar({ type: "string", ...rest, ...(pattern && { pattern: pattern.source }) }, [wanted, accepts]);
+  return scalar({ type: "string", ...rest, ...(pattern && { pattern: pattern.source }) }, [wanted, accepts], {
+    convert: wellFormed,
+  });
+}
+
+/** Throws for a string with an unpaired surrogate. JSON and YAML can express one, but UTF-8 would store U+FFFD. */
+function wellFormed<T>(value: T): T {
+  if (typeof value !== "string" || value.isWellFormed()) return value;
+  throw new InvalidValue("contains an unpaired surrogate");
 }
 
 /**

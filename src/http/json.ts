@@ -2,7 +2,7 @@
 
 import { Buffer } from "node:buffer";
 import { toBase64 } from "../core/bytes/base64.ts";
-import { printExact, WrittenJson } from "../core/text/exact_json.ts";
+import { membersOf, printExact, WrittenJson } from "../core/text/exact_json.ts";
 import { encodeUtf8 } from "../core/bytes/utf8.ts";
 import type { PlainSteps } from "../core/work/steps.ts";
 
@@ -114,7 +114,7 @@ function* write(value: unknown, levels: number, pieces: Piece[]): PlainSteps<voi
     pieces.push(value.utf8.length > CHUNK_BYTES ? value.utf8 : value.text);
   } else if (isPlain(value) && (levels > 0 || hasLongString(value))) {
     let separator = "{";
-    for (const [name, field] of Object.entries(value)) {
+    for (const [name, field] of membersOf(value)) {
       if (field === undefined) continue;
       pieces.push(`${separator}${JSON.stringify(name)}:`);
       yield* write(field, levels - 1, pieces);

@@ -135,7 +135,9 @@ export class Field {
   /** Returns a scalar exactly as it is written, so that `007` and 64-bit numbers keep their digits. */
   text(): string {
     if (!isScalar(this.#node) || this.isNull) throw this.invalid("expected a single value");
-    return this.#node.source ?? String(this.#node.value);
+    const text = this.#node.source ?? String(this.#node.value);
+    if (!text.isWellFormed()) throw this.invalid("the text contains an unpaired surrogate");
+    return text;
   }
 
   /** Parses this scalar with `schema`, the schema of an input field of an admin operation. */
@@ -175,6 +177,7 @@ export class Field {
         throw place.invalid('expected "name: value"; put text with commas or colons in quotes');
       }
       const name = key.source ?? String(key.value);
+      if (!name.isWellFormed()) throw place.invalid("the key contains an unpaired surrogate");
       const field = this.#child(value, this.#path === "" ? name : `${this.#path}.${name}`, key);
       // In quotes, `<<` is a name like any other. An object has no quotes to tell by.
       const isMerge = name === "<<" && (key.type === "PLAIN" || this.#source.lines === null);

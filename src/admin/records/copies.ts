@@ -4,7 +4,7 @@
  */
 
 import { decodeUtf8 } from "../../core/bytes/utf8.ts";
-import { parseDigits, printExact } from "../../core/text/exact_json.ts";
+import { parseGiven, printExact } from "../../core/text/exact_json.ts";
 import type { FencedSchema } from "../../registry/fence/fenced_schema.ts";
 import { checkWriter, type Unwritten, type Writer } from "../../registry/fence/record_encoder.ts";
 import { type ItemTask, type Outcome, outcomesOf } from "../../registry/fence/record_jobs.ts";
@@ -49,12 +49,12 @@ export async function compareCopies<Part extends Copy>(
     if (bytes === null) return;
     const stored = decodeUtf8(bytes, 0, bytes.length);
     const { json: sent, isExact } = copy;
-    const original = parseDigits(stored);
+    const original = parseGiven(stored);
     copy.isUnchanged = copy.original!.hasSameSchema &&
       (isExact ? printExact(original) === sent : isSameJson(stored, sent));
     decoded.push(copy);
     if (isExact) return;
-    copy.json = printExact(unrounded(original, parseDigits(sent)));
+    copy.json = printExact(unrounded(original, parseGiven(sent)));
     const kept = keptNumber(copy.isUnchanged ? stored : copy.json, sent);
     if (kept !== null) copy.warnings.push(`${kept}; to change it, send the JSON without the original bytes`);
   });

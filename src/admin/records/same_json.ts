@@ -1,7 +1,15 @@
 /** Tells whether the JSON of a record that was read and is sent again has been edited. */
 
 import { decodeUtf8 } from "../../core/bytes/utf8.ts";
-import { isFields, parseDigits, plainNumber, printExact } from "../../core/text/exact_json.ts";
+import {
+  isFields,
+  membersOf,
+  objectOf,
+  parseDigits,
+  parseGiven,
+  plainNumber,
+  printExact,
+} from "../../core/text/exact_json.ts";
 import { PLAIN_TYPES, readPlain } from "../../registry/reading/plain_types.ts";
 import { printTree } from "../../schemas/json/text.ts";
 
@@ -12,7 +20,7 @@ import { printTree } from "../../schemas/json/text.ts";
 export function unlessEdited<Value>(text: unknown, value: Value): Value | string {
   if (typeof text !== "string" || value === undefined || value instanceof Uint8Array) return value;
   try {
-    return isSameJson(text, printExact(value)) ? text : unrounded(parseDigits(text), value) as Value;
+    return isSameJson(text, printExact(value)) ? text : unrounded(parseGiven(text), value) as Value;
   } catch (error) {
     // A text that is no JSON, or is nested too deeply, has not come from a response.
     if (error instanceof SyntaxError || error instanceof RangeError) return value;
@@ -57,8 +65,13 @@ export function unrounded(original: unknown, sent: unknown): unknown {
     return sent.map((one, at) => unrounded(original[at], one));
   }
   if (isFields(original) && isFields(sent)) {
-    return Object.fromEntries(
-      Object.entries(sent).map(([name, one]) => [name, unrounded(original[name], one)]),
+    // The position tells apart the members that have the same name.
+    const before = membersOf(original);
+    return objectOf(
+      membersOf(sent).map((
+        [name, one],
+        at,
+      ) => [name, unrounded(before[at]?.[0] === name ? before[at][1] : original[name], one)]),
     );
   }
   const number = plainNumber(sent);
@@ -72,6 +85,9 @@ export function isSameJson(original: string, sent: string): boolean {
   if (original === sent) return true;
   const plain = (json: string) => printTree(JSON.parse(json), true, JSON.stringify);
   if (plain(original) !== plain(sent)) return false;
+  // Such libraries drop repeated names, so a text that has one is as its author wrote it.
+  const given = printExact(parseGiven(sent));
+  if (given.length > printExact(parseDigits(sent)).length) return given === printExact(parseGiven(original));
   const before = numbersIn(original);
   return numbersIn(sent).every((text, at) => digitsOf(text) === digitsOf(before[at] ?? "") || isDouble(text));
 }

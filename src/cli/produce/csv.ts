@@ -6,7 +6,7 @@
 import { CsvError, Parser } from "csv-parse";
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
-import { parseExact, printExact } from "../../core/text/exact_json.ts";
+import { objectOf, parseGiven, printExact } from "../../core/text/exact_json.ts";
 import {
   type ByteSource,
   chunksOf,
@@ -165,14 +165,14 @@ function recordOf(
   for (const name of jsonColumns) {
     const index = names.indexOf(name);
     try {
-      values[index] = cells[index]!.trim() === "" ? null : parseExact(cells[index]!);
+      values[index] = cells[index]!.trim() === "" ? null : parseGiven(cells[index]!);
     } catch {
       return new UsageError(
         `column "${name}": "${cells[index]}" is not JSON; expected a value such as 1234.5 or true`,
       );
     }
   }
-  const value = Object.fromEntries(names.map((name, index) => [name, values[index]]));
+  const value = objectOf(names.map((name, index) => [name, values[index]]));
   const key = keyColumn === undefined ? null : values[names.indexOf(keyColumn)];
   return encodeUtf8(printExact({ key, value }));
 }

@@ -6,6 +6,7 @@ import { UsageError } from "../../core/errors.ts";
 import { indexOfBytes, isSameList } from "../../core/collections/lists.ts";
 import { type Draft, JsonPart, jsonRecord, NO_SCHEMAS } from "../shared/records/json_record.ts";
 import { type TransactionState } from "../../admin/records/fetch_with_states.ts";
+import type { CopiedBytes } from "../../admin/records/schema_ids.ts";
 import type { RecordPart } from "../../schemas/wire_format.ts";
 
 /**
@@ -39,8 +40,8 @@ export type RecordMaker = (line: Uint8Array) => Draft | null;
  * schema that is not used. Aborted records are not sent, because a copy would count.
  */
 export type Oddities = Record<TransactionState | RecordPart, number> & {
-  /** The number of records for each warning about a field that was not used. */
-  readonly unused: Map<string, number>;
+  /** The number of records for each warning about a field. */
+  readonly warnings: Map<string, number>;
   /** The number of records that name another partition than their key selects. */
   misplaced: number;
   /** The number of exported records that were stored at another place than their originals. */
@@ -54,16 +55,20 @@ export const noOddities = (): Oddities => ({
   pending: 0,
   key: 0,
   value: 0,
-  unused: new Map(),
+  warnings: new Map(),
   misplaced: 0,
   moved: 0,
   expired: { count: 0, limit: "" },
 });
 
+export function countWarning({ warnings }: Oddities, text: string): void {
+  warnings.set(text, (warnings.get(text) ?? 0) + 1);
+}
+
 export function recordMaker(
   format: LineFormat,
   schemas = NO_SCHEMAS,
-  oddities = noOddities(),
+  { oddities = noOddities(), copies = [] }: { oddities?: Oddities; copies?: CopiedBytes[] | undefined } = {},
 ): RecordMaker {
   const headers: Headers = format.headers.map(([key, value]) => ({ key, value: encodeUtf8(value) }));
   const { partition } = format;
@@ -76,20 +81,24 @@ export function recordMaker(
   const valueOf = bytesMaker(orNull, schemas.value);
   // CSV is handled as JSON here, because its rows have already been converted to JSON.
   if (format.format !== "line") {
+    const warnings = new Set<string>();
+    const found: CopiedBytes[] = [];
     const listeners = {
+      onCopy: (copy: CopiedBytes) => found.push(copy),
       onUnusedSchema: (part: RecordPart) => oddities[part]++,
-      onUnused(field: string, why: string) {
-        const text = `the field "${field}" was not used; ${why}`;
-        oddities.unused.set(text, (oddities.unused.get(text) ?? 0) + 1);
-      },
+      onWarning: (text: string) => warnings.add(text),
     };
     return (line) => {
       const text = textOf(line);
       if (text === null) throw new UsageError("invalid UTF-8; expected JSON in UTF-8");
       if (text.trim() === "") return null;
+      warnings.clear();
+      found.length = 0;
       const { transaction, ...record } = jsonRecord(text, schemas, listeners);
       if (transaction === "aborted" || transaction === "pending") oddities[transaction]++;
       if (transaction === "aborted") return null;
+      for (const warning of warnings) countWarning(oddities, warning);
+      copies.push(...found);
       return { ...common, ...record, headers: [...headers, ...record.headers] };
     };
   }

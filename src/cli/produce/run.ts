@@ -21,7 +21,8 @@ import { givenLines, readLines } from "./input.ts";
 import { type ByteSource, type Lines, TOO_LONG, UnreadableRest } from "../shared/records/lines.ts";
 import { producerOptions } from "../shared/records/producer_flags.ts";
 import type { Draft } from "../shared/records/json_record.ts";
-import { noOddities, type Oddities, type RecordMaker, recordMaker } from "./records.ts";
+import { countWarning, noOddities, type Oddities, type RecordMaker, recordMaker } from "./records.ts";
+import type { CopyCheck } from "./copies.ts";
 import type { RecordWriter } from "./schemas.ts";
 import { beginTransaction, endTransaction, orAbort } from "./transaction.ts";
 
@@ -142,6 +143,9 @@ async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<bo
   const writer = schemas.key || schemas.value
     ? new (await import("./schemas.ts")).RecordWriter(cluster, options, context)
     : null;
+  const copies = options.format === "json"
+    ? new (await import("./copies.ts")).CopyCheck(cluster, options, context)
+    : null;
   const interrupts = listenForInterrupts(context);
   const oddities = noOddities();
   try {
@@ -166,22 +170,24 @@ async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<bo
     return await sendLines(sending, maxRecordBytes, {
       lines,
       maxLineBytes,
-      make: recordMaker(options, schemas, oddities),
+      make: recordMaker(options, schemas, { oddities, copies: copies?.waiting }),
       needsKeys: configs.get("cleanup.policy")?.includes("compact") ?? false,
       expiry: expiryOf(configs),
       oddities,
       writer,
+      copies,
       interrupts,
     });
   } finally {
     interrupts.release();
     writer?.close();
+    copies?.close();
     await warnOfOddities(oddities, context);
   }
 }
 
 async function warnOfOddities(
-  { aborted, pending, unused, misplaced, moved, expired, ...unencoded }: Oddities,
+  { aborted, pending, warnings, misplaced, moved, expired, ...unencoded }: Oddities,
   context: CliContext,
 ): Promise<void> {
   for (const [part, flag] of [["key", "--key-schema"], ["value", "--schema"]] as const) {
@@ -193,7 +199,7 @@ async function warnOfOddities(
       } not encoded, because the field "${part}Schema" selects no schema here; use ${flag}`,
     );
   }
-  for (const [text, count] of unused) {
+  for (const [text, count] of warnings) {
     await sayLine(context, `warning: in ${counted(count, "record")}, ${text}`);
   }
   if (misplaced > 0) {
@@ -243,6 +249,7 @@ interface Input {
   readonly oddities: Oddities;
   /** Encodes keys and values with their schemas; null if no schema is used. */
   readonly writer: RecordWriter | null;
+  readonly copies: CopyCheck | null;
   readonly interrupts: Interrupts;
 }
 
@@ -287,7 +294,7 @@ async function sendLines(sending: Sending, maxRecordBytes: number, input: Input)
 async function feed(
   { cluster, options, context, tally }: Sending,
   producer: Producer,
-  { lines, maxLineBytes, make, needsKeys, expiry, oddities, writer, interrupts }: Input,
+  { lines, maxLineBytes, make, needsKeys, expiry, oddities, writer, copies, interrupts }: Input,
 ): Promise<void> {
   const { clock, timers } = context.platform;
   const { topic, rate, delayMs } = options;
@@ -361,6 +368,8 @@ async function feed(
     // Sends the pending drafts before the next read. The drafts point into the read buffer, and the next read
     // overwrites that buffer.
     if (drafts.size > 0) await sendDrafts();
+    if (!copies?.waiting.length) continue;
+    for (const text of await interrupts.orAsked(copies.warnings()) ?? []) countWarning(oddities, text);
   }
 }
 

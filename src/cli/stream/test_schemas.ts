@@ -6,7 +6,7 @@
 import { Cluster } from "../../client/cluster.ts";
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
-import { parseExact, printExact } from "../../core/text/exact_json.ts";
+import { parseGiven, printExact } from "../../core/text/exact_json.ts";
 import { decodeNumbers, decodeText } from "../../schemas/json_output.ts";
 import type { Schema } from "../../schemas/schema.ts";
 import { type RecordPart, schemaDataOf, type SchemaName, withId } from "../../schemas/wire_format.ts";
@@ -121,7 +121,7 @@ export class TestSchemas {
     this.#mayAsk ||= DIGITS_AS_TEXT.test(json);
     const schema = (await this.#topology.schemas.registry!.find(named.schema, topic))?.parsed;
     const decoded = schema && jsonOrNull(() => decodeText(schema, named.data));
-    if (!decoded || printExact(parseExact(decoded)) !== json) return null;
+    if (!decoded || printExact(parseGiven(decoded)) !== json) return null;
     // A GUID gets an id of this test, which goes before the data.
     const id = typeof named.schema === "number"
       ? named.schema

@@ -112,16 +112,48 @@ export function checkNesting(text: string): void {
 /** Like {@link parseExact}, but without the nesting check. The caller must have checked the depth. */
 export function parseDigits(text: string): unknown {
   const value: unknown = JSON.parse(text);
-  return MAY_LOSE_PRECISION.test(text) ? new Parser(text).value() : value;
+  return MAY_LOSE_PRECISION.test(text) ? new Parser(text, Object.fromEntries).value() : value;
+}
+
+/**
+ * Like {@link parseExact}, for the keys and values of records. {@link printExact} also writes the members of each object
+ * as they were given, although JavaScript moves names such as "2026" to the front and drops repeated names.
+ */
+export function parseGiven(text: string): unknown {
+  checkNesting(text);
+  const value: unknown = JSON.parse(text);
+  return JSON.stringify(value) === text.trim() ? value : new Parser(text, objectOf).value();
+}
+
+export type Member = readonly [name: string, value: unknown];
+
+/** The members of each object whose properties differ from them in order or number. */
+const givenMembers = new WeakMap<object, readonly Member[]>();
+
+/** Like `Object.entries`, but keeps the order and the repeated names of {@link objectOf}. */
+export function membersOf(fields: object): readonly Member[] {
+  return givenMembers.get(fields) ?? Object.entries(fields);
+}
+
+/** Like `Object.fromEntries`, but {@link printExact} writes exactly these members. The object must not be changed. */
+export function objectOf(members: readonly Member[]): object {
+  const fields = {};
+  for (const [name, value] of members) setField(fields, name, value);
+  const names = Object.keys(fields);
+  if (members.every(([name], at) => name === names[at])) return fields;
+  givenMembers.set(fields, members);
+  return Object.defineProperty(fields, "toJSON", { value: WrittenJson.prototype.toJSON });
 }
 
 /** Parses a text that is known to be JSON. */
 class Parser {
   readonly #text: string;
+  readonly #objectOf: typeof objectOf;
   #at = 0;
 
-  constructor(text: string) {
+  constructor(text: string, makeObject: typeof objectOf) {
     this.#text = text;
+    this.#objectOf = makeObject;
   }
 
   value(): unknown {
@@ -159,10 +191,10 @@ class Parser {
   }
 
   #fields(): object {
-    const fields = {};
-    for (this.#at++; this.#next() !== "}";) setField(fields, this.#string(), this.value());
+    const members: Member[] = [];
+    for (this.#at++; this.#next() !== "}";) members.push([this.#string(), this.value()]);
     this.#at++;
-    return fields;
+    return this.#objectOf(members);
   }
 
   #string(): string {
@@ -206,7 +238,7 @@ function printed(value: unknown, layout: { readonly margin: string; readonly ind
   const [open, close] = Array.isArray(value) ? "[]" : "{}";
   const items = Array.isArray(value)
     ? value.map((one) => printed(one, inner))
-    : Object.entries(value).filter(([, one]) => one !== undefined)
+    : membersOf(value).filter(([, one]) => one !== undefined)
       .map(([name, one]) => `${JSON.stringify(name)}${colon}${printed(one, inner)}`);
   if (items.length === 0) return `${open}${close}`;
   return `${open}${inner.margin}${items.join(`,${inner.margin}`)}${layout.margin}${close}`;

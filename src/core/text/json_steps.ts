@@ -3,7 +3,7 @@
  * their commas, and each part is parsed separately.
  */
 
-import { checkNesting, endOfString, parseDigits, setField } from "./exact_json.ts";
+import { checkNesting, endOfString, type Member, membersOf, objectOf, parseGiven } from "./exact_json.ts";
 
 /** The approximate number of characters parsed in one step. Parsing them takes a millisecond or two. */
 const STEP_CHARACTERS = 65_536;
@@ -12,7 +12,7 @@ const STEP_CHARACTERS = 65_536;
  */
 const CUT_LEVELS = 4;
 
-/** Parses like `parseExact`, with the same errors. */
+/** Parses like `parseGiven`, with the same errors. */
 export function* jsonSteps(text: string): Generator<void, unknown> {
   checkNesting(text);
   return yield* valueIn(text, 0);
@@ -21,8 +21,9 @@ export function* jsonSteps(text: string): Generator<void, unknown> {
 function* valueIn(text: string, level: number): Generator<void, unknown> {
   yield;
   const ends = text.length <= STEP_CHARACTERS || level === CUT_LEVELS ? null : bracketsOf(text);
-  if (ends === null) return parseDigits(text);
-  const whole = ends.isList ? [] : {};
+  if (ends === null) return parseGiven(text);
+  const values: unknown[] = [];
+  const members: Member[] = [];
   let pieces = 0;
   let isBlank = false;
   for (const piece of piecesOf(text.slice(ends.from, ends.to))) {
@@ -30,28 +31,27 @@ function* valueIn(text: string, level: number): Generator<void, unknown> {
     isBlank ||= /^[ \t\n\r]*$/.test(piece);
     if (++pieces > 1 && isBlank) throw new SyntaxError("missing value next to a comma");
     if (isBlank) continue;
-    if (Array.isArray(whole)) yield* addValues(whole, piece, level + 1);
-    else yield* addFields(whole, piece, level + 1);
+    if (ends.isList) yield* addValues(values, piece, level + 1);
+    else yield* addMembers(members, piece, level + 1);
     yield;
   }
-  return whole;
+  return ends.isList ? values : objectOf(members);
 }
 
 function* addValues(list: unknown[], piece: string, level: number): Generator<void> {
   if (isSingle(piece)) list.push(yield* valueIn(piece, level));
-  else for (const value of parseDigits(`[${piece}]`) as unknown[]) list.push(value);
+  else for (const value of parseGiven(`[${piece}]`) as unknown[]) list.push(value);
 }
 
-function* addFields(target: object, piece: string, level: number): Generator<void> {
+function* addMembers(members: Member[], piece: string, level: number): Generator<void> {
   if (!isSingle(piece)) {
-    const fields = parseDigits(`{${piece}}`) as Record<string, unknown>;
-    for (const name in fields) setField(target, name, fields[name]);
+    for (const member of membersOf(parseGiven(`{${piece}}`) as object)) members.push(member);
     return;
   }
   const colon = piece.indexOf(":", endOfString(piece, piece.indexOf('"') + 1));
-  const name = parseDigits(piece.slice(0, Math.max(0, colon)));
+  const name = parseGiven(piece.slice(0, Math.max(0, colon)));
   if (typeof name !== "string") throw new SyntaxError("a field name is not a string");
-  setField(target, name, yield* valueIn(piece.slice(colon + 1), level));
+  members.push([name, yield* valueIn(piece.slice(colon + 1), level)]);
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import { parseSubject, topicOf } from "../../registry/subjects.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
+import type { FoundSchema } from "../../registry/reading/found_schemas.ts";
 import type { Sender } from "../sender.ts";
 
 /** Returns whether the sender may see a subject. Used to filter lists, so it does not throw. */
@@ -41,4 +42,9 @@ export function demandChange(sender: Sender, subject: string | null): void {
 /** Returns whether `subject` stands for a whole context or the whole registry, rather than for a single subject. */
 export function isShared(subject: string | null): boolean {
   return subject === null || parseSubject(subject).name === "";
+}
+
+/** Whether the sender may see one of a schema's subjects. A remote registry, which tells no versions, decides itself. */
+export function maySeeSchema(sender: Sender, schema: FoundSchema): boolean {
+  return schema.versions?.().some(({ subject }) => maySee(sender, subject)) ?? true;
 }

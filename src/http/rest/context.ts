@@ -42,7 +42,7 @@ export class RestContext {
   readonly producers: Producers;
   readonly transactionalIds: TransactionalIds;
   readonly bodies: BodyReader;
-  readonly #readable: ReadableRecords;
+  readonly readable: ReadableRecords;
   readonly seats = new Seats();
   /** The pool of idle Kafka clients, for requests that need exclusive use of a client. */
   readonly #idle: Cluster[] = [];
@@ -54,7 +54,7 @@ export class RestContext {
 
   constructor(http: ConsoleContext) {
     this.http = http;
-    this.#readable = readableRecords(http);
+    this.readable = readableRecords(http);
     this.streams = new Limiter(MAX_STREAMS, "streams");
     this.waiting = new Limiter(MAX_WAITING, "waiting requests");
     this.controlling = new Limiter(MAX_CONTROLLING, "requests to the controller");
@@ -83,7 +83,7 @@ export class RestContext {
 
   /** Creates the converter that formats records for one user's request. */
   viewFor(sender: Sender, { format, keyAs, valueAs }: ViewChoice): RecordView {
-    return new RecordView({ readable: this.#readable, sender, format, keyAs, valueAs });
+    return new RecordView({ readable: this.readable, sender, format, keyAs, valueAs });
   }
 
   /**

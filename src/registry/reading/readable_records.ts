@@ -127,7 +127,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
    * Passes every record to `visit`, as `FetchedRecords.forEach` does. Records with schemas are first decoded in groups.
    */
   async forEach(
-    fetched: FetchedRecords,
+    fetched: Pick<FetchedRecords, "topic" | "partition" | "forEachWaiting">,
     visit: (record: ReadableRecord<Found>) => boolean,
     reading: Reading<Found> = {},
   ): Promise<void> {
@@ -158,7 +158,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
   /** Decodes a group of records and passes each to `visit`. Resolves to false if `visit` stopped the iteration. */
   async #show(
     records: readonly Held<Found>[],
-    { topic, partition }: FetchedRecords,
+    { topic, partition }: Pick<FetchedRecords, "topic" | "partition">,
     visit: (record: ReadableRecord<Found>) => boolean,
     reading: Reading<Found>,
   ): Promise<boolean> {

@@ -113,6 +113,10 @@ function checkDigits(value: unknown, type: "float" | "double", onRounding: OnRou
 }
 
 function withDoubles(value: unknown, context: Context): JsonValue {
+  // The library checks the strings of other types, but would write U+FFFD here.
+  const invalid = (isFields(value) ? Object.keys(value) : [value])
+    .find((one) => typeof one === "string" && !one.isWellFormed());
+  if (invalid !== undefined) throw new SchemaError(`${quoted(invalid)} is not valid Unicode`);
   if (!(value instanceof WrittenNumber)) return withChildren(value, (one) => withDoubles(one, context));
   const number = Number(value.text);
   const digits = integerDigits(value);

@@ -182,6 +182,48 @@ Deno.test(
   },
 );
 
+Deno.test(
+  "a copy to another cluster warns of its schema id, and an edit keeps its members",
+  { ignore },
+  async () => {
+    await using main = await startBroker({ http: "127.0.0.1:0" });
+    await using other = await startBroker({ http: "127.0.0.1:0" });
+    const env = { XDG_CONFIG_HOME: temporaryDirectory() };
+    await runSluice(["context", "set", "other", "-b", bootstrapOf(other.address)], { env });
+    await runSluice(["context", "set", "main", "-b", bootstrapOf(main.address)], { env });
+    const json = '{"b":1,"7":2,"b":3}';
+    const rest = new Rest(main.httpUrl);
+    const text = `{"value":${json},"valueSchema":{"type":"JSON","schema":"{}"}}`;
+    await rest.ask("POST", "/topics/t/produce", { text });
+    await new Rest(other.httpUrl).done("POST", "/topics/t/produce", {
+      value: 1,
+      valueSchema: { schema: '"int"' },
+    });
+    await using dashboard = await startDashboard([], env);
+    const { page } = await browser.show();
+    const click = (name: string) => page.getByRole("button", { name, exact: true }).click();
+    await page.goto(`${dashboard.url}/#/topics/t/records`);
+    await page.getByText("1 match").waitFor();
+    await click("Send all matches again");
+    await page.getByLabel("To cluster").selectOption({ label: "other" });
+    await page.getByLabel("To topic").selectOption("t");
+    await click("Send");
+    await page.getByText(/Warning: schema id 1 reads the value as other data/).waitFor();
+    await click("Close");
+
+    await page.locator("tr.record td.key").click();
+    await click("Send again");
+    const editor = page.getByRole("dialog").getByRole("textbox", { name: "Value", exact: true });
+    assert.equal(await editor.inputValue(), json);
+    const edited = json.replace("1", "5");
+    await editor.fill(edited);
+    await click("Send");
+    await page.getByText("Sent to t.").waitFor();
+    const { records } = await rest.done("GET", "/topics/t/partitions/0/consume?offset=1");
+    assert.equal(records[0].value.slice(5), edited);
+  },
+);
+
 Deno.test("an edited header keeps its line ends, and one in base64 says so", { ignore }, async () => {
   await using broker = await startBroker({ http: "127.0.0.1:0" });
   const rest = new Rest(broker.httpUrl);

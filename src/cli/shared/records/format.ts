@@ -3,7 +3,7 @@
 import { jsonBytes, recordFields, type ShowBytes } from "../../../admin/records/record_fields.ts";
 import { toBase64 } from "../../../core/bytes/base64.ts";
 import { type ByteWriter, encodeUtf8 } from "../../../core/bytes/bytes.ts";
-import { parseExact, printExact } from "../../../core/text/exact_json.ts";
+import { parseGiven, printExact } from "../../../core/text/exact_json.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { toHex } from "../../../core/bytes/hex.ts";
 import type { Long } from "../../../core/bytes/long.ts";
@@ -156,7 +156,7 @@ function embeddedJson(name: string, bytes: Uint8Array | null): object {
   const text = fields["value"];
   if (typeof text !== "string" || !/^\s*([[{\d-]|true|false)/.test(text)) return fields;
   try {
-    return { value: parseExact(text) };
+    return { value: parseGiven(text) };
   } catch {
     return fields;
   }

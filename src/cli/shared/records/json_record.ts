@@ -1,10 +1,18 @@
 /** Records as JSON objects, in the form that `sluice consume --format json` prints. */
 
 import { isPlainReading, keptInText, unlessEdited } from "../../../admin/records/same_json.ts";
+import type { CopiedBytes } from "../../../admin/records/schema_ids.ts";
 import type { ProducerRecord } from "../../../client/producer/options.ts";
 import { fromBase64 } from "../../../core/bytes/base64.ts";
 import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
-import { isFields, longOf, parseExact, plainNumber, printExact } from "../../../core/text/exact_json.ts";
+import {
+  isFields,
+  longOf,
+  membersOf,
+  parseGiven,
+  plainNumber,
+  printExact,
+} from "../../../core/text/exact_json.ts";
 import { UsageError } from "../../../core/errors.ts";
 import type { Long } from "../../../core/bytes/long.ts";
 import { parseMoment } from "../../../core/text/moment.ts";
@@ -74,19 +82,21 @@ const known: ReadonlySet<string> = new Set([
 ]);
 
 interface Listeners {
-  readonly onUnused?: (field: string, why: string) => void;
+  readonly onWarning?: (text: string) => void;
+  /** Gets each exported key or value that is stored as its bytes, if those name a schema. */
+  readonly onCopy?: (copy: CopiedBytes) => void;
   readonly onUnusedSchema?: (part: RecordPart) => void;
 }
 
 /**
- * Parses a record from JSON. Throws {@link UsageError} with the reason. Calls `onUnused` for each field that has no
- * effect although its author may expect one. Calls `onUnusedSchema` for a key or value that names a schema, as a REST
+ * Parses a record from JSON. Throws {@link UsageError} with the reason. Calls `onWarning` for each field that is not
+ * stored as its author may expect. Calls `onUnusedSchema` for a key or value that names a schema, as a REST
  * request may, but is neither encoded already nor written with one.
  */
 export function jsonRecord(
   text: string,
   schemas = NO_SCHEMAS,
-  { onUnused, onUnusedSchema }: Listeners = {},
+  { onWarning, onCopy, onUnusedSchema }: Listeners = {},
 ): Draft & { readonly headers: Headers; readonly transaction?: unknown } {
   // Detects the start of pretty-printed JSON, or of a list of records that spans many lines.
   if (/^\s*[[{]\s*$/.test(text)) {
@@ -96,7 +106,7 @@ export function jsonRecord(
   }
   let parsed: unknown;
   try {
-    parsed = parseExact(text);
+    parsed = parseGiven(text);
   } catch (error) {
     throw new UsageError(notJson(text, error));
   }
@@ -116,18 +126,24 @@ export function jsonRecord(
   const record = {
     ...(typeof offset === "number" ? { origin: { partition, offset } } : {}),
     key: schemas.key ? jsonPartOf(fields, "key") : bytesOf(fields, "key"),
-    value: schemas.value ? jsonPartOf(fields, "value") : bytesOf(fields, "value"),
-    headers: headersOf(fields["headers"]).filter(({ key }) => !isOutdated(key, schemas)),
+    value: schemas.value ? jsonPartOf(fields, "value") : bytesOf(fields, "value", onWarning),
+    headers: headersOf(fields["headers"], onWarning).filter(({ key }) => !isOutdated(key, schemas)),
     ...(partition === undefined ? {} : { partition }),
     ...(timestamp === undefined ? {} : { timestamp }),
     ...(fields["transaction"] === undefined ? {} : { transaction: fields["transaction"] }),
   };
   for (const part of ["key", "value"] as const) {
     const bytes = record[part];
-    if (onUnused) reportUnused(fields, { part, bytes, onUnused });
-    if (!fields[part === "key" ? "keySchema" : "valueSchema"] || !(bytes instanceof Uint8Array)) continue;
-    const isCopy = fields[part === "key" ? "decodedKey" : "decodedValue"] !== undefined;
-    if (!isCopy && schemaDataOf(part, bytes, record.headers) === null) onUnusedSchema?.(part);
+    if (onWarning) reportUnused(fields, { part, bytes, onWarning });
+    if (bytes instanceof JsonPart) continue;
+    const { headers } = record;
+    const decoded = fields[part === "key" ? "decodedKey" : "decodedValue"];
+    const namesSchema = bytes !== null && schemaDataOf(part, bytes, headers) !== null;
+    if (decoded === undefined) {
+      if (fields[`${part}Schema`] && bytes !== null && !namesSchema) onUnusedSchema?.(part);
+    } else if (isPlainReading(decoded, bytes)) continue;
+    else if (namesSchema) onCopy?.({ part, bytes, headers, decoded });
+    else onWarning?.(unusedDecoded(part));
   }
   return record;
 }
@@ -135,14 +151,13 @@ export function jsonRecord(
 /** Reports the forms of a key or value that `bytes` were not made from, because they may have been edited. */
 function reportUnused(
   fields: Readonly<Record<string, unknown>>,
-  { part, bytes, onUnused }: Required<Pick<Listeners, "onUnused">> & {
+  { part, bytes, onWarning }: Required<Pick<Listeners, "onWarning">> & {
     readonly part: RecordPart;
     readonly bytes: Draft[RecordPart];
   },
 ): void {
-  const [decoded, base64, flag] = part === "key"
-    ? ["decodedKey", "keyBase64", "--key-schema"]
-    : ["decodedValue", "valueBase64", "--schema"];
+  const [decoded, base64] = part === "key" ? ["decodedKey", "keyBase64"] : ["decodedValue", "valueBase64"];
+  const onUnused = (field: string, why: string) => onWarning(`the field "${field}" was not used; ${why}`);
   const hasBoth = fields[part] !== undefined && fields[base64] !== undefined;
   if (bytes instanceof JsonPart) {
     if (hasBoth || fields[part] === null) onUnused(part, `"${decoded}" was stored instead`);
@@ -155,9 +170,12 @@ function reportUnused(
       `its numbers that count as rounded have the digits of "${part}Text"; remove that to change them`,
     );
   }
-  if (fields[decoded] !== undefined && !isPlainReading(fields[decoded], bytes)) {
-    onUnused(decoded, `an edit of it is stored only with ${flag}`);
-  }
+}
+
+/** The warning for decoded JSON that may differ from the bytes that were stored. */
+export function unusedDecoded(part: RecordPart): string {
+  const [field, flag] = part === "key" ? ["decodedKey", "--key-schema"] : ["decodedValue", "--schema"];
+  return `the field "${field}" was not used; an edit of it is stored only with ${flag}`;
 }
 
 function wanted(): string {
@@ -184,7 +202,8 @@ function jsonPartOf(fields: Readonly<Record<string, unknown>>, name: RecordPart)
   if (value === null) return null;
   // Without a schema, `sluice consume` prints a JSON value as a string. So if this string looks like a JSON object or
   // array, there are two attempts to encode it: first as a string, then as the JSON that it contains.
-  return new JsonPart(printExact(value), typeof value === "string" && /^\s*[[{]/.test(value) ? value : null);
+  const mayBeJson = typeof value === "string" && /^\s*[[{]/.test(value) && value.isWellFormed();
+  return new JsonPart(printExact(value), mayBeJson ? value : null);
 }
 
 function originalOf(fields: Readonly<Record<string, unknown>>, name: RecordPart): SchemaData | null {
@@ -200,12 +219,29 @@ function originalOf(fields: Readonly<Record<string, unknown>>, name: RecordPart)
 /**
  * Returns the bytes of a key or value field. A string is encoded as UTF-8, and any other JSON value as its JSON text.
  */
-function bytesOf(fields: Readonly<Record<string, unknown>>, name: "key" | "value"): Uint8Array | null {
+function bytesOf(
+  fields: Readonly<Record<string, unknown>>,
+  name: RecordPart,
+  onWarning?: Listeners["onWarning"],
+): Uint8Array | null {
   const base64 = fields[`${name}Base64`];
   if (base64 !== undefined) return base64Bytes(`${name}Base64`, base64);
   const value = unlessEdited(fields[`${name}Text`], fields[name]);
   if (value === undefined || value === null) return null;
-  return encodeUtf8(typeof value === "string" ? value : printExact(value));
+  return encodeUtf8(
+    typeof value === "string" ? wellFormed(value, `the ${name}`, onWarning) : printExact(value),
+  );
+}
+
+/**
+ * Replaces unpaired surrogates, which UTF-8 cannot encode. Throws {@link UsageError} for one without `onWarning`. A key
+ * is always refused, because different keys would become one, and compaction would delete all but its last record.
+ */
+function wellFormed(text: string, what: string, onWarning: Listeners["onWarning"]): string {
+  if (text.isWellFormed()) return text;
+  if (!onWarning) throw new UsageError(`${what} contains an unpaired surrogate, which UTF-8 cannot encode`);
+  onWarning("an unpaired surrogate was stored as U+FFFD, because UTF-8 cannot encode it");
+  return text.toWellFormed();
 }
 
 function base64Bytes(name: string, text: unknown): Uint8Array {
@@ -233,18 +269,18 @@ function timestampOf(value: unknown): Long | undefined {
 /**
  * Parses headers. They are either an object, or a list of objects with key and value. Only the list can repeat a key.
  */
-function headersOf(value: unknown): Headers {
+function headersOf(value: unknown, onWarning?: Listeners["onWarning"]): Headers {
   if (value === undefined || value === null) return [];
-  if (Array.isArray(value)) return value.map(headerOf);
+  if (Array.isArray(value)) return value.map((one) => headerOf(one, onWarning));
   if (isFields(value)) {
-    return Object.entries(value).map(([key, text]) => headerOf({ key, value: text }));
+    return membersOf(value).map(([key, text]) => headerOf({ key, value: text }, onWarning));
   }
   throw new UsageError('"headers": expected an object, or a list of objects with key and value');
 }
 
-function headerOf(value: unknown): Headers[number] {
+function headerOf(value: unknown, onWarning: Listeners["onWarning"]): Headers[number] {
   const fields = isFields(value) ? value : {};
   const key = fields["key"];
   if (typeof key !== "string") throw new UsageError('"headers": expected a string as key');
-  return { key, value: bytesOf(fields, "value") };
+  return { key: wellFormed(key, "a header name", onWarning), value: bytesOf(fields, "value", onWarning) };
 }

@@ -2,7 +2,7 @@
 
 import { messageOf } from "../../../core/errors.ts";
 import { urlPath } from "../../../core/text/url_path.ts";
-import { parseExact, printExact } from "../../../core/text/exact_json.ts";
+import { parseGiven, printExact } from "../../../core/text/exact_json.ts";
 import { type Infer } from "../../../admin/schema.ts";
 import { type problemSchema } from "../../../admin/problem_schema.ts";
 
@@ -47,7 +47,7 @@ export function here(address: string): string {
 }
 
 /**
- * Sends a request and parses the JSON response with `parseExact`. For an error response (RFC 9457), throws
+ * Sends a request and parses the JSON response with `parseGiven`. For an error response (RFC 9457), throws
  * {@link ApiError} with the server's message.
  */
 export async function request<T>(
@@ -60,7 +60,7 @@ export async function request<T>(
   const text = await response.text();
   let answer: unknown = null;
   try {
-    answer = text === "" ? null : parseExact(text);
+    answer = text === "" ? null : parseGiven(text);
   } catch {
     if (response.ok) throw new ApiError("The response is not JSON.", response.status);
   }

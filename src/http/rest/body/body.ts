@@ -3,7 +3,7 @@
 import { messageOf } from "../../../core/errors.ts";
 import { textOfFile } from "../../../core/text/text_file.ts";
 import type { Clock, Timer, Timers } from "../../../platform/platform.ts";
-import { parseExact } from "../../../core/text/exact_json.ts";
+import { parseExact, parseGiven } from "../../../core/text/exact_json.ts";
 import { jsonSteps } from "../../../core/text/json_steps.ts";
 import { type Loop, runSteps } from "../../../core/work/runner.ts";
 import { encodingsOf, unpacked } from "./content_encoding.ts";
@@ -223,17 +223,17 @@ async function readBounded(
 }
 
 /** Parses a JSON body. Throws a {@link Problem} if it is invalid. */
-export function parseJson(text: string): unknown {
+export function parseJson(text: string, parse = parseExact): unknown {
   try {
-    return parseExact(text);
+    return parse(text);
   } catch (error) {
     throw noJson(error);
   }
 }
 
-/** Like `parseJson`, for a text that may be large: other requests are served while it is parsed. */
+/** Parses a body with records, which may be large: other requests are served while it is parsed. */
 export async function parseLargeJson(text: string, loop: Loop): Promise<unknown> {
-  if (text.length <= SHORT_LENGTH) return parseJson(text);
+  if (text.length <= SHORT_LENGTH) return parseJson(text, parseGiven);
   try {
     return await runSteps(jsonSteps(text), { loop, what: "parsing JSON" });
   } catch (error) {

@@ -1,5 +1,6 @@
 /** Reads the records to store from the body of a request. */
 
+import { parseGiven } from "../../../core/text/exact_json.ts";
 import { runSteps } from "../../../core/work/runner.ts";
 import { mapSteps } from "../../../core/work/steps.ts";
 import { parseJson } from "../body/body.ts";
@@ -81,7 +82,7 @@ export async function recordsOfLines(text: string, to: Destination): Promise<Sen
   }
   const nowMs = http.clock.wallMs();
   const work = { loop: http, what: WORK };
-  const read = (line: Line) => inLine(line, () => readValue(newRecord, parseJson(line.text)));
+  const read = (line: Line) => inLine(line, () => readValue(newRecord, parseJson(line.text, parseGiven)));
   const given = await runSteps(mapSteps(lines, read), work);
   const write = await writerFor(given, to) ?? AS_SENT;
   const make = (one: NewRecord, index: number) =>

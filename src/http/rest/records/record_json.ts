@@ -7,13 +7,14 @@ import { TRANSACTION_STATES } from "../../../admin/records/fetch_with_states.ts"
 import { recordFields } from "../../../admin/records/record_fields.ts";
 import { isPlainReading, keptInText, unlessEdited } from "../../../admin/records/same_json.ts";
 import type { Long } from "../../../core/bytes/long.ts";
+import { isFields, membersOf } from "../../../core/text/exact_json.ts";
 import { SCHEMA_TYPES } from "../../../schemas/schema.ts";
 import { partitionIndex, timestamp } from "../../../admin/fields.ts";
 import {
   anyJson,
-  either,
   type Infer,
   integer,
+  InvalidValue,
   type Json,
   list,
   long,
@@ -22,6 +23,7 @@ import {
   nullable,
   oneOf,
   optional,
+  quoted,
   string,
   struct,
 } from "../../../admin/schema.ts";
@@ -59,6 +61,21 @@ const header = named(
   }),
 );
 
+const headerList = list(header, { maxItems: MAX_HEADERS });
+
+/** Reads an object as the list of its members, so that the headers keep their order and their repeated names. */
+const newHeaders: typeof headerList = {
+  json: {
+    anyOf: [headerList.json, mapOf(anyJson(), { maxProperties: MAX_HEADERS }).json],
+    description: "An object, or a list when a name is repeated or a value is base64.",
+  },
+  read(given) {
+    if (isFields(given)) return headerList.read(membersOf(given).map(([key, value]) => ({ key, value })));
+    if (Array.isArray(given)) return headerList.read(given);
+    throw new InvalidValue(`${quoted(given)} is not an object, or a list of objects with key and value`);
+  },
+};
+
 /** A record to produce. */
 export const newRecord = named(
   "NewRecord",
@@ -71,10 +88,7 @@ export const newRecord = named(
     valueText: storedText("value"),
     keySchema: optional(schemaChoice),
     valueSchema: optional(schemaChoice),
-    headers: optional(either("an object, or a list of objects with key and value", [
-      list(header, { maxItems: MAX_HEADERS }),
-      mapOf(anyJson(), { maxProperties: MAX_HEADERS }),
-    ], { description: "An object, or a list when a name is repeated or a value is base64." })),
+    headers: optional(newHeaders),
     partition: optional(nullable(partitionIndex)),
     timestamp: optional(nullable(timestamp)),
     topic: optional(string({ description: READ_ONLY })),

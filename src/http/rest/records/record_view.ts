@@ -19,7 +19,7 @@ import { foundSchema, type SchemaFinder } from "../../../registry/schema_finder.
 import { findNamed } from "../../../registry/reading/schema_named.ts";
 import { parseSubject } from "../../../registry/subjects.ts";
 import type { RecordPart } from "../../../schemas/wire_format.ts";
-import { maySee } from "../../registry/rights.ts";
+import { maySee, maySeeSchema } from "../../registry/rights.ts";
 import type { ConsoleContext } from "../../context.ts";
 import type { Sender } from "../../sender.ts";
 import type { ValueFormat } from "./write/json_values.ts";
@@ -107,7 +107,7 @@ export class RecordView {
       return goesOn;
     }, {
       walk: (visitEach) => fetched.forEachInSlices(visitEach, work),
-      maySee: (schema) => schema.versions === undefined || this.#versionsOf(schema).length > 0,
+      maySee: (schema) => maySeeSchema(this.#options.sender, schema),
       namesMessages: true,
       readAs: { key: keyAs, value: valueAs },
     });

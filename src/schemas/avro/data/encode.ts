@@ -78,7 +78,7 @@ class Encoder {
     if (entries.length > 0) this.writer.writeVarlong(entries.length);
     for (const [key, item] of entries) {
       this.#path.enter(type.kind === "map" ? String(key) : key as number);
-      if (type.kind === "map") this.#bytes(encodeUtf8(String(key)));
+      if (type.kind === "map") this.#mapKey(String(key));
       this.value(type.kind === "array" ? type.items : type.values, item, isDefault);
       this.#path.leave();
     }
@@ -159,6 +159,11 @@ class Encoder {
       case "fixed":
         return this.writer.writeRaw(stored as Uint8Array);
     }
+  }
+
+  #mapKey(key: string): void {
+    if (!key.isWellFormed()) this.#path.fail(`the map key ${quoted(key)} is not valid Unicode`);
+    this.#bytes(encodeUtf8(key));
   }
 
   #bytes(bytes: Uint8Array): void {

@@ -1,7 +1,7 @@
 /** Large JSON texts parsed piece by piece give what JSON.parse gives. */
 
 import assert from "node:assert/strict";
-import { parseExact, printExact } from "../../../../src/core/text/exact_json.ts";
+import { parseGiven, printExact } from "../../../../src/core/text/exact_json.ts";
 import { jsonSteps } from "../../../../src/core/text/json_steps.ts";
 
 function parsed(text: string): { readonly value: unknown; readonly steps: number } {
@@ -30,7 +30,7 @@ Deno.test("a large text is parsed in steps, and gives the same as at once", () =
     `${"[".repeat(500)}"${long}"${"]".repeat(500)}`,
   ];
   for (const text of texts) {
-    assert.equal(printExact(parsed(text).value), printExact(parseExact(text)), text.slice(0, 50));
+    assert.equal(printExact(parsed(text).value), printExact(parseGiven(text)), text.slice(0, 50));
   }
   assert.ok(parsed(texts[0]!).steps > 10);
 });

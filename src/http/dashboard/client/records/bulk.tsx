@@ -220,6 +220,7 @@ export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClo
         </p>
       )}
       {bulk && !isBusy.value && <BulkResult bulk={bulk} />}
+      {target.note}
       {bulk && bulk.repeatable > 0 && (
         <Check
           label="Also send those that may be stored; they may then be there twice"

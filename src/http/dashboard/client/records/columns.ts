@@ -1,6 +1,6 @@
 /** The columns that a user adds to the table of records and to a CSV export. Each is the path of a field. */
 
-import { isFields, parseExact, printExact } from "../../../../core/text/exact_json.ts";
+import { isFields, parseGiven, printExact } from "../../../../core/text/exact_json.ts";
 import { decodedOf, type StoredRecord } from "./stored_record.ts";
 
 /** The columns of every CSV export, before and after those of the user. */
@@ -65,7 +65,7 @@ function parsedPart(record: StoredRecord, part: "key" | "value"): unknown {
   const text = decoded ?? record[part] ?? null;
   if (text === null || (decoded === undefined && !/^\s*[[{]/.test(text))) return text;
   try {
-    return parseExact(text);
+    return parseGiven(text);
   } catch {
     return text;
   }

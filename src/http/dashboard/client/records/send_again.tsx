@@ -45,6 +45,7 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
       chosen.value = text;
     },
   };
+  const warning = useSignal<string | undefined>(undefined);
   const fields = (
     <>
       {clusters.length > 1 && (
@@ -52,9 +53,7 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
           label="To cluster"
           value={cluster}
           options={clusters.map(({ name, href }) => [name === own ? "" : href, name] as const)}
-          hint={cluster.value === ""
-            ? undefined
-            : "Schema ids are copied unchanged; each must name the same schema in the target cluster."}
+          hint={cluster.value === "" ? undefined : "Schema ids are copied unchanged."}
         />
       )}
       <Choice
@@ -72,15 +71,24 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
   );
   const address = `/${cluster.value}${path("topics", topic.value, "produce").slice(1)}`;
   /** Stores copies of records, with the fields in `edits` replaced. */
-  const send = async (records: readonly StoredRecord[], edits: object = {}) => {
-    const copies = records.map(({ key, keyBase64, value, valueBase64, headers, partition }) => (
-      { key, keyBase64, value, valueBase64, headers, ...keepsPartition && { partition }, ...edits }
-    ));
+  const store = async (records: readonly StoredRecord[], edits: object = {}) => {
+    const copies = records.map(({ key, keyBase64, value, valueBase64, headers, partition, ...rest }) => ({
+      ...{ key, keyBase64, value, valueBase64, headers },
+      // With these, another cluster tells whether a schema id means the same there.
+      ...cluster.value && {
+        decodedKey: rest.keySchema && jsonOf(rest.decodedKey!),
+        decodedValue: rest.valueSchema && jsonOf(rest.decodedValue!),
+      },
+      ...keepsPartition && { partition },
+      ...edits,
+    }));
     type Outcome = { readonly problem?: Failure; readonly warning?: string };
-    return (await request<{ records: readonly Outcome[] }>("POST", address, { records: copies })).records;
+    const answer = await request<{ records: readonly Outcome[] }>("POST", address, { records: copies });
+    return answer.records.map((one) => {
+      warning.value ??= one.warning;
+      return one.problem ?? null;
+    });
   };
-  const store = async (records: readonly StoredRecord[]) =>
-    (await send(records)).map(({ problem }) => problem ?? null);
   /** Asks for the id that the target has now. */
   const currentId = async () => {
     const { topics } = await request<OutputOf<typeof listTopics>>("GET", `/${cluster.value}topics`);
@@ -88,7 +96,8 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
     if (found === undefined) throw new Error(`The topic ${topic.value} no longer exists.`);
     return found.topicId;
   };
-  return { topic: topic.value, currentId, address, fields, send, store };
+  const note = warning.value && <Note tone="warn">Warning: {visible(warning.value)}.</Note>;
+  return { topic: topic.value, currentId, address, fields, warning, note, store };
 }
 
 /** The type that the page shows a key or value as; null if it shows the stored text or base64. */
@@ -150,18 +159,17 @@ export function SendAgainDialog({ record, onClose }: { record: StoredRecord; onC
   const wasTombstone = record.value === null;
   const [isTombstone, commits] = [useSignal(wasTombstone), useSignal(false)];
   const sentTo = useSignal<string | null>(null);
-  const warning = useSignal<string | undefined>(undefined);
   const send = async () => {
     const sendsNull = isTombstone.value && !(wasTombstone && value.isEdited);
     const stale = sendsNull && !wasTombstone ? "__value_schema_id" : null;
-    const [outcome] = await target.send([record], {
+    target.warning.value = undefined;
+    await target.store([record], {
       ...key.changes(),
       ...sendsNull
-        ? { value: null, valueBase64: undefined }
+        ? { value: null, valueBase64: undefined, decodedValue: undefined }
         : { ...wasTombstone && { value: "" }, ...value.changes() },
       headers: headers.value.filter((one) => one.key !== stale),
     });
-    warning.value = outcome?.warning;
     sentTo.value = target.topic;
     return "stay" as const;
   };
@@ -204,7 +212,7 @@ export function SendAgainDialog({ record, onClose }: { record: StoredRecord; onC
       {!(wasTombstone && value.isEdited) && <Check label="Send as a tombstone" value={isTombstone} />}
       <HeaderFields headers={headers} />
       {sentTo.value !== null && <Note tone="good">Sent to {sentTo.value}.</Note>}
-      {warning.value !== undefined && <Note tone="warn">Warning: {visible(warning.value)}.</Note>}
+      {target.note}
     </FormDialog>
   );
 }

@@ -1,6 +1,6 @@
 /** Follows a topic: the matching records as they arrive, the newest first. */
 
-import { parseExact } from "../../../../core/text/exact_json.ts";
+import { parseGiven } from "../../../../core/text/exact_json.ts";
 import type { RecordJson } from "../../../rest/records/record_json.ts";
 import type { Reset } from "../../../rest/records/stream_position.ts";
 import { here, path } from "../api.ts";
@@ -50,7 +50,7 @@ export function followTopic(
   });
   source.addEventListener("record", (event) => {
     count++;
-    newest.unshift(recordAs(parseExact((event as MessageEvent<string>).data) as RecordJson, terms));
+    newest.unshift(recordAs(parseGiven((event as MessageEvent<string>).data) as RecordJson, terms));
     if (newest.length > MAX_KEPT) newest.pop();
     timer ??= setTimeout(() => {
       timer = undefined;

@@ -10,7 +10,8 @@ import {
   type SchemaData,
   schemaDataOf,
 } from "../../../../schemas/wire_format.ts";
-import { unlessEdited } from "../../../../admin/records/same_json.ts";
+import { isPlainReading, unlessEdited } from "../../../../admin/records/same_json.ts";
+import type { CopiedBytes } from "../../../../admin/records/schema_ids.ts";
 import { InvalidValue } from "../../../../admin/schema.ts";
 import type { NewRecord, ReadyRecord } from "../record_json.ts";
 import { bytesOf, checkOneForm, headersOf } from "./json_values.ts";
@@ -20,17 +21,26 @@ export function decodedOf(record: NewRecord, part: RecordPart): NewRecord["decod
 }
 
 /** Returns the original bytes of a key or value that a client has read and now sends back; null if there are none. */
-export function originalOf(record: NewRecord, part: RecordPart): SchemaData | null {
-  if (decodedOf(record, part) === undefined) return null;
+export function originalOf(record: NewRecord, part: RecordPart): (SchemaData & CopiedBytes) | null {
+  const decoded = decodedOf(record, part);
+  if (decoded === undefined) return null;
   try {
     const bytes = bytesOf(part, unlessEdited(record[`${part}Text`], record[part]), record[`${part}Base64`]);
-    return schemaDataOf(part, bytes, headersOf(record.headers));
+    const headers = headersOf(record.headers);
+    const named = schemaDataOf(part, bytes, headers);
+    return named && { ...named, part, bytes: bytes!, headers, decoded };
   } catch (error) {
     // The original bytes or the headers are invalid. Returning null makes the caller encode the JSON instead. Invalid
     // headers are rejected later, by code that can report their position in the request.
     if (error instanceof InvalidValue) return null;
     throw error;
   }
+}
+
+/** Returns the original of a key or value that selects no schema, and so is stored as its bytes; otherwise null. */
+export function copiedBytesOf(record: NewRecord, part: RecordPart): CopiedBytes | null {
+  const original = record[`${part}Schema`] === undefined ? originalOf(record, part) : null;
+  return original && isPlainReading(original.decoded, original.bytes) ? null : original;
 }
 
 /**
@@ -64,14 +74,10 @@ export function checkedCopy(record: ReadyRecord, part: RecordPart): ReadyRecord 
 
 /** Replaces a key or value with newly encoded bytes, and removes the header that names its previous schema. */
 export function withNewBytes(record: ReadyRecord, part: RecordPart, bytes: Uint8Array): ReadyRecord {
-  const { headers } = record;
-  const isKept = (name: string) => name !== SCHEMA_HEADERS[part];
   return {
     ...record,
     [part]: bytes,
     [`${part}Base64`]: undefined,
-    headers: Array.isArray(headers)
-      ? headers.filter(({ key }) => isKept(key))
-      : headers && Object.fromEntries(Object.entries(headers).filter(([name]) => isKept(name))),
+    headers: record.headers?.filter(({ key }) => key !== SCHEMA_HEADERS[part]),
   };
 }

@@ -11,7 +11,7 @@ import { CHUNK_BYTES, LongString } from "../../../json.ts";
 import type { Json } from "../../../../admin/schema.ts";
 import { InvalidValue } from "../../../../admin/schema.ts";
 import { jsonBytes } from "../../../../admin/records/record_fields.ts";
-import { parseExact, printExact } from "../../../../core/text/exact_json.ts";
+import { parseGiven, printExact } from "../../../../core/text/exact_json.ts";
 import { fromBase64, toBase64 } from "../../../../core/bytes/base64.ts";
 import { encodeUtf8 } from "../../../../core/bytes/bytes.ts";
 
@@ -88,7 +88,7 @@ function parsedFields(name: string, text: string): { readonly [field: string]: J
   // A quick check before parsing: most texts are not JSON, and throwing a parse error is slow.
   if (!/^\s*[[{"\d\-tfn]/.test(text)) return { [name]: text };
   try {
-    const value = parseExact(text) as Json;
+    const value = parseGiven(text) as Json;
     const isExact = value !== null && typeof value !== "string" && JSON.stringify(JSON.parse(text)) === text;
     return isExact ? { [name]: value } : { [name]: value, [`${name}Text`]: text };
   } catch {
@@ -101,12 +101,11 @@ const NO_HEADERS: NonNullable<ProducerRecord["headers"]> = [];
 /** Converts the headers of a JSON record to bytes. Throws `InvalidValue`. */
 export function headersOf(headers: NewRecord["headers"]): NonNullable<ProducerRecord["headers"]> {
   if (headers === undefined) return NO_HEADERS;
-  if (Array.isArray(headers)) {
-    return headers.map(({ key, value, valueBase64 }) => ({
-      key,
-      value: bytesOf("value", value, valueBase64),
-    }));
-  }
-  const entries = Object.entries(headers as Readonly<Record<string, Json>>);
-  return entries.map(([key, value]) => ({ key, value: bytesOf(key, value, undefined) }));
+  return headers.map(({ key, value, valueBase64 }, index) => {
+    try {
+      return { key, value: bytesOf("value", value, valueBase64) };
+    } catch (error) {
+      throw error instanceof InvalidValue ? error.inside(index).inside("headers") : error;
+    }
+  });
 }

@@ -3,6 +3,7 @@
  * normal route, which gives the same responses.
  */
 
+import { parseGiven } from "../../../../core/text/exact_json.ts";
 import type { App } from "../../../app.ts";
 import { jsonText } from "../../../json.ts";
 import type { RestContext } from "../../context.ts";
@@ -63,7 +64,7 @@ async function answer(request: Request, target: ProduceTarget, to: Destination):
   const { rest } = to;
   try {
     rest.checkServing();
-    const records = await recordsOf(parseJson(await rest.bodies.read(request, MAX_BYTES)), to);
+    const records = await recordsOf(parseJson(await rest.bodies.read(request, MAX_BYTES), parseGiven), to);
     const { status, body } = await produceAll(rest, target, records);
     return new Response(jsonText(body), { status, headers: HEADERS });
   } catch (error) {

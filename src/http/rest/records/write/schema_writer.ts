@@ -21,10 +21,11 @@ import type { RegistryState } from "../../../../registry/state.ts";
 import { contextOf, isValidSubject, parseSubject, subjectText } from "../../../../registry/subjects.ts";
 import { SCHEMA_TYPES, SchemaError } from "../../../../schemas/schema.ts";
 import { type RecordPart, SCHEMA_HEADERS } from "../../../../schemas/wire_format.ts";
-import { demandChange, maySee } from "../../../registry/rights.ts";
+import { demandChange, maySee, maySeeSchema } from "../../../registry/rights.ts";
 import type { Sender } from "../../../sender.ts";
 import type { RestContext } from "../../context.ts";
 import { Problem } from "../../../../admin/problem.ts";
+import { type CopiedBytes, misreadings } from "../../../../admin/records/schema_ids.ts";
 import { compareCopies, type Copy } from "../../../../admin/records/copies.ts";
 import {
   boolean,
@@ -40,6 +41,7 @@ import {
 import type { NewRecord, ReadyRecord } from "../record_json.ts";
 import {
   checkedCopy,
+  copiedBytesOf,
   decodedField,
   decodedOf,
   namesSchema,
@@ -100,16 +102,18 @@ export type Write = (record: NewRecord) => ReadyRecord;
 
 /**
  * Looks up the schemas that the records specify, and resolves to a function that encodes a record. Returns null if no
- * record specifies a schema. Rejects with a {@link Problem}.
+ * record specifies a schema or has decoded JSON. Rejects with a {@link Problem}.
  */
 export function writerFor(records: readonly NewRecord[], to: Destination): Promise<Write> | null {
-  const hasSchemas = records.some((one) => PARTS.some((part) => one[`${part}Schema`] !== undefined));
+  const hasSchemas = records.some((one) =>
+    PARTS.some((part) => one[`${part}Schema`] !== undefined || decodedOf(one, part) !== undefined)
+  );
   return hasSchemas ? openWriter(records, to) : null;
 }
 
 async function openWriter(records: readonly NewRecord[], to: Destination): Promise<Write> {
   const party = `writing ${to.topic}`;
-  const { copies, unusable } = await runSteps(partsOf(records, to), {
+  const { copies, unusable, unencoded } = await runSteps(partsOf(records, to), {
     loop: to.rest.http,
     what: "reading records",
   });
@@ -119,6 +123,16 @@ async function openWriter(records: readonly NewRecord[], to: Destination): Promi
   for (const { record, warning } of unusable) addTo(warnings, record, warning);
   for (const one of compared) {
     for (const text of one.warnings) addTo(warnings, one.record, `the ${one.part} ${text}`);
+  }
+  const misread = await misreadings(unencoded, to.topic, {
+    readable: to.rest.readable,
+    maySee: (schema) => maySeeSchema(to.sender, schema),
+  });
+  const confirmed = { key: new Set<NewRecord>(), value: new Set<NewRecord>() };
+  for (const [index, { record, part }] of unencoded.entries()) {
+    const text = misread[index];
+    if (text) addTo(warnings, record, text);
+    else confirmed[part].add(record);
   }
   const results = {
     key: new Map<NewRecord, Uint8Array | SchemaError>(),
@@ -136,6 +150,8 @@ async function openWriter(records: readonly NewRecord[], to: Destination): Promi
   return (record) => {
     let written = withWarnings(record, warnings.get(record) ?? []);
     for (const part of PARTS) {
+      // JSON that the bytes give again has no edit to warn of.
+      if (confirmed[part].has(record)) written = { ...written, [decodedField(part)]: undefined };
       if (record[`${part}Schema`] === undefined) continue;
       if (decodedOf(record, part) === undefined) checkAlone(record, part);
       else written = checkedCopy(written, part);
@@ -154,15 +170,19 @@ interface Parts {
   readonly copies: (Copy & { readonly record: NewRecord; readonly part: RecordPart })[];
   /** The keys and values whose original bytes are stored because their schema is unusable. */
   readonly unusable: { readonly record: NewRecord; readonly warning: string }[];
+  /** The copied keys and values that select no schema. */
+  readonly unencoded: (CopiedBytes & { readonly record: NewRecord })[];
 }
 
 function* partsOf(records: readonly NewRecord[], to: Destination): Steps<Parts> {
-  const parts: Parts = { copies: [], unusable: [] };
+  const parts: Parts = { copies: [], unusable: [], unencoded: [] };
   const writerOf = writerCache(to);
   const originalWriterOf = writerCache(to);
   for (const record of records) {
     for (const part of PARTS) {
       const choice = record[`${part}Schema`];
+      const copied = copiedBytesOf(record, part);
+      if (copied !== null) parts.unencoded.push({ ...copied, record });
       if (choice === undefined) continue;
       const writer = yield* writerOf(choice, part);
       if (writer === null) {
@@ -221,9 +241,7 @@ function checkAlone(record: NewRecord, part: RecordPart): void {
     throw new InvalidValue(`cannot be used together with ${part}Schema; send the data as JSON in "${part}"`)
       .inside(`${part}Base64`);
   }
-  const { headers = [] } = record;
-  const names = Array.isArray(headers) ? headers.map(({ key }) => key) : Object.keys(headers);
-  if (names.includes(SCHEMA_HEADERS[part])) {
+  if (record.headers?.some(({ key }) => key === SCHEMA_HEADERS[part])) {
     throw new InvalidValue(`has ${SCHEMA_HEADERS[part]}, which conflicts with ${part}Schema`).inside(
       "headers",
     );

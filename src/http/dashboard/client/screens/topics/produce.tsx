@@ -3,7 +3,7 @@
 
 import { type Signal, useSignal } from "@preact/signals";
 import { messageOf } from "../../../../../core/errors.ts";
-import { parseExact } from "../../../../../core/text/exact_json.ts";
+import { parseGiven } from "../../../../../core/text/exact_json.ts";
 import { path, request } from "../../api.ts";
 import { FormDialog } from "../../parts/dialog.tsx";
 import { Note } from "../../parts/basics.tsx";
@@ -90,7 +90,7 @@ export function HeaderFields({ headers }: { headers: Signal<readonly Header[]> }
 /** Parses a value that will be encoded with a schema. Throws if the text is not JSON. */
 export function jsonOf(text: string): unknown {
   try {
-    return parseExact(text);
+    return parseGiven(text);
   } catch (error) {
     throw new Error(`The value is not JSON: ${messageOf(error)}`);
   }
