@@ -140,3 +140,14 @@ Deno.test("a copy gets a warning if its schema id means other data in the target
     assert.deepEqual(await stored(target, topic, "%v{hex}"), Array(3).fill(original));
   }
 });
+
+Deno.test("schema show prints the members of a schema in their stored order", async () => {
+  await using node = await startRestNode();
+  const schema = '{"properties":{"code":{},"200":{}}}';
+  await node.rest.done("POST", "/subjects/s/versions", { schemaType: "JSON", schema });
+  const { stdout } = await cli(
+    node,
+    `schema show s --registry http://127.0.0.1:${node.node.httpAddress!.port}`,
+  );
+  assert.equal(stdout.replace(/\s/g, ""), schema);
+});

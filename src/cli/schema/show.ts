@@ -2,7 +2,7 @@
 
 import { type SchemaEntry, versionsPath } from "../../admin/schemas/registry_api.ts";
 import { UsageError } from "../../core/errors.ts";
-import { parseExact, printExact } from "../../core/text/exact_json.ts";
+import { parseGiven, printExact } from "../../core/text/exact_json.ts";
 import { defineCommand } from "../command.ts";
 import { print } from "../context.ts";
 import { argument, integer, message, option, optional, string } from "../shared/values/options.ts";
@@ -44,6 +44,6 @@ export const showCommand = defineCommand({
  * Returns the text of a schema for printing. JSON schemas are indented, because the registry stores them on one line.
  */
 function readable({ schema = "", schemaType }: Partial<SchemaEntry>): string {
-  const text = schemaType === "PROTOBUF" ? schema : printExact(parseExact(schema), 2);
+  const text = schemaType === "PROTOBUF" ? schema : printExact(parseGiven(schema), 2);
   return text.endsWith("\n") ? text : `${text}\n`;
 }
