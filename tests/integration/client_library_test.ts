@@ -298,6 +298,13 @@ Deno.test("client: a job that reaches its timeout is aborted and delivered again
   );
 });
 
+Deno.test("client: a generator is refused as the handler of jobs", async () => {
+  await using kafka = await clientAt(target());
+  for (const handle of [function* () {}, async function* () {}]) {
+    assert.throws(() => kafka.work("generated", {}, handle), /no generator/);
+  }
+});
+
 Deno.test("client: the retry of a job waits for the handler that has timed out", async () => {
   await using kafka = await clientAt(target());
   await kafka.send("overdue", recordsOf([1]));

@@ -81,4 +81,10 @@ for (const [runtime, program] of Object.entries(programs)) {
     const { jobs } = JSON.parse(await sluice(["group", "jobs", group, "-o", "json"]));
     assert.deepEqual([jobs.length, jobs[0].deliveries], [1, 0]);
   });
+
+  test("a script may end with binary data, and a timeout without a unit gets a warning", async () => {
+    const { code, stdout, stderr } = await work(program, "cat; exit\n\0", { flags: ["--timeout", "60000"] });
+    assert.deepEqual([code, stdout], [0, "job"], stderr);
+    assert.match(stderr, /--timeout 60000 has no unit, and means milliseconds/);
+  });
 }

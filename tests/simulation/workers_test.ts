@@ -1,6 +1,7 @@
 /** Workers in situations that need exact timing: locks and groups that go unannounced, power cuts, slow closes. */
 
 import assert from "node:assert/strict";
+import { listJobs } from "../../src/admin/groups/jobs.ts";
 import { Cluster } from "../../src/client/cluster.ts";
 import { fetchOnce } from "../../src/client/consumer/fetch_once.ts";
 import { CoordinatorClient } from "../../src/client/group/coordinator_client.ts";
@@ -229,3 +230,18 @@ for (const when of ["before a fetch", "before an acknowledgement"]) {
     await small.reach(() => runs.filter((offset) => offset === 0).length === 2 && runs.includes(2));
   });
 }
+
+Deno.test("the list of jobs has each job once, while they fail, wait and become dead letters", async () => {
+  const { small, connect, send, work } = await newQueue();
+  const JOBS = 40;
+  await send(JOBS);
+  let runs = 0;
+  work("10.0.3.1", () => Promise.resolve({ type: "release", reason: "no", retryAfterMs: 20 + runs++ % 50 }));
+  await small.reach(() => runs > 0);
+  const { client } = connect("10.0.2.2");
+  for (let dead = 0; dead < JOBS;) {
+    const { jobs } = await small.until(listJobs.run(client, { group: "jobs-workers" }));
+    assert.deepEqual(jobs.map(({ offset }) => offset).sort((a, b) => a - b), [...Array(JOBS).keys()]);
+    dead = jobs.filter(({ state }) => state === "dead").length;
+  }
+});

@@ -8,7 +8,7 @@ import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { comparePlaces, type TopicPartition } from "../../client/leaders.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import { JOB_STATES } from "../../protocol/own/share_jobs.ts";
+import { DELIVERED_STATES, JOB_STATES } from "../../protocol/own/share_jobs.ts";
 import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
 import { OperationError } from "../errors.ts";
 import { groupId, partitionIndex, place, topicName } from "../fields.ts";
@@ -91,26 +91,14 @@ export const listJobs = operation({
     // A node's own client sees all topics, so this hides them as the brokers would.
     const places = all.filter(({ topic }) => caller.has(TopicRight.DESCRIBE, topic));
     for (const { topic } of places) caller.demand(TopicRight.READ, topic);
-    const jobs: Job[] = [];
     const warnings = await unseenPartitions(cluster, places);
     if (places.length > 0 && (places.length < all.length || await mayMissTopics(cluster))) {
       warnings.push(
         "the list may be incomplete: apart from dead letters, it contains only the topics that this user is authorized to see",
       );
     }
-    for (
-      const part of [["running", "retrying", "failed"], ["dead"], ["ready", "delayed", "blocked"]] as const
-    ) {
-      const states = part.filter((one) => !state?.length || state.includes(one));
-      const wanted = () => ({ group, states, limit: limit + 1 - jobs.length, warnings });
-      if (states[0] === "dead") {
-        for (const one of await deadJobs(cluster, wanted(), caller)) jobs.push(one);
-      } else if (states.length > 0) {
-        for (const where of places) {
-          for (const one of await openJobs(cluster, where, wanted())) jobs.push(one);
-        }
-      }
-    }
+    const wanted = { group, states: state?.length ? state : STATES, limit: limit + 1, warnings };
+    const jobs = await jobsOf(cluster, { ...wanted, places }, caller);
     return { jobs: jobs.slice(0, limit), hasMore: jobs.length > limit, warnings };
   },
 });
@@ -148,7 +136,7 @@ function jobChange<const Name extends string>(
     async plan(cluster, { group, topic, partition, offset }, caller) {
       caller.demand(TopicRight.READ, topic);
       const where = { topic, partition };
-      const name = `${keyOf(where)}@${offset}`;
+      const name = nameOf({ ...where, offset });
       const isRead = (await placesOf(cluster, group)).some((one) => keyOf(one) === keyOf(where));
       const ask = (action: string) =>
         askAboutJobs(cluster, where, { groupId: group, action, offset, states: [] });
@@ -211,6 +199,48 @@ async function unseenPartitions(cluster: Cluster, places: readonly TopicPartitio
   return unseen.length === 0
     ? []
     : [`no worker has seen ${unseen.join(", ")} yet, so the jobs there are not listed`];
+}
+
+/**
+ * Jobs change their states while they are listed. The first pass finds the delivered ones quickly. The second asks for
+ * all states, so that it misses no job. Dead letters are read last, because a job can only end there.
+ */
+async function jobsOf(
+  cluster: Cluster,
+  wanted: Wanted & { readonly places: readonly TopicPartition[] },
+  caller: Caller,
+): Promise<Job[]> {
+  const { group, limit, places } = wanted;
+  const open = wanted.states.filter((state) => state !== "dead");
+  const delivered = open.filter((state) => DELIVERED_STATES.includes(state));
+  const found = new Map<string, Job>();
+  for (const states of delivered.length < open.length ? [delivered, open] : [delivered]) {
+    let left = states.length > 0 && found.size < limit ? limit : 0;
+    for (const where of places) {
+      for (const one of await openJobs(cluster, where, { ...wanted, states, limit: left })) {
+        found.set(nameOf(one), one);
+        left--;
+      }
+    }
+  }
+  const isDelivered = ({ state }: Job) => DELIVERED_STATES.includes(state);
+  const room = limit - [...found.values()].filter(isDelivered).length;
+  const dead = wanted.states.includes("dead")
+    ? await deadJobs(cluster, { ...wanted, limit: room }, caller)
+    : [];
+  for (const letter of dead.filter((one) => found.has(nameOf(one)))) {
+    // The letter is of an earlier run if the group's offsets were reset.
+    const { offset } = letter;
+    const question = { groupId: group, action: "list", offset, states: [], maxJobs: 1 };
+    const [now] = (await askAboutJobs(cluster, letter, question)).jobs;
+    if (now?.offset !== offset || now.state === "failed") found.delete(nameOf(letter));
+  }
+  const jobs = [...found.values()].sort((a, b) => comparePlaces(a, b) || a.offset - b.offset);
+  return [...jobs.filter(isDelivered), ...dead, ...jobs.filter((one) => !isDelivered(one))];
+}
+
+function nameOf(job: TopicPartition & { readonly offset: number }): string {
+  return `${keyOf(job)}@${job.offset}`;
 }
 
 async function openJobs(

@@ -4,6 +4,7 @@ import { invalidState } from "../../coordinator/share/acknowledgements.ts";
 import type { JobFacts } from "../../coordinator/share/jobs.ts";
 import { outcomeOf, type Steps } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
+import { DELIVERED_STATES } from "../../protocol/own/share_jobs.ts";
 import type { RequestError } from "../../protocol/refusals.ts";
 import { type LedShare, NO_ERROR } from "./led_share.ts";
 import type { ShareBatch } from "./share_batch.ts";
@@ -13,7 +14,6 @@ const MAX_KEY_BYTES = 256;
 const READ_BYTES = 64 * 1024;
 /** One request reads at most this many times. The client asks again for the rest. */
 const MAX_READS = 100;
-const DELIVERED: ReadonlySet<string> = new Set(["running", "retrying", "failed"]);
 
 interface Wanted {
   readonly offset: number;
@@ -37,7 +37,7 @@ export function* listJobs(
 ): Steps<JobList | RequestError> {
   const jobs: JobList["jobs"] = [];
   const [wanted, requested] = [new Set(states), offset];
-  const wasDelivered = wanted.size > 0 && states.every((state) => DELIVERED.has(state));
+  const wasDelivered = wanted.size > 0 && states.every((state) => DELIVERED_STATES.includes(state));
   const until = (nextOffset: number) => ({ ...NO_ERROR, jobs, nextOffset });
   for (let reads = 0; reads < MAX_READS; reads++) {
     offset = share.stateToFetch?.jobs(share.now()).nextOffset(offset, { wasDelivered }) ?? offset;

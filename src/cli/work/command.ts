@@ -5,17 +5,19 @@ import { defineCommand, type ValuesOf } from "../command.ts";
 import { connectionFlagsWithTimeout, type ConnectionOptions } from "../shared/connection/connect.ts";
 import {
   argument,
-  duration,
   integer,
   message,
   multiple,
   option,
   optional,
+  parseMs,
   string,
   toggle,
   valueOf,
   withDefault,
 } from "../shared/values/options.ts";
+
+const jobTimeout = valueOf("DURATION", (text) => ({ ms: parseMs(text), hasUnit: /\D/.test(text) }));
 
 /** Parses the URL of --post. The error message does not repeat the URL, because it may contain a secret. */
 function parseServiceUrl(text: string): URL {
@@ -42,7 +44,7 @@ const flags = {
     }),
     1,
   ),
-  jobTimeoutMs: optional(option("--timeout", duration, {
+  jobTimeout: optional(option("--timeout", jobTimeout, {
     description: message`Stop and retry a job that takes longer, such as 30s or 5m (default: no limit).`,
   })),
   rejectCode: optional(option("--reject-code", integer({ metavar: "N", min: 1, max: 599 }), {

@@ -39,7 +39,8 @@ const NOT_STARTED: readonly unknown[] = [126, 127];
 const DETAIL_LENGTH = 500;
 
 export function commandJobs(words: readonly string[], options: WorkOptions, context: CliContext): Jobs {
-  const { jobTimeoutMs, rejectCode = REJECT_CODE } = options;
+  const { rejectCode = REJECT_CODE } = options;
+  const jobTimeoutMs = options.jobTimeout?.ms;
   const { process, platform: { timers, clock } } = context;
   if (rejectCode > 255) {
     throw new UsageError(`invalid --reject-code ${rejectCode}; expected an exit code of at most 255`);

@@ -5,7 +5,7 @@ import { ShareWorker } from "../../client/share/worker.ts";
 import { withCommas } from "../../core/text/amounts.ts";
 import { UsageError } from "../../core/errors.ts";
 import { withCluster } from "../shared/connection/connect.ts";
-import { type CliContext, sayLine, tell } from "../context.ts";
+import { type CliContext, sayLine, tell, warn } from "../context.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
 import type { WorkOptions } from "./command.ts";
 import { commandJobs } from "./command_jobs.ts";
@@ -18,6 +18,10 @@ const WAITING =
 
 export async function runWork(options: WorkOptions, context: CliContext): Promise<void> {
   const jobs = jobsOf(options, context);
+  if (options.jobTimeout?.hasUnit === false) {
+    const { ms } = options.jobTimeout;
+    await warn(context, [`--timeout ${ms} has no unit, and means milliseconds; write ${ms}ms or ${ms}s`]);
+  }
   const counts = { accept: 0, release: 0, reject: 0, givenUp: 0 };
   const failures: unknown[] = [];
   await withCluster(options, context, async (cluster) => {
@@ -70,8 +74,8 @@ export async function runWork(options: WorkOptions, context: CliContext): Promis
 }
 
 function jobsOf(options: WorkOptions, context: CliContext): Jobs {
-  const { post, words, jobTimeoutMs, group } = options;
-  if (jobTimeoutMs === 0) {
+  const { post, words, jobTimeout, group } = options;
+  if (jobTimeout?.ms === 0) {
     throw new UsageError("invalid --timeout 0; expected a duration above 0, such as 30s");
   }
   if (group === "") throw new UsageError("--group is empty; pass the id of a share group");

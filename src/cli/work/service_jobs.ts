@@ -37,7 +37,8 @@ const PROXY_VARIABLE = /^(https?|all)_proxy$/i;
 const PROBE_TIMEOUT_MS = 2_000;
 
 export function serviceJobs(given: URL, options: WorkOptions, context: CliContext): Jobs {
-  const { jobTimeoutMs, rejectCode = REJECT_STATUS } = options;
+  const { rejectCode = REJECT_STATUS } = options;
+  const jobTimeoutMs = options.jobTimeout?.ms;
   const { platform } = context;
   const { http, timers } = platform;
   if (http === undefined) throw new CommandError("HTTP is not supported on this platform");

@@ -18,6 +18,12 @@ import { type ClientFormats, decodeRecord, schemasFor } from "./formats.ts";
 import { JobTimeouts } from "./job_timeouts.ts";
 import { closeOwner, JobScope } from "./running_jobs.ts";
 
+/** A call of a generator runs none of its code, so each job would be accepted undone. */
+const NO_GENERATOR: Rule = [
+  "a function that is no generator",
+  (value) => !Object.prototype.toString.call(value).includes("Generator"),
+];
+
 const WORK_OPTIONS: Readonly<Record<keyof WorkOptions, Rule>> = {
   group: TEXT,
   parallel: integer(1, MAX_PARALLEL),
@@ -45,6 +51,7 @@ export function startWorker<V, K>(
   checkValue("work: the topic", topic, TEXT);
   checkOptions("work", options, WORK_OPTIONS);
   checkValue("work: the handler", parts.handle, FUNCTION);
+  checkValue("work: the handler", parts.handle, NO_GENERATOR);
   const serdes = parts.formats.serdes(options, "deserialize");
   const timeoutMs = options.timeout === undefined ? null : msOf(options.timeout, "work: timeout", 1);
   const timeouts = timeoutMs === null ? null : new JobTimeouts(parts.cluster, timeoutMs);

@@ -10,6 +10,8 @@ import { api, array, arrayOf, bytes, int16, int32, int64, message, string, uuid 
  * dead letter.
  */
 export const JOB_STATES = ["ready", "delayed", "blocked", "running", "retrying", "failed"] as const;
+/** The states of a job that a worker has had. A broker finds these without reading the whole backlog. */
+export const DELIVERED_STATES: readonly string[] = ["running", "retrying", "failed"];
 export type JobState = (typeof JOB_STATES)[number];
 
 const shareJobsRequest = message("ShareJobsRequest", {

@@ -48,7 +48,7 @@ export function parsePair(text: string): readonly [string, string] {
 }
 
 /** Parses a duration into milliseconds: `500ms`, `3s`, `1m`, or a plain number of milliseconds. */
-function parseMs(text: string): number {
+export function parseMs(text: string): number {
   const ms = /^\d{1,12}$/.test(text) ? Number(text) : parseDuration(text);
   if (ms === null) {
     throw new UsageError(`invalid duration "${text}"; expected a duration such as 500ms, 3s or 1m`);

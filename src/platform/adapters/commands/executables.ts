@@ -24,13 +24,13 @@ export function whyNotRunnable(program: string): string | null {
 /** Prepends the shell to a script without a `#!` line, as execvp(3) does. */
 export function withInterpreter(command: readonly string[]): readonly string[] {
   const path = process.platform === "win32" ? undefined : findExecutable(command[0]!);
-  const start = path === undefined ? "" : startOf(path);
-  const isPlainScript = start !== "" && !start.startsWith("#!") && !start.includes("\0");
+  const start = path === undefined ? null : startOf(path);
+  const isPlainScript = start !== null && !start.startsWith("#!") && !start.split("\n")[0]!.includes("\0");
   return isPlainScript ? ["/bin/sh", path!, ...command.slice(1)] : command;
 }
 
-/** The first bytes of a file; empty if it cannot be read. */
-function startOf(path: string): string {
+/** The first bytes of a file; null if it cannot be read. */
+function startOf(path: string): string | null {
   const start = new Uint8Array(SHEBANG_BYTES);
   try {
     const file = fs.openSync(path, "r");
@@ -41,13 +41,13 @@ function startOf(path: string): string {
     }
   } catch {
     // Ignores the read error, because a program can be executable without being readable.
-    return "";
+    return null;
   }
 }
 
 /** Returns the interpreter in a script's `#!` line. If that is `env`, also returns the program that `env` starts. */
 function interpretersOf(path: string): string[] {
-  const line = /^#!([^\n]*)\n/.exec(startOf(path))?.[1] ?? "";
+  const line = /^#!([^\n]*)\n/.exec(startOf(path) ?? "")?.[1] ?? "";
   const [first, second] = line.match(/[^ \t]+/g) ?? [];
   if (first === undefined) return [];
   return first.endsWith("/env") && second !== undefined && !/^-|=/.test(second) ? [first, second] : [first];
