@@ -53,13 +53,11 @@ export class ParsedSchemas {
     deleted: "with" | "without",
   ): FencedSchema {
     try {
-      const found = new References(state, deleted);
-      const texts = found.textsOf(contextOf(subject), references);
-      // The bytes of Avro depend on the version that the writer's library has taken, which is the first that it met.
-      const nearest = type === "AVRO" ? [] : found.nearestTo(contextOf(subject), references);
-      return new FencedSchema({ type, text, references: [...new Map([...texts, ...nearest])] }, this.#fence, {
-        subject,
-      });
+      const texts = new References(state, deleted, type === "PROTOBUF").textsOf(
+        contextOf(subject),
+        references,
+      );
+      return new FencedSchema({ type, text, references: [...texts] }, this.#fence, { subject });
     } catch (failure) {
       if (!(failure instanceof SchemaError)) throw failure;
       return new FencedSchema({ type, text, references: [] }, this.#fence, { failure });
@@ -93,9 +91,17 @@ class References {
   readonly #deleted: "with" | "without";
   readonly #texts = new Map<string, string>();
   readonly #open = new Set<StoredSchema>();
+  readonly #takesNewest: boolean;
+  /** The version whose text each name has. */
+  readonly #versions = new Map<string, number>();
   #length = 0;
 
-  constructor(state: RegistryState, deleted: "with" | "without") {
+  /**
+   * A name that is reached in several versions stands for the first, or with `takesNewest` for the newest. That suits
+   * Protobuf, where an older file drops the fields that it lacks. Avro's bytes depend on the first, which writers take.
+   */
+  constructor(state: RegistryState, deleted: "with" | "without", takesNewest: boolean) {
+    this.#takesNewest = takesNewest;
     this.#state = state;
     this.#deleted = deleted;
   }
@@ -103,64 +109,36 @@ class References {
   /** Returns the texts of the referenced schemas, by name and in dependency order. Throws {@link SchemaError}. */
   textsOf(context: string, references: readonly SchemaReference[]): ReadonlyMap<string, string> {
     for (const reference of references) {
-      if (!this.#texts.has(reference.name)) this.#add(context, reference);
+      const known = this.#versions.get(reference.name);
+      if (known === undefined || (this.#takesNewest && reference.version > known)) {
+        this.#add(context, reference);
+      }
     }
     return this.#texts;
   }
 
-  /**
-   * Returns the texts by name, whatever the order of the references. If a name has several targets, the one that is
-   * nearest to the schema counts, and among these the newest. Throws {@link SchemaError}.
-   */
-  nearestTo(context: string, references: readonly SchemaReference[]): ReadonlyMap<string, string> {
-    const texts = new Map<string, string>();
-    this.#length = 0;
-    for (let level = references.map((one) => ({ ...one, context })); level.length > 0;) {
-      const targets = level.filter(({ name }) => !texts.has(name))
-        .map((one) => ({ name: one.name, found: this.#find(one.context, one) }))
-        .sort((one, other) => other.found.version - one.found.version || other.found.id - one.found.id);
-      level = [];
-      for (const { name, found } of targets) {
-        if (texts.has(name)) continue;
-        this.#count(found, texts.size);
-        texts.set(name, found.schema);
-        level.push(...found.references.map((one) => ({ ...one, context: contextOf(found.subject) })));
-      }
-    }
-    return texts;
-  }
-
-  #find(context: string, { subject, version }: SchemaReference): StoredSchema {
+  #add(context: string, { name, subject, version }: SchemaReference): void {
     const referred = subjectSeenFrom(context, subject);
     const found = this.#state.version(referred, version, this.#deleted);
     if (found === undefined) {
       throw new SchemaError(`No schema reference found for subject "${referred}" and version ${version}`);
     }
-    return found;
-  }
-
-  /** Throws if `found` exceeds a limit, after `count` other schemas. */
-  #count(found: StoredSchema, count: number): void {
+    if (this.#open.has(found)) {
+      throw new SchemaError(
+        `circular reference: "${referred}" version ${version} refers to itself`,
+      );
+    }
     this.#length += found.schema.length;
-    if (count >= MAX_REFERENCES || this.#length > MAX_REFERENCED_LENGTH) {
+    if (this.#texts.size + this.#open.size >= MAX_REFERENCES || this.#length > MAX_REFERENCED_LENGTH) {
       throw new SchemaError(
         `the referenced schemas are too many or too large; the limits are ${MAX_REFERENCES} schemas and ` +
           `${MAX_REFERENCED_LENGTH} characters in total`,
       );
     }
-  }
-
-  #add(context: string, reference: SchemaReference): void {
-    const found = this.#find(context, reference);
-    if (this.#open.has(found)) {
-      throw new SchemaError(
-        `circular reference: "${found.subject}" version ${found.version} refers to itself`,
-      );
-    }
-    this.#count(found, this.#texts.size + this.#open.size);
     this.#open.add(found);
-    this.textsOf(contextOf(found.subject), found.references);
+    this.textsOf(contextOf(referred), found.references);
     this.#open.delete(found);
-    this.#texts.set(reference.name, found.schema);
+    this.#texts.set(name, found.schema);
+    this.#versions.set(name, found.version);
   }
 }

@@ -315,7 +315,7 @@ Deno.test("registry: one name of a reference cannot stand for two versions", asy
   assert.deepEqual(await add("c", "@r", to("a", "a")), [3, 1]);
 });
 
-Deno.test("registry: the nearest and then the newest target of a name counts, in any order of references", async () => {
+Deno.test("registry: the newest target of a Protobuf import counts, in any order of references", async () => {
   const { add, topic } = world();
   const to = (subject: string, version = 1) => ({ name: subject, subject, version });
   await add("m", "x");
@@ -325,22 +325,14 @@ Deno.test("registry: the nearest and then the newest target of a name counts, in
   const schemas = new ParsedSchemas(fenceInProcess(() => Promise.resolve(parsePlain)), {
     monotonicMs: () => 0,
   });
-  for (
-    const [given, wanted] of [
-      [[to("old"), to("m", 2)], "x,y?"],
-      [[to("new"), to("m", 1)], "x"],
-      [[to("old"), to("new")], "x,y?"],
-    ] as const
-  ) {
+  for (const given of [[to("old"), to("m", 2)], [to("new"), to("m", 1)], [to("old"), to("new")]]) {
     for (const references of [given, given.toReversed()]) {
-      for (const schemaType of ["PROTOBUF", "JSON"] as const) {
-        const { source } = schemas.of(
-          { subject: "t", schemaType, schema: "t", references },
-          topic.state,
-          "with",
-        );
-        assert.equal(new Map(source.references).get("m"), wanted, JSON.stringify(references));
-      }
+      const { source } = schemas.of(
+        { subject: "t", schemaType: "PROTOBUF", schema: "t", references },
+        topic.state,
+        "with",
+      );
+      assert.equal(new Map(source.references).get("m"), "x,y?", JSON.stringify(references));
     }
   }
 });
