@@ -175,7 +175,10 @@ export class Broker {
     // WriteTxnMarkers requests wait for replication, so they use their own connections and do not block other requests.
     const markerPeers = this.#newPeers("markers", metadata);
     const verifierPeers = this.#newPeers("transactions", metadata);
-    const repairPeers = this.#newPeers("repair", metadata);
+    // A stopping leader is fenced during its handover, and stops once it has responded. That response must still arrive.
+    const handsOver = (id: NodeId) =>
+      [...replicas.partitions()].some(({ role }) => role.predecessor?.id === id);
+    const repairPeers = this.#newPeers("repair", metadata, handsOver);
     const sharePeers = {
       states: this.#newPeers("share-state", metadata),
       records: this.#newPeers("shares", metadata),
@@ -372,12 +375,13 @@ export class Broker {
     return { id: this.#options.nodeId, epoch: this.epoch };
   }
 
-  #newPeers(purpose: string, metadata: MetadataCache): Peers {
+  /** The connection to a fenced broker stays open if `isAwaited` is true for it. */
+  #newPeers(purpose: string, metadata: MetadataCache, isAwaited = (_: NodeId) => false): Peers {
     const { nodeId, networks, platform, config, softwareVersion } = this.#options;
     return new Peers({
       address: (id) => peerAddress({ metadata, config }, id),
       epoch: (id) => metadata.image.brokers.get(id)?.epoch ?? -1,
-      isAlive: (id) => isAlive(metadata.image, id),
+      isAlive: (id) => isAlive(metadata.image, id) || isAwaited(id),
       clock: platform.clock,
       maxIdleMs: () => config.get("connections.max.idle.ms"),
       connection: {

@@ -21,7 +21,7 @@ export async function takeOver(
   const endBefore = log.logEndOffset;
   // Asks the whole ISR, because the predecessor may have been replaced before it had the records of the leader before.
   const ids = [...new Set([id, ...state.isr])].filter((one) => one !== localId);
-  // A stopping leader is fenced during the handover, which closes the connections to it. It is then asked once more.
+  // A stopping leader is fenced during the handover, and still responds. So it is asked once more after that.
   const wasAlive = isAlive(id);
   const { compared } = await copyEnds(others, partition, ids);
   if (partition.role.predecessor !== predecessor) return;

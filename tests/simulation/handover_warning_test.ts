@@ -1,0 +1,37 @@
+/** A new leader warns of missing records only if it has not heard from its predecessor. */
+
+import assert from "node:assert/strict";
+import { StagedCluster } from "./staged_cluster.ts";
+
+const WARNING = /began to lead without the last records/;
+
+/** Broker 1 leads "t", and what it sends to broker 2 takes `latencyMs`. */
+async function slowLeader(latencyMs: number): Promise<StagedCluster> {
+  const staged = new StagedCluster([["broker"], ["broker"], ["controller"]], {}, { lines: 1e6 });
+  await staged.start();
+  await staged.createTopic("t", [1, 2]);
+  await staged.write("t", [{ key: "k", value: "v" }]);
+  const link = staged.world.fabric.linksBetween("10.0.0.1", "10.0.0.2").find(({ from }) =>
+    from === "10.0.0.1"
+  )!;
+  link.conduct = { ...link.conduct, latencyUs: [latencyMs * 1000, latencyMs * 1000] };
+  return staged;
+}
+
+Deno.test("an orderly stop causes no warning, although the leader is fenced while its response is on the way", async () => {
+  for (const latencyMs of [0, 1, 2, 3, 5, 8, 12, 20, 30, 50, 80, 120, 200, 300]) {
+    const staged = await slowLeader(latencyMs);
+    await staged.stop(1);
+    assert.equal((await staged.read("t")).size, 1);
+    assert(!WARNING.test(staged.transcript.lines().join("\n")), `a warning at ${latencyMs} ms`);
+  }
+});
+
+Deno.test("a leader that loses its power during the handover causes the warning", async () => {
+  const staged = await slowLeader(300);
+  staged.node(1).stop();
+  await staged.reach(() => staged.replica(2, "t")!.role.predecessor !== null);
+  staged.node(1).crash("power");
+  await staged.reach(() => staged.replica(2, "t")!.isLeader);
+  assert.match(staged.transcript.lines().join("\n"), WARNING);
+});
