@@ -1,9 +1,13 @@
 /**
  * Looks for records that were declared lost, and that an operator has since put back on another replica. Such records
- * count as missing again, so that the usual repair copies them. Also learns of a loss that was accepted there.
+ * count as missing again, so that the usual repair copies them. Also learns of a loss that was accepted there, and
+ * notices a local file that was put back with the size of the damaged one.
  */
 
 import { type OffsetRange, rangeText } from "../../log/damage/integrity.ts";
+import { isPlaceholder } from "../../log/damage/placeholder.ts";
+import type { PartitionLog } from "../../log/partition_log.ts";
+import { BatchView } from "../../records/batch.ts";
 import type { Timer, Timers } from "../../platform/platform.ts";
 import type { Partition } from "../replica/partition.ts";
 import { findRestored } from "./copy_source.ts";
@@ -47,6 +51,12 @@ export class RestoredRecords {
   async #lookAt(partition: Partition): Promise<void> {
     const { log, log: { integrity } } = partition;
     for (const lost of integrity.within({ from: log.logStartOffset, to: Infinity }, "lost", "accepted")) {
+      const offset = lost.kind === "lost" ? await findOwnRecords(log, lost) : null;
+      if (offset !== null && !log.isBusy && integrity.ranges.includes(lost)) {
+        integrity.isRestoring = true;
+        log.noteDamage(`its files have the lost offset ${offset} again`, offset);
+        continue;
+      }
       const restored = await findRestored(this.#parts.others, partition, lost);
       const isAccepted = restored === null && lost.kind === "lost" && await this.#isAccepted(partition, lost);
       if (log.isBusy || partition.closed || !integrity.ranges.includes(lost)) continue;
@@ -73,4 +83,20 @@ export class RestoredRecords {
     }
     return false;
   }
+}
+
+/** Returns the first offset of a lost range for which the log has a batch that is no placeholder, or null. */
+async function findOwnRecords(log: PartitionLog, { from, to }: OffsetRange): Promise<number | null> {
+  for (let offset = Math.max(from, log.logStartOffset); offset < to && !log.isBusy;) {
+    const first = log.read(offset, 1, { upTo: to, minOneBatch: true });
+    const read = first.kind === "cold" ? await first.load() : first;
+    // The read itself reports damage and disk errors.
+    if (read.kind !== "records" || read.records.byteLength === 0) break;
+    const bytes = new Uint8Array(read.records.byteLength);
+    read.records.writeTo(bytes);
+    const batch = new BatchView(bytes);
+    if (!isPlaceholder(batch)) return Math.max(offset, batch.baseOffset);
+    offset = batch.nextOffset;
+  }
+  return null;
 }

@@ -124,6 +124,15 @@ export class LogIntegrity implements SavedDamage {
     return this.#ranges.length > 0 && this.within(span, "lost", "accepted").length > 0;
   }
 
+  /** Returns the first offset at or after `offset` whose record was not declared lost. */
+  givenUpTo(offset: number): number {
+    let end = offset;
+    for (const { kind, from, to } of this.#ranges) {
+      if ((kind === "lost" || kind === "accepted") && from <= end) end = Math.max(end, to);
+    }
+    return end;
+  }
+
   /** Adds a range. Missing and lost ranges are joined with their neighbours of the same kind. */
   add({ kind, from, to }: DamagedRange): void {
     if (from >= to) return;

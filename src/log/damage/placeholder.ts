@@ -5,6 +5,8 @@
 
 import { BASE_TIMESTAMP_AT, BatchView, NO_PRODUCER_ID, setMaxTimestamp } from "../../records/batch.ts";
 import { BatchBuilder } from "../../records/batch_builder.ts";
+import type { KnownEpochs } from "../files/leader_epoch_cache.ts";
+import { MAX_RELATIVE_OFFSET } from "../segments/offset_index.ts";
 import type { OffsetRange } from "./integrity.ts";
 
 /**
@@ -27,6 +29,16 @@ export function placeholderFor({ from, to }: OffsetRange, partitionLeaderEpoch: 
   new DataView(bytes.buffer, bytes.byteOffset).setBigInt64(BASE_TIMESTAMP_AT, BigInt(MARK));
   setMaxTimestamp(bytes, 0, { type: "CreateTime", maxTimestampMs: TIMESTAMP_MS });
   return bytes;
+}
+
+/**
+ * Returns the placeholder for the first offsets of a range. Each leader epoch gets its own placeholder, so that followers
+ * learn where the epochs begin. No placeholder covers more offsets than one segment can hold.
+ */
+export function firstPlaceholder({ from, to }: OffsetRange, epochs: KnownEpochs): BatchView {
+  const epochEnd = epochs.entries.find(({ startOffset }) => startOffset > from)?.startOffset ?? to;
+  const range = { from, to: Math.min(to, epochEnd, from + MAX_RELATIVE_OFFSET) };
+  return new BatchView(placeholderFor(range, epochs.epochAt(from)));
 }
 
 /** Changes the timestamp of an empty batch that compaction has built, if it would pass for an unmarked placeholder. */

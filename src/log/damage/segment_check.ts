@@ -77,14 +77,18 @@ export function* checkSegment(
   let fault: string | null = null;
   let start = { offset: from, position };
   const endGap = (to: number, endPosition: number) => {
-    if (misplaced.mayFill({ from, to })) {
-      if (log.integrity.hasGivenUp({ from, to })) placeholders.push({ from, to });
+    const isMisplaced = misplaced.mayFill({ from, to });
+    if (isMisplaced) {
+      const isGivenUp = log.integrity.hasGivenUp({ from, to }) &&
+        log.integrity.givenUpTo(Math.max(from, log.logStartOffset)) >= to;
+      if (isGivenUp) placeholders.push({ from, to });
       else fault ??= WRONG_OFFSET;
     }
     // Batches that only repeat earlier offsets (KAFKA-3919) are not a fault, because no records are missing. A repair
     // leaves such batches in the file.
     if (fault !== null) gaps.push({ from, to, position, endPosition, fault, start });
-    else if (from < to && isWanted({ from, to })) {
+    // A placeholder beside batches with wrong offsets could make those pass for valid, and hide the batches after them.
+    else if (from < to && !isMisplaced && isWanted({ from, to })) {
       gaps.push({ from, to, position, endPosition: position, fault, start });
     }
     fault = null;

@@ -17,7 +17,7 @@ import { CutRecords } from "../recovery/cut_records.ts";
 import { rebuildIndexes } from "../recovery/segment_rebuild.ts";
 import { Segment } from "../segments/segment.ts";
 import { type OffsetRange, overlaps, rangeText } from "./integrity.ts";
-import { placeholderFor } from "./placeholder.ts";
+import { firstPlaceholder } from "./placeholder.ts";
 import { checkSegment, type Gap, type OddEpoch, WRONG_OFFSET } from "./segment_check.ts";
 import { readDigest, stampOf } from "./stamp.ts";
 
@@ -169,6 +169,8 @@ class SegmentRepair {
    * - Their checksums are valid.
    * - Their offsets are wrong.
    * - No copy exists to replace them.
+   *
+   * The file then has no placeholder for the range, so a read returns one instead.
    */
   async #staysInPlace({ from, to, fault }: Gap): Promise<boolean> {
     if (fault !== WRONG_OFFSET) return false;
@@ -204,11 +206,11 @@ class SegmentRepair {
     if (gaps.length === 0) yield log.segments.rebuildIndexes(this.#old, log.config.indexIntervalBytes);
     const known = integrity.within(span, "missing");
     const lost = integrity.within(span, "lost");
-    integrity.remove(span, "suspect", "shortened", "missing");
+    integrity.remove(span, "suspect", "shortened", "missing", "lost");
     integrity.add({ ...span, kind: "repaired" });
     // Lost records without a placeholder were put back by an operator, or are among the gaps.
     for (const range of lost) {
-      if (!placeholders.some((one) => overlaps(one, range))) integrity.remove(clipped(range, span), "lost");
+      for (const one of placeholders) integrity.add({ ...clipped(one, range), kind: "lost" });
     }
     for (const { from, to } of gaps) {
       integrity.add({ kind: "missing", from, to });
@@ -319,20 +321,13 @@ class SegmentRepair {
     }
   }
 
-  /**
-   * Fills `range` with empty placeholder batches. Each leader epoch gets its own placeholder, so that followers learn
-   * where the epochs begin. No placeholder covers more offsets than one segment can hold.
-   */
+  /** Fills `range` with placeholders, as far as the segment can hold its offsets. */
   *#addPlaceholders(repaired: Segment, range: OffsetRange): Steps<void> {
-    const { epochs } = this.#log;
-    const end = Math.min(range.to, repaired.baseOffset + MAX_RELATIVE_OFFSET);
-    for (let { from } = range; from < end;) {
-      const to = Math.min(
-        end,
-        epochs.entries.find(({ startOffset }) => startOffset > from)?.startOffset ?? end,
-      );
-      yield* this.#append(repaired, placeholderFor({ from, to }, epochs.epochAt(from)));
-      from = to;
+    const to = Math.min(range.to, repaired.baseOffset + MAX_RELATIVE_OFFSET);
+    for (let { from } = range; from < to;) {
+      const { bytes, nextOffset } = firstPlaceholder({ from, to }, this.#log.epochs);
+      yield* this.#append(repaired, bytes);
+      from = nextOffset;
     }
   }
 

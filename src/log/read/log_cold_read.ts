@@ -2,6 +2,8 @@
 
 import { DiskError } from "../../platform/disk.ts";
 import { BatchCursor } from "../../records/batch.ts";
+import type { OffsetRange } from "../damage/integrity.ts";
+import { firstPlaceholder } from "../damage/placeholder.ts";
 import { LOG_SUFFIX } from "../files/file_names.ts";
 import {
   BorrowedBytes,
@@ -15,7 +17,7 @@ import {
 } from "./log_read.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { isAboutRemoved, type Segment, type SegmentIndexes } from "../segments/segment.ts";
-import { MISLED, readSegment, SegmentDamage, type SegmentRead } from "./segment_read.ts";
+import { MISLED, MisplacedOffsets, readSegment, SegmentDamage, type SegmentRead } from "./segment_read.ts";
 
 /** Reads whole batches, starting with the batch that holds `fetchOffset`. If there are none, returns the reason. */
 export async function loadRecords(
@@ -119,11 +121,32 @@ async function readNext(
   // Tries the following segments too. After compaction, a segment's batches may end before `fetchOffset`.
   while (segment !== undefined && segment.baseOffset < options.upTo) {
     const read = await readFromSegment(log, segment, { ...options, offset: fetchOffset, maxBytes });
+    if (read instanceof MisplacedOffsets) {
+      const range = { from: Math.max(fetchOffset, segment.baseOffset), to: read.to };
+      const placeholder = readLost(log, range, { ...options, maxBytes });
+      if (placeholder !== null) return placeholder;
+    }
     if (read instanceof SegmentDamage) return new SegmentDamage(read.fault, segment.baseOffset);
     if (read !== null) return read;
     segment = segments.after(segment);
   }
   return EMPTY;
+}
+
+/**
+ * Returns a placeholder for batches with wrong offsets, or null if their loss is not known yet. These batches stay in the
+ * file, and a replica that copies the log learns of a loss only from a placeholder.
+ */
+function readLost(
+  { integrity, epochs }: PartitionLog,
+  { from, to }: OffsetRange,
+  { upTo, maxBytes, minOneBatch }: ReadOptions & { readonly maxBytes: number },
+): Uint8Array | null {
+  const lostTo = integrity.givenUpTo(from);
+  if (lostTo === from) return null;
+  if (from >= upTo) return EMPTY;
+  const { bytes } = firstPlaceholder({ from, to: Math.min(to, lostTo, upTo) }, epochs);
+  return bytes.length <= maxBytes || minOneBatch ? bytes : EMPTY;
 }
 
 async function readFromSegment(
@@ -136,8 +159,7 @@ async function readFromSegment(
     readSegment(segment, { ...options, index }, {
       endOffset: log.endOf(segment),
       epochs: options.checkEpochs === true ? log.epochs : null,
-      readsPastGaps: log.readsPastGaps ||
-        log.integrity.hasGivenUp({ from: segment.baseOffset, to: log.endOf(segment) }),
+      readsPastGaps: log.readsPastGaps,
     });
   const bytes = await read(await log.segments.ensureIndexes(segment, indexIntervalBytes));
   if (bytes instanceof SegmentDamage && segment.deleted) {

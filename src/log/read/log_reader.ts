@@ -52,7 +52,8 @@ export function readLog(
  * them from the disk asynchronously.
  */
 function tryCached(log: PartitionLog, options: CachedReadOptions): LogRead | null {
-  if (log.isBusy) return null;
+  // Lost offsets may have no placeholder in the file, and only a read from the disk makes one.
+  if (log.isBusy || log.integrity.givenUpTo(options.offset) > options.offset) return null;
   try {
     return readCached(log, options);
   } catch (error) {

@@ -42,6 +42,18 @@ export class SegmentDamage {
   }
 }
 
+const DIFFERENT_BATCH = "found a different batch at the expected position";
+
+/** The requested offset may belong to a batch with wrong offsets. The next valid batch begins at the offset `to`. */
+export class MisplacedOffsets extends SegmentDamage {
+  readonly to: number;
+
+  constructor(to: number) {
+    super(DIFFERENT_BATCH);
+    this.to = to;
+  }
+}
+
 /**
  * The result of a segment read: valid batches in a buffer from {@link Segment.readBuffers}, or the damage found. The
  * buffer is empty if the first batch exceeds the offset or size limit of the read.
@@ -54,7 +66,7 @@ const EMPTY = new Uint8Array(0);
  * repair.
  */
 export const MISLED = new SegmentDamage("the index points to the wrong batch");
-const MISSING = new SegmentDamage("found a different batch at the expected position");
+const MISSING = new SegmentDamage(DIFFERENT_BATCH);
 const SHORTENED = new SegmentDamage("the file is shorter than expected");
 
 /**
@@ -103,7 +115,7 @@ export async function readSegment(
     if (one.length < size) return SHORTENED;
     return sound(segment, one, { ...wanted, from: 0, maxBytes: size }, position + from);
   }
-  return search.isMissing(truth.endOffset) ? MISSING : null;
+  return search.isMissing(truth.endOffset) ? new MisplacedOffsets(truth.endOffset) : null;
 }
 
 /**
@@ -178,7 +190,7 @@ class OffsetSearch {
         const isMissing = this.isMissing(firstOffsetOf(batch, this.nextOffset));
         if (lastOffset >= this.#offset) {
           if (baseOffset <= this.#offset) return true;
-          if (isMissing) return MISSING;
+          if (isMissing) return new MisplacedOffsets(baseOffset);
           // No batch contains the requested offset. Either there is a real offset gap, or the previous batch has a
           // corrupt last offset. The checksum of the previous batch tells which is the case.
           const isHidden = previousAt >= 0 && verifyBatch(bytes, previousAt) === "crc mismatch";

@@ -1,0 +1,106 @@
+/** Batches with wrong offsets stay in their file. Their loss is reported and ended like one that has a placeholder. */
+
+import assert from "node:assert/strict";
+import { reportedMissing } from "../../src/broker/repair/damaged_replicas.ts";
+import { alterPartitionReassignments } from "../../src/protocol/messages/45_alter_partition_reassignments.ts";
+import { place } from "../simulator/disk/copies.ts";
+import type { Directory } from "../simulator/disk/directory.ts";
+import { type SegmentFile, segmentFiles } from "../simulator/disk/segment_files.ts";
+import { SMALL_SEGMENTS, StagedCluster } from "./staged_cluster.ts";
+
+const RECORDS = 40;
+
+/** Adds 256 to the base offset of a batch. */
+function flip({ content, batches }: SegmentFile, index: number): void {
+  content.view()[batches.at(index)!.position + 6]! ^= 1;
+}
+
+const HARMS: Record<string, (files: SegmentFile[], log: Directory) => void> = {
+  "a flipped offset in a first batch": (files) => flip(files[1]!, 0),
+  "a flipped offset in a middle batch": (files) => flip(files[1]!, 2),
+  "a flipped offset in a last batch": (files) => flip(files[1]!, -1),
+  "an earlier segment in place of another": (files, log) => place(log, files[2]!.name, files[1]!.content),
+  "two swapped segments": (files, log) => {
+    place(log, files[2]!.name, files[1]!.content);
+    place(log, files[1]!.name, files[2]!.content);
+  },
+};
+
+/** Broker 1 has the only replica of "t", and has reported the loss that `harm` causes. */
+async function withLoss(harm: (typeof HARMS)[string]) {
+  const staged = new StagedCluster([["broker"], ["broker"], ["controller"]]);
+  await staged.start();
+  await staged.createTopic("t", [1], SMALL_SEGMENTS);
+  for (let count = 0; count < RECORDS; count++) await staged.write("t", [{ key: "k", value: "v" }]);
+  const logOf = (id: number) => staged.node(id).machine.medium.entryAt("/data/t-0") as Directory;
+  const missingOn = (id: number) => reportedMissing(staged.replica(id, "t")!);
+  async function change(edit: typeof harm): Promise<void> {
+    await staged.stop(1);
+    edit(segmentFiles(logOf(1)), logOf(1));
+    for (const id of [1, 2]) staged.node(id).machine.wasDamaged = true;
+    await staged.start();
+  }
+  async function reassign(replicas: number[]): Promise<void> {
+    const topics = [{ name: "t", partitions: [{ partitionIndex: 0, replicas }] }];
+    await staged.send(2, alterPartitionReassignments, { timeoutMs: 5000, topics });
+    await staged.reach(() =>
+      staged.replica(2, "t")?.state.isr.toSorted().join() === replicas.toSorted().join()
+    );
+    await staged.preferLeaders();
+  }
+  /** Asserts that each record is either served or reported as lost by the leader. Returns how many are lost. */
+  async function countLost(): Promise<number> {
+    const { size } = await staged.read("t");
+    const { localId } = await staged.leaderOf("t");
+    assert.equal(missingOn(localId).reduce((sum, { from, to }) => sum + to - from, 0), RECORDS - size);
+    return RECORDS - size;
+  }
+  await staged.wait(2000);
+  const good = segmentFiles((staged.backUp(1).get("data") as Directory).get("t-0") as Directory);
+  await change(harm);
+  assert(await countLost() > 0);
+  const putBack = () =>
+    change((_, log) => good.slice(1, 3).forEach(({ name, content }) => place(log, name, content)));
+  return { staged, logOf, missingOn, change, reassign, countLost, putBack };
+}
+
+for (const [what, harm] of Object.entries(HARMS)) {
+  Deno.test(`a move keeps the report and the old log of ${what}, until the loss is accepted`, async () => {
+    const { staged, logOf, missingOn, reassign } = await withLoss(harm);
+    const lost = missingOn(1);
+    await reassign([2]);
+    await staged.wait(10_000);
+    assert.deepEqual(missingOn(2), lost);
+    assert.notEqual(logOf(1), undefined);
+    staged.replica(2, "t")!.log.integrity.acceptLoss();
+    await staged.reach(() => logOf(1) === undefined);
+  });
+
+  Deno.test(`a good copy that replaces ${what} reaches the other replica`, async () => {
+    const { staged, missingOn, reassign, countLost, putBack } = await withLoss(harm);
+    await reassign([1, 2]);
+    await putBack();
+    await staged.reach(() => missingOn(1).length + missingOn(2).length === 0);
+    await reassign([2, 1]);
+    assert.equal(await countLost(), 0);
+  });
+
+  Deno.test(`a good copy that replaces ${what} ends the report of a single replica`, async () => {
+    const { staged, missingOn, countLost, putBack } = await withLoss(harm);
+    await putBack();
+    await staged.reach(() => missingOn(1).length === 0);
+    assert.equal(await countLost(), 0);
+  });
+}
+
+for (const second of [2, 4]) {
+  Deno.test(`a wrong offset in batch ${second} is reported although batch 1 of its segment is lost`, async () => {
+    const { staged, missingOn, change, countLost } = await withLoss((files) => flip(files[1]!, 1));
+    await change((files) => flip(files[1]!, second));
+    assert.equal(await countLost(), 2);
+    await change((files) => flip(files[1]!, 1));
+    await staged.wait(10_000);
+    assert.equal(await countLost(), 1);
+    assert.deepEqual(missingOn(1).map(({ isLost }) => isLost), [true]);
+  });
+}
