@@ -42,6 +42,8 @@ export interface Step {
    * It goes only into the id of the plan.
    */
   readonly ground?: unknown;
+  /** The changes as the plan of `pinnedInput` has them, if they differ in a warning. They go into the id. */
+  readonly pinnedChanges?: readonly Change[];
   /** Whether the plan continues when one of these changes is refused. */
   readonly isIndependent?: boolean;
   /** Whether `check` is asked before the first step, so that a refusal leaves no item changed in part. */
@@ -107,8 +109,9 @@ type Errors = Promise<readonly (Error | null)[]>;
 export function batch(
   changes: readonly Change[],
   run: () => Errors,
-  { check, ...facts }: Pick<Step, "ground" | "isIndependent" | "needs"> & { readonly check?: () => Errors } =
-    {},
+  { check, ...facts }: Pick<Step, "ground" | "pinnedChanges" | "isIndependent" | "needs"> & {
+    readonly check?: () => Errors;
+  } = {},
 ): Step[] {
   const attempt = async (send: () => Errors) =>
     (await send()).map((error, index) => ({ change: changes[index]!, error }));
@@ -145,8 +148,8 @@ const ID_ITERATIONS = 4_096;
 /** Identifies a plan by its changes and its ground. Sizes do not count, because they keep changing. */
 export function idOf(plan: Plan<unknown>): string {
   const text = printExact(
-    plan.steps.map(({ changes, ground = null }) => [
-      changes.map(({ sizeBytes: _, ...change }) => change),
+    plan.steps.map(({ changes, pinnedChanges = changes, ground = null }) => [
+      pinnedChanges.map(({ sizeBytes: _, ...change }) => change),
       ground,
     ]),
   );

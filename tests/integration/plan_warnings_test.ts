@@ -184,6 +184,31 @@ Deno.test("produce says that the schema field of a line encodes nothing", async 
   ]);
 });
 
+Deno.test("a trim to the last records warns if some of them are not committed", async () => {
+  await sluice("produce kept --transaction", "a\nb\nc\n");
+  await sluice("produce kept --transaction", "d\n");
+  await using kafka = await connect(bootstrapOf(shared.address));
+  const plan = (before: string) => kafka.admin.plan("trimTopic", { topic: "kept", before });
+  const endsAt = (offset: number) =>
+    until(async () => (await plan("latest")).changes[0]!.details[0]!.endsWith(` ${offset}`), "the marker");
+  await endsAt(5);
+  await until(async () => (await plan("-2")).changes[0]!.warning === undefined, "a plan without a warning");
+  const aborted = await sluice("produce kept --format csv --transaction", "id,n\n1,a\n2\n");
+  assert.match(aborted.stderr, /the transaction was aborted/);
+  await endsAt(7);
+  const shown = await plan("-2");
+  assert.equal(
+    (await kafka.admin.plan("trimTopic", { topic: "kept", ...shown.input as object })).id,
+    shown.id,
+  );
+  for (const flag of [" --dry-run", ""]) {
+    const { code, stderr } = await sluice(`topic trim kept --before -2${flag}`);
+    assert.equal(code, 0);
+    assert.match(stderr, /^warning: records kept-0.*aborted or pending records, so fewer than 2 committed/m);
+  }
+  assert.equal((await sluice("consume kept --committed --exit")).stdout, "d\n");
+});
+
 Deno.test("a reset claims no loss of records that are deleted already", async () => {
   await sluice("produce trimmed", "a\nb\nc\nd\n");
   await sluice("group reset behind --topic trimmed --to 1");

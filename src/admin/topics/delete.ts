@@ -5,7 +5,8 @@ import { topicConfigValue } from "../../client/admin/configs.ts";
 import { acceptLosses, damagedReplicas } from "../../client/admin/losses.ts";
 import * as client from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { startingPoints } from "../../client/consumer/positions.ts";
+import { type StartingPoint, startingPoints } from "../../client/consumer/positions.ts";
+import { withTails } from "../../client/consumer/tail.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
@@ -94,6 +95,29 @@ function missedTrimWarning(cluster: Cluster, { topic, partition }: TopicPartitio
   };
 }
 
+/** Warns for each partition in which a trim to the last `count` records deletes one of the last committed ones. */
+async function withTailWarnings(
+  cluster: Cluster,
+  changes: readonly Change[],
+  { limits, count }: { readonly limits: readonly StartingPoint[]; readonly count: number },
+): Promise<Change[]> {
+  const isolation = "read_committed";
+  const stable = await startingPoints(cluster, limits, { at: "end" }, isolation);
+  // Records that have arrived since the plan was begun do not count.
+  const estimates = limits.map((one, index) => {
+    const endOffset = Math.min(one.endOffset, stable[index]!.endOffset);
+    return { ...one, endOffset, offset: Math.max(one.startOffset, endOffset - count) };
+  });
+  const committed = await withTails(cluster, estimates, { count, isolation });
+  const warning =
+    `the count includes aborted or pending records, so fewer than ${count} committed records may stay`;
+  return changes.map((change, index) =>
+    committed[index]!.offset < limits[index]!.offset
+      ? { ...change, warning: change.warning ? `${change.warning}; ${warning}` : warning }
+      : change
+  );
+}
+
 export const trimTopic = changeOperation({
   name: "trimTopic",
   route: "POST /topics/{topic}/trim",
@@ -138,12 +162,15 @@ export const trimTopic = changeOperation({
     // An offset below the log start offset deletes nothing.
     const limits = (await startingPoints(cluster, places, before ?? { at: "end" }))
       .map((one) => ({ ...one, offset: Math.max(wanted.get(one.partition) ?? one.offset, one.startOffset) }));
-    const changes = limits.map(({ offset, startOffset, ...one }): Change => ({
+    const pinnedChanges = limits.map(({ offset, startOffset, ...one }): Change => ({
       ...{ action: "delete", kind: "records", name: keyOf(one) },
       ...offset > startOffset
         ? { details: [offsetsText(startOffset, offset)], risk: "data", ...missedTrimWarning(cluster, one) }
         : { details: ["none"] },
     }));
+    const changes = before?.at === "tail" && before.count > 0
+      ? await withTailWarnings(cluster, pinnedChanges, { limits, count: before.count })
+      : pinnedChanges;
     const starts = limits.map(({ offset }) => offset);
     const trim = (limit: client.TrimTo, index: number) =>
       client.trimPartitions(cluster, [limit]).then(([start]) => {
@@ -171,6 +198,7 @@ export const trimTopic = changeOperation({
         check,
         needs: () => [[TopicRight.DELETE, topic]],
         ground: cluster.known(topic)?.topicId,
+        pinnedChanges,
       }),
       pinnedInput: { offsets: limits.map(({ partition, offset }) => ({ partition, offset })), force },
       output: () => ({
