@@ -9,7 +9,7 @@ import regex from "@jsep-plugin/regex";
 import jsep from "jsep";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import type { ReadableRecord } from "../../registry/reading/readable_records.ts";
-import { isLong, multiply, numberOf, numeric } from "./filter_numbers.ts";
+import { isLong, isNumeric, multiply, numberOf, numeric } from "./filter_numbers.ts";
 import { hasElement, operators, parseTime, plain, primitive, Scope, textMethods } from "./filter_values.ts";
 
 jsep.plugins.register(arrow, regex);
@@ -31,6 +31,7 @@ const PATTERN_COST = 4;
 const ELEMENT_COST = 2;
 /** The cost of an operator on a number that JavaScript would round. */
 const LONG_NUMBER_COST = 100;
+const COMPARISON = /^[<>=!]=*$/;
 
 export interface Filter {
   /**
@@ -219,14 +220,15 @@ class Compiler {
     );
   }
 
-  /**
-   * Compiles one operand of a binary expression. A string literal that is compared with `timestamp` or `Date.parse` is parsed as a date
-   * and time.
-   */
+  /** Whether a node is `timestamp` or a call of `Date.parse`. */
+  #isTime(node: Node): boolean {
+    return (node["name"] === "timestamp" && !this.#parameters.includes("timestamp")) ||
+      ((node["callee"] as Node | undefined)?.["object"] as Node | undefined)?.["name"] === "Date";
+  }
+
+  /** Compiles one operand of a binary expression. A string literal that is compared with a time must be a time. */
   #operand(node: Node, operator: string, other: Node): Evaluate {
-    const isOtherTime = (other["name"] === "timestamp" && !this.#parameters.includes("timestamp")) ||
-      ((other["callee"] as Node | undefined)?.["object"] as Node | undefined)?.["name"] === "Date";
-    const isTime = /^[<>=!]=*$/.test(operator) && isOtherTime && typeof node["value"] === "string" &&
+    const isTime = COMPARISON.test(operator) && this.#isTime(other) && typeof node["value"] === "string" &&
       !/^\d{5,}$/.test(node["value"]);
     return isTime ? this.#time({ type: "Identifier", name: "Date" }, node) : this.compile(node);
   }
@@ -242,11 +244,15 @@ class Compiler {
     if (node.operator === "||") return (scope) => left(scope) || right(scope);
     if (node.operator === "??") return (scope) => left(scope) ?? right(scope);
     const operate = lookUp(operators, node.operator, "operator", ["&&", "||", "??"]);
+    const isComparison = COMPARISON.test(node.operator);
+    const hasTime = this.#isTime(node.left) || this.#isTime(node.right);
     return (scope) => {
-      const [a, b] = [left(scope), right(scope)];
+      let [a, b] = [left(scope), right(scope)];
       if (typeof a === "string") scope.spend(a.length);
       if (typeof b === "string") scope.spend(b.length);
       if (isLong(a) || isLong(b)) scope.spend(LONG_NUMBER_COST);
+      if (isComparison && typeof a === "string" && isNumeric(b)) a = scope.timeOrText(a, hasTime);
+      if (isComparison && typeof b === "string" && isNumeric(a)) b = scope.timeOrText(b, hasTime);
       return operate(primitive(a), primitive(b));
     };
   }

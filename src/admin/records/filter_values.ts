@@ -21,6 +21,8 @@ import {
  * milliseconds.
  */
 const MAX_COST = 16_000_000;
+/** The cost of trying to read a text as a time. */
+const TIME_COST = 100;
 
 /** The evaluation context of a filter for one record. The record's key and value are parsed on first use. */
 export class Scope {
@@ -32,7 +34,7 @@ export class Scope {
    * Whether the filter has read a key or value that could not be decoded, and whether it has asked for a field of it.
    */
   undecoded: "unused" | "read" | "field" = "unused";
-  /** Whether `Date.parse` has got a text that is no time, at a place where the filter does not test for that. */
+  /** Whether a time was expected and the text is none, at a place where the filter does not test for that. */
   hasUnreadTime = false;
   /** The stored texts that stand in for such keys and values. */
   #standIns: string[] | null = null;
@@ -77,6 +79,15 @@ export class Scope {
   fieldOf(owner: unknown, name: unknown): unknown {
     if (this.#standIns?.includes(owner as string) && name !== "length") this.undecoded = "field";
     return fieldOf(owner, name);
+  }
+
+  /** Converts a text that is compared with a number to Unix milliseconds, if it is a time. */
+  timeOrText(text: string, isTimeExpected: boolean): number | string {
+    if (!Number.isNaN(Number(text))) return text;
+    this.spend(TIME_COST);
+    const ms = parseTime(text);
+    if (ms === null && isTimeExpected) this.hasUnreadTime = true;
+    return ms ?? text;
   }
 
   /** Converts a value to text. Returns null for null and undefined. */

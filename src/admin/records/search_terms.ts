@@ -7,6 +7,7 @@ import { boolean, optional, string, withDefault } from "../schema.ts";
 import { type Decoded } from "../../registry/reading/readable_records.ts";
 
 const MAX_TERM_LENGTH = 1_000;
+const BACKSLASH = 0x5c;
 
 /** The search parameters of a query. */
 export const searchParams = {
@@ -104,22 +105,21 @@ export async function recordFilter(
   };
 }
 
-/** Returns a finder for `term` that also matches characters in their JSON-escaped form, such as `\u00e9`. */
+/** Returns a finder for `term` that also matches characters in their JSON-escaped form, such as `\u00e9` and `\/`. */
 function textFinder(term: string, ignoreCase: boolean): Finder {
   const contains = finderOf(term, ignoreCase);
-  if (!/[^ -~]|[<>&'=+]/.test(term)) return contains;
-  const hasEscape = finderOf("\\u", false);
-  return (bytes, from, to) =>
-    contains(bytes, from, to) ||
-    (hasEscape(bytes, from, to) && isInAny(contains, unescaped(bytes.subarray(from, to))));
+  if (!/[^ -~]|[<>&'=+`"/\\]/.test(term)) return contains;
+  return (bytes, from, to) => {
+    if (contains(bytes, from, to)) return true;
+    const part = bytes.subarray(from, to);
+    return part.includes(BACKSLASH) && isInAny(contains, unescaped(part));
+  };
 }
 
 function unescaped(bytes: Uint8Array): Uint8Array {
+  const text = decodeUtf8(bytes, 0, bytes.length);
   return encodeUtf8(
-    decodeUtf8(bytes, 0, bytes.length).replaceAll(
-      /\\(?:u([\da-fA-F]{4})|\\)/g,
-      (whole, code?: string) => code === undefined ? whole : String.fromCharCode(parseInt(code, 16)),
-    ),
+    text.replaceAll(/(?:\\(?:u[\da-fA-F]{4}|["\\/bfnrt])){1,100}/g, (run) => JSON.parse(`"${run}"`)),
   );
 }
 

@@ -127,6 +127,36 @@ Deno.test("a search term finds characters that JSON has escaped", async () => {
   assert.deepEqual(values.map((one) => filter.matches(recordOf(null, one), 0)), [true, true, false, false]);
 });
 
+Deno.test("a search term finds a character in each form that JSON has for it", async () => {
+  const finds = async (value: string, stored: string) =>
+    (await recordFilter({ value })).matches(recordOf(null, stored), 0);
+  for (const character of '/"\\\n\r\t\b\f`<ä') {
+    const code = `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+    for (const form of [code, JSON.stringify(character).slice(1, -1).replace("/", "\\/")]) {
+      assert.equal(await finds(`a${character}z`, `"a${form}z"`), true, form);
+    }
+  }
+  assert.equal(await finds("a/z", '"a\\\\/z"'), false);
+  assert.equal(await finds("ä", '"\\\\u00e4"'), false);
+});
+
+Deno.test("a text that is compared with a number is read as a time if it is one", async () => {
+  const record = recordOf("k", '{"at":"2020-01-05T10:00:00Z","ms":1578218400000,"odd":"10:00 CET","n":"7"}');
+  const outcomes = {
+    'timestamp + 3600000 > "2020-01-01"': true,
+    'value.ms > "2020-01-01" && "2020-01-06" > value.ms': true,
+    "timestamp > value.at && value.at == value.ms && value.at >= 1578218400000": true,
+    "timestamp > value.n && timestamp > value.ms": true,
+    "value.at != value.ms || timestamp < value.at": false,
+    "timestamp > value.none || value.odd > 5": false,
+    "timestamp > value.odd": null,
+    "value.odd < Date.parse(value.at)": null,
+  };
+  for (const [filter, outcome] of Object.entries(outcomes)) {
+    assert.equal(await matches(filter, record), outcome, filter);
+  }
+});
+
 Deno.test("large integers keep their digits, also when the filter has no long number", async () => {
   const record = recordOf("1234567890123456789", '{"id":1234567890123456789,"parent":1234567890123456788}');
   const filters = [
