@@ -155,6 +155,7 @@ Deno.test(
     await using broker = await startBroker({ http: "127.0.0.1:0" });
     const rest = new Rest(broker.httpUrl);
     await rest.done("POST", "/topics/keyed", { partitions: 3 });
+    await rest.done("POST", "/topics/second", {});
     // No hash sends one key to three partitions.
     const records = [0, 1, 2].map((partition) => ({ key: "k", value: `line\r\n${partition}`, partition }));
     await rest.done("POST", "/topics/keyed/produce", { records });
@@ -164,6 +165,15 @@ Deno.test(
     await press(page, "Send all matches again");
     await shows(page, "dialog", "3 records to send");
     await submit(page, "Send", { "To topic": "keyed" });
+    await shows(page, "dialog", "Sent 3 records");
+    // Each target has its own result.
+    await page.getByLabel("To topic").selectOption("second");
+    await shows(page, "dialog", "3 records to send");
+    assert.doesNotMatch(await page.getByRole("dialog").innerText(), /Sent 3/);
+    await submit(page, "Send");
+    await shows(page, "dialog", "Sent 3 records");
+    assert.equal((await rest.done("GET", "/topics/second/records")).records.length, 3);
+    await page.getByLabel("To topic").selectOption("keyed");
     await shows(page, "dialog", "Sent 3 records");
     await page.keyboard.press("Escape");
     await page.locator("tr.record").filter({ hasText: /line.*2/s }).first().getByRole("button").press(
@@ -209,7 +219,9 @@ Deno.test(
     await page.getByLabel("To topic").selectOption("t");
     await click("Send");
     await page.getByText(/Warning: schema id 1 reads the value as other data/).waitFor();
-    await click("Close");
+    await page.getByLabel("To topic").selectOption("");
+    await page.getByText(/Warning: schema id 1/).waitFor({ state: "detached" });
+    await click("Cancel");
 
     await page.locator("tr.record td.key").click();
     await click("Send again");

@@ -152,14 +152,15 @@ export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClo
   const repeatsUnknown = useSignal(false);
   /** Counts the steps of the send, so that each one draws the dialog again. */
   const steps = useSignal(0);
-  const [finished, isBusy] = [useSignal<BulkSend | null>(null), useSignal(false)];
+  const isBusy = useSignal(false);
+  const finished = useMemo(() => new Map<string, BulkSend>(), []);
   const key = printExact([search.topic, search.conditions, target.address]);
-  const bulk = finished.value ?? unfinished.get(key);
+  const bulk = finished.get(key) ?? unfinished.get(key);
   /** Forgets the results of a send whose target was created again, and says so. */
   const mustKeepTarget = async (sending: BulkSend) => {
     if (await target.currentId() === sending.targetId) return;
     unfinished.delete(key);
-    finished.value = null;
+    finished.delete(key);
     steps.value++;
     throw new Error(
       `The topic ${target.topic} was deleted and created again, so the copies from before that are gone. ` +
@@ -180,7 +181,7 @@ export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClo
       if (progress.isDone && progress.unreadable === undefined) sending.endPass();
     }
     if (sending.sent + sending.gone >= sending.matches.count && unfinished.delete(key)) {
-      finished.value = sending;
+      finished.set(key, sending);
     }
   };
   const send = async () => {
@@ -214,7 +215,7 @@ export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClo
       </p>
       {target.fields}
       {status}
-      {(bulk ?? matches) && !finished.value && (
+      {(bulk ?? matches) && !finished.has(key) && (
         <p role="status" data-step={steps.value}>
           <b>{plural(open, "record")} to send.</b>
         </p>

@@ -45,7 +45,8 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
       chosen.value = text;
     },
   };
-  const warning = useSignal<string | undefined>(undefined);
+  /** The first warning of each target, by its address. */
+  const warnings = useSignal<Readonly<Record<string, string>>>({});
   const fields = (
     <>
       {clusters.length > 1 && (
@@ -85,7 +86,7 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
     type Outcome = { readonly problem?: Failure; readonly warning?: string };
     const answer = await request<{ records: readonly Outcome[] }>("POST", address, { records: copies });
     return answer.records.map((one) => {
-      warning.value ??= one.warning;
+      if (one.warning) warnings.value = { [address]: one.warning, ...warnings.value };
       return one.problem ?? null;
     });
   };
@@ -96,8 +97,9 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
     if (found === undefined) throw new Error(`The topic ${topic.value} no longer exists.`);
     return found.topicId;
   };
-  const note = warning.value && <Note tone="warn">Warning: {visible(warning.value)}.</Note>;
-  return { topic: topic.value, currentId, address, fields, warning, note, store };
+  const warning = warnings.value[address];
+  const note = warning && <Note tone="warn">Warning: {visible(warning)}.</Note>;
+  return { topic: topic.value, currentId, address, fields, warnings, note, store };
 }
 
 /** The type that the page shows a key or value as; null if it shows the stored text or base64. */
@@ -162,7 +164,7 @@ export function SendAgainDialog({ record, onClose }: { record: StoredRecord; onC
   const send = async () => {
     const sendsNull = isTombstone.value && !(wasTombstone && value.isEdited);
     const stale = sendsNull && !wasTombstone ? "__value_schema_id" : null;
-    target.warning.value = undefined;
+    target.warnings.value = {};
     await target.store([record], {
       ...key.changes(),
       ...sendsNull

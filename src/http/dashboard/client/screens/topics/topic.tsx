@@ -129,7 +129,7 @@ export function Topic() {
         <div class="stack">
           <Figures
             items={[
-              { label: "Records", value: compact(topic.records) },
+              { label: "Records, at most", value: compact(topic.records) },
               { label: "Size, one copy", value: bytes(topic.sizeBytes) },
               { label: "Partitions", value: topic.partitions.length },
               { label: "Replicas", value: topic.replication },

@@ -26,7 +26,7 @@ const columns: readonly SortableColumn<TopicView>[] = [
   { id: "replication", head: "Replicas", class: "number", value: ({ replication }) => replication },
   {
     id: "records",
-    head: "Records",
+    head: "Records, at most",
     class: "number",
     value: ({ records }) => records,
     cell: ({ records }) => compact(records),
