@@ -45,7 +45,16 @@ async function sluice({ address, node }: RestNode, words: readonly string[], inp
   return result;
 }
 
+/** A node may take longer to start its helper process for schemas than a command waits for a response. */
+async function startHelper({ rest }: RestNode): Promise<void> {
+  const { status } = await rest.ask("POST", "/subjects/invalid/versions", {
+    body: { schema: '"no such type"' },
+  });
+  assert.equal(status, 422);
+}
+
 async function apply(node: RestNode, file: string, ...flags: string[]) {
+  await startHelper(node);
   const { stdout, stderr } = await sluice(node, ["apply", "-", "-o", "json", ...flags], file);
   return { names: (JSON.parse(stdout) as ChangeResult[]).map(({ name }) => name), notes: stderr };
 }
@@ -109,6 +118,13 @@ Deno.test("an export gives an equal copy or a note, and a prune does exactly wha
     await write(source, state);
     const before = await read(source);
     const exportOf = (node: RestNode) => sluice(node, ["export", "--only", "schemas", "--only", "groups"]);
+    // A broker may apply a group's config after the controller has acknowledged it.
+    const untilGroups = (node: RestNode) =>
+      eventually(async () => {
+        const { stdout } = await sluice(node, ["export", "--only", "groups"]);
+        assert.equal(stdout.split("consumer.session.timeout.ms").length - 1, state.groups.length);
+      });
+    await untilGroups(source);
     const { stdout: file, stderr: notes } = await exportOf(source);
     const lines = await sluice(source, ["schema", "export"]);
     const created = await apply(copy, file);
@@ -121,7 +137,8 @@ Deno.test("an export gives an equal copy or a note, and a prune does exactly wha
       assert.ok(lines.stderr.includes(`of "${name}" are not exported`), `${name}: ${lines.stderr}`);
     }
     for (const group of state.groups) assert.ok(created.names.includes(group), group);
-    await eventually(async () => assert.deepEqual((await apply(copy, file, "--prune", "--yes")).names, []));
+    await untilGroups(copy);
+    assert.deepEqual((await apply(copy, file, "--prune", "--yes")).names, []);
     assert.deepEqual((await apply(source, file, "--prune", "--yes")).names, []);
     assert.deepEqual(await read(source), before);
 
