@@ -11,7 +11,8 @@ import type {
 } from "../schemas/registered.ts";
 import type { SchemaType } from "../schemas/schema.ts";
 import { refusals, RegistryError } from "./errors.ts";
-import { type Outcome, outcomesOf } from "./fence/record_jobs.ts";
+import type { Outcome } from "./fence/cheap_work.ts";
+import { outcomesOf } from "./fence/record_jobs.ts";
 import type { StoredSchema } from "./records.ts";
 import { register } from "./changes/register.ts";
 import type { Registry } from "./registry.ts";

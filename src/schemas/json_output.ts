@@ -14,6 +14,7 @@ import { Path } from "./path.ts";
 import { MAX_JSON_BYTES, type Schema, SchemaError } from "./schema.ts";
 
 const QUOTE = 0x22;
+const POINT = 0x2e;
 /** A lone surrogate that marks a JSON string as the digits of a bigint. Text decoded from UTF-8 never has one. */
 const BIGINT = "\ud800";
 
@@ -142,6 +143,8 @@ export class JsonOutput extends ByteWriter {
    * written as -0.0, because JavaScript would drop its sign.
    */
   float(value: number): void {
+    const scaled = Math.round(value * 1000);
+    if (scaled > 0 && scaled < 2 ** 31 && scaled / 1000 === value) return this.#thousandths(scaled | 0);
     if (!Number.isFinite(value)) this.lose("number", `the number ${value} is read as the text "${value}"`);
     this.json(!Number.isFinite(value) ? `"${value}"` : Object.is(value, -0) ? "-0.0" : `${value}`);
   }
@@ -151,6 +154,14 @@ export class JsonOutput extends ByteWriter {
     this.json(
       this.purpose === "value" && typeof value === "bigint" ? JSON.stringify(BIGINT + value) : `${value}`,
     );
+  }
+
+  /** Writes a number with at most three decimals, such as a price, without making a string of it. */
+  #thousandths(scaled: number): void {
+    this.#digits((scaled / 1000) | 0);
+    let rest = scaled % 1000;
+    if (rest > 0) this.writeUint8(POINT);
+    for (; rest > 0; rest = rest % 100 * 10) this.writeUint8(0x30 + ((rest / 100) | 0));
   }
 
   /** Writes a small integer without making a string of it. */

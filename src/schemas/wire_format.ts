@@ -25,7 +25,7 @@ type Headers = readonly { readonly key: string; readonly value: Uint8Array | nul
 
 /** The first byte of a schema identifier gives its kind: 0 for a 4-byte id, 1 for a 16-byte GUID. */
 const ID = 0;
-const ID_BYTES = 5;
+export const ID_BYTES = 5;
 const GUID = 1;
 const GUID_BYTES = 17;
 
@@ -58,10 +58,15 @@ export function mayNameSchema(firstByte: number | undefined): boolean {
   return firstByte === ID || firstByte === GUID;
 }
 
+/** Returns the schema id whose {@link ID_BYTES} bytes begin at `at`, or -1 if they are no id. */
+export function idAt(bytes: Uint8Array, at: number): number {
+  if (bytes[at] !== ID) return -1;
+  return ((bytes[at + 1]! << 24) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 8) | bytes[at + 4]!) >>> 0;
+}
+
 function withName(bytes: Uint8Array): SchemaData | null {
   if (bytes[0] === ID && bytes.length >= ID_BYTES) {
-    const id = ((bytes[1]! << 24) | (bytes[2]! << 16) | (bytes[3]! << 8) | bytes[4]!) >>> 0;
-    return { schema: id, data: bytes.subarray(ID_BYTES), isInHeader: false };
+    return { schema: idAt(bytes, 0), data: bytes.subarray(ID_BYTES), isInHeader: false };
   }
   if (bytes[0] !== GUID || bytes.length < GUID_BYTES) return null;
   const schema = javaUuid(bytes.subarray(1, GUID_BYTES));

@@ -7,7 +7,8 @@ import { decodeUtf8 } from "../../core/bytes/utf8.ts";
 import { parseGiven, printExact } from "../../core/text/exact_json.ts";
 import type { FencedSchema } from "../../registry/fence/fenced_schema.ts";
 import { checkWriter, type Unwritten, type Writer } from "../../registry/fence/record_encoder.ts";
-import { type ItemTask, type Outcome, outcomesOf } from "../../registry/fence/record_jobs.ts";
+import type { Outcome } from "../../registry/fence/cheap_work.ts";
+import { type ItemTask, outcomesOf } from "../../registry/fence/record_jobs.ts";
 import { MAX_JSON_BYTES, SchemaError } from "../../schemas/schema.ts";
 import { isSameJson, keptNumber, unrounded } from "./same_json.ts";
 

@@ -6,11 +6,11 @@
 import { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { ByteWriter } from "../../core/bytes/byte_writer.ts";
 import type { Steps } from "../../core/work/steps.ts";
-import { JsonOutput } from "../../schemas/json_output.ts";
+import { CheapWork, type Outcome } from "./cheap_work.ts";
 import type { FencedSchema } from "./fenced_schema.ts";
 import { HelperError, LimitError } from "./helper.ts";
 import type { Problem, Problems, RecordTask } from "./messages.ts";
-import { attempt, prepareOutput, TURN_BYTES, type Work, workOf } from "./record_work.ts";
+import { TURN_BYTES } from "./record_work.ts";
 
 /** The maximum number of items and bytes in a job. A larger item gets a job of its own. */
 const JOB_ITEMS = 4_096;
@@ -25,12 +25,6 @@ export interface Item {
   readonly bytes: Uint8Array;
   /** The Protobuf message to encode with. Omitted for the first message of the schema. */
   readonly message?: string | undefined;
-}
-
-export interface Outcome {
-  /** The result. Null if the item is invalid or exceeded a time or memory limit. */
-  readonly bytes: Uint8Array | null;
-  readonly problem: Problem | null;
 }
 
 export type ItemTask = Exclude<RecordTask, { readonly kind: "encode" }> | { readonly kind: "encode" };
@@ -57,10 +51,10 @@ export async function* outcomesOf(
       try {
         const first = items[done]!;
         if (task.kind !== "encode" && first.schema.cheap === null) await first.schema.prepare();
-        if (task.kind !== "encode" && isCheap(first, task)) {
-          const cheap = await first.schema.fence.runHere(
-            cheapOutcomes(items, { task, from: done, to: stopped?.index }),
-          );
+        const cheap = task.kind === "encode" || first.schema.cheap === null
+          ? []
+          : await first.schema.fence.runHere(cheapOutcomes(items, { task, from: done, to: stopped?.index }));
+        if (cheap.length > 0) {
           done += cheap.length;
           yield cheap;
           continue;
@@ -89,11 +83,6 @@ export async function* outcomesOf(
   }
 }
 
-function isCheap({ schema: { cheap }, bytes: { length } }: Item, task: RecordTask): boolean {
-  return cheap !== null && length <= cheap.maxBytes && task.kind !== "editLoss" &&
-    (task.kind !== "decode" || length <= task.maxJsonBytes);
-}
-
 /** Processes the items from the index `from` on, until one is not cheap. */
 function* cheapOutcomes(
   items: readonly Item[],
@@ -103,31 +92,23 @@ function* cheapOutcomes(
     readonly to: number | undefined;
   },
 ): Steps<Outcome[]> {
-  const output = new JsonOutput();
-  prepareOutput(output, task);
-  const works = new Map<FencedSchema, Work>();
+  const work = new CheapWork(task);
   // Copying a small item costs less than the views that a reader needs for each new array.
   const input = new ByteWriter();
   const data = new ByteReader(input.buffer);
-  const ends: number[] = [];
-  const problems: (Problem | null)[] = [];
-  for (let at = from; at < to && output.position < TURN_BYTES && isCheap(items[at]!, task); at++) {
+  const outcomes: Outcome[] = [];
+  for (let at = from; at < to && work.resultBytes < TURN_BYTES; at++) {
     if (at > from) yield;
     const { schema, bytes } = items[at]!;
-    let work = works.get(schema);
-    if (work === undefined) works.set(schema, work = workOf(task, schema.cheap!.parsed));
+    if (bytes.length > (schema.cheap?.maxBytes ?? -1)) break;
     input.position = 0;
     input.writeRaw(bytes);
     data.restart(input.buffer, 0, bytes.length);
-    problems.push(attempt(work, data, output));
-    ends.push(output.position);
-    // One allocation for the expected size is cheaper than growing step by step.
-    if (at === from) output.ensure(Math.min(TURN_BYTES, Math.ceil(1.25 * output.position * (to - at - 1))));
+    const outcome = work.run(schema, data);
+    if (outcome === null) break;
+    outcomes.push(outcome);
   }
-  return problems.map((problem, index) => ({
-    bytes: problem?.kind === "invalid" ? null : output.buffer.subarray(ends[index - 1] ?? 0, ends[index]),
-    problem,
-  }));
+  return outcomes;
 }
 
 /**

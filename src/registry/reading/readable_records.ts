@@ -13,7 +13,8 @@ import { mayNameSchema, type RecordPart, type SchemaData, schemaDataOf } from ".
 import { SchemaError } from "../../schemas/schema.ts";
 import type { FencedSchema } from "../fence/fenced_schema.ts";
 import { HelperError } from "../fence/helper.ts";
-import { type Item, JOB_BYTES, type Outcome, outcomesOf } from "../fence/record_jobs.ts";
+import type { Outcome } from "../fence/cheap_work.ts";
+import { type Item, JOB_BYTES, outcomesOf } from "../fence/record_jobs.ts";
 import {
   type FindOptions,
   type FoundSchema,
@@ -22,6 +23,7 @@ import {
   NUMBER_BYTES,
   type Use,
 } from "./found_schemas.ts";
+import { KnownSchemas } from "./known_schemas.ts";
 import { type PlainType, readPlain } from "./plain_types.ts";
 
 const PARTS = ["key", "value"] as const;
@@ -90,6 +92,11 @@ export interface Reading<Found extends FoundSchema> {
   readonly readAs?: { readonly [part in RecordPart]?: ReadAs | undefined };
 }
 
+interface GroupReading<Found extends FoundSchema> extends Reading<Found> {
+  /** Learns the topic's own schemas; null if the reader wants more than their JSON. */
+  readonly known: KnownSchemas<Found> | null;
+}
+
 export interface ReadableOptions<Found extends FoundSchema> extends FindOptions<Found> {
   /** The maximum size of the JSON text that one key or value is decoded to, in bytes. */
   readonly maxJsonBytes: number;
@@ -124,7 +131,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
   }
 
   /**
-   * Passes every record to `visit`, as `FetchedRecords.forEach` does. Records with schemas are first decoded in groups.
+   * Passes every record to `visit`, as `FetchedRecords.forEach` does. Records with schemas are decoded first.
    */
   async forEach(
     fetched: Pick<FetchedRecords, "topic" | "partition" | "forEachWaiting">,
@@ -133,6 +140,9 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
   ): Promise<void> {
     const { walk = (visitEach) => fetched.forEachWaiting(visitEach), readAs } = reading;
     const isChosen = readAs?.key !== undefined || readAs?.value !== undefined;
+    const known = new KnownSchemas<Found>(this.#maxJsonBytes);
+    const grouped = { ...reading, known: isChosen || reading.namesMessages ? null : known };
+    const pause = async () => (await reading.onProgress?.(), true);
     let [group, bytes] = [[] as Held<Found>[], 0];
     // The number of records to decode at once. It starts small and grows, so that a caller that needs only a few
     // records gets them quickly.
@@ -140,9 +150,11 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     const show = () => {
       const records = group;
       [group, bytes, size] = [[], 0, Math.min(GROUP_RECORDS, size * 8)];
-      return this.#show(records, fetched, visit, reading);
+      return this.#show(records, fetched, visit, grouped);
     };
     await walk((record) => {
+      const decoded = group.length === 0 && record instanceof RecordCursor ? known.decode(record) : null;
+      if (decoded !== null) return visit(decoded) && (!known.takePause() || pause());
       if (group.length === 0 && !isChosen && isPlain(record)) return visit(record);
       const { offset, timestamp, key, value, headers } = record;
       group.push({ offset, timestamp, key, value, headers, decodedKey: undefined, decodedValue: undefined });
@@ -160,7 +172,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     records: readonly Held<Found>[],
     { topic, partition }: Pick<FetchedRecords, "topic" | "partition">,
     visit: (record: ReadableRecord<Found>) => boolean,
-    reading: Reading<Found>,
+    reading: GroupReading<Found>,
   ): Promise<boolean> {
     const placeOf = ({ record, part, bytes }: Pending<Found>) =>
       `${topic} ${partition} ${records[record]!.offset} ${
@@ -207,7 +219,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
   async #prepare(
     records: readonly Held<Found>[],
     topic: string,
-    { readAs = {}, maySee = () => true }: Reading<Found>,
+    { readAs = {}, maySee = () => true, known }: GroupReading<Found>,
   ): Promise<Pending<Found>[]> {
     const named = PARTS.map((part) => records.map((one) => schemaDataOf(part, one[part], one.headers)));
     const [keys, values] = await Promise.all(
@@ -241,6 +253,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
           const use = (part === "key" ? keys : values)!(data, bytes.length);
           if (typeof use === "string") put(held, part, { json: null, schema: null, problem: use });
           else {
+            if (!use.isForeign && !data.isInHeader) known?.add(part, data.schema, use.found);
             pending.push({
               record,
               part,

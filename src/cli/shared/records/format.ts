@@ -109,8 +109,8 @@ function encodedBytes(name: string, encoding: string, nullMarker: Uint8Array): R
   };
 }
 
-const shownKey = ({ key, decodedKey }: ReadableRecord) => decodedKey?.json ?? key;
-const shownValue = ({ value, decodedValue }: ReadableRecord) => decodedValue?.json ?? value;
+const shownKey = (record: ReadableRecord) => record.decodedKey?.json ?? record.key;
+const shownValue = (record: ReadableRecord) => record.decodedValue?.json ?? record.value;
 
 function placeholders(nullMarker: Uint8Array): Readonly<Record<string, RecordPrinter>> {
   const text = (of: (record: ReadableRecord, place: Place) => string | Long): RecordPrinter => {

@@ -214,3 +214,23 @@ Deno.test("a given schema that differs from the one that a record names causes a
   assert.match((await read("b", "a"))[0]!, /^{"b":1,"a":2}!it was written with schema 1, which differs/);
   assert.match((await read("a", "b", "c"))[0]!, /^!the given schema: .*; it was written with schema 1/);
 });
+
+Deno.test("a record is shown the same after records of its schema as alone", async () => {
+  const inHeader = [{ key: "__value_schema_id", value: withId(2).subarray(0, 5) }];
+  const kinds: Parameters<typeof fetched>[0] = [
+    ...[withId(1, 4), withId(1, 4, 4), withId(1, 0x80), withId(1).subarray(0, 5), withId(2), withId(77)],
+    ...[Uint8Array.of(0, 0), Uint8Array.of(...Array(17).fill(1), 6), encodeUtf8("plain"), { value: null }],
+    { key: withId(1, 8) },
+    { key: withId(77), value: withId(1, 6) },
+    { value: withId(1, 6), headers: inHeader },
+    { value: withId(1, 6), headers: [{ key: "trace", value: null }] },
+  ];
+  for (const subject of ["t-value", "t-key", "other-value"]) {
+    for (const kind of kinds) {
+      const [alone] = await world({ subject }).show([kind]);
+      const usual = subject === "t-key" ? { key: withId(1) } : withId(1);
+      const shown = await world({ subject }).show([usual, usual, kind, usual]);
+      assert.deepEqual(shown, ["1", "1", alone, "1"], `${subject}: ${JSON.stringify(kind)}`);
+    }
+  }
+});
