@@ -1173,6 +1173,19 @@ for (const isRestored of [false, true]) {
   });
 }
 
+Deno.test("an empty log without epochs that starts at the leader's end is not in sync", async () => {
+  const staged = await withGivenUpTrim(6, 10);
+  const { machine } = staged.node(2);
+  machine.wasDamaged = true;
+  place(logOf(machine.medium.root), EPOCHS, null);
+  await fill(staged, 6);
+  staged.node(2).start();
+  await staged.reach(() => staged.replica(2, "t")?.log.logEndOffset === 0);
+  for (const link of staged.world.fabric.linksBetween("10.0.0.1", "10.0.0.2")) link.cut = true;
+  await staged.wait(1000);
+  assert.deepEqual(staged.replica(1, "t")!.state.isr, [1]);
+});
+
 for (const [added, start] of [[0, 2], [0, 4], [6, 2], [6, 8], [6, 10]] as const) {
   for (const written of [0, 2, 10]) {
     const sizes = `${start} of ${4 + added}, ${written} new`;

@@ -12,6 +12,7 @@ import type { Access } from "../../server/access/access.ts";
 import type { ClientQuotas } from "../../server/limits/client_quotas.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import type { ReplicaManager } from "../replica/replica_manager.ts";
+import { hasUnprovenStart } from "../replica/unproven_start.ts";
 import type { Partition } from "../replica/partition.ts";
 import { isFarFrom, preferredReadReplica, readsNearby } from "./read_replicas.ts";
 import type { FetchedPartition } from "./session.ts";
@@ -232,8 +233,11 @@ class FollowerReader implements FetchReader {
     return fetches.replicas;
   }
 
-  onFetch(partition: Partition, { fetchOffset, logStartOffset }: FetchedPartition): number {
-    if (fetchOffset > partition.log.logEndOffset) return ErrorCode.NONE;
+  onFetch(partition: Partition, wanted: FetchedPartition): number {
+    const { log } = partition;
+    if (wanted.fetchOffset > log.logEndOffset) return ErrorCode.NONE;
+    const { logStartOffset } = wanted;
+    const fetchOffset = hasUnprovenStart(wanted, log) ? log.logStartOffset : wanted.fetchOffset;
     const [replicaId, brokerEpoch] = [this.#id, this.#brokerEpoch];
     return partition.onFollowerFetch({ replicaId, brokerEpoch, fetchOffset, logStartOffset });
   }

@@ -8,6 +8,7 @@ import type { AppendResult } from "../../log/append/append_result.ts";
 import type { fetch } from "../../protocol/messages/01_fetch.ts";
 import type { Decoded } from "../../protocol/schema.ts";
 import { BatchView } from "../../records/batch.ts";
+import { hasUnprovenStart } from "../replica/unproven_start.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { ReplicationQuotas } from "./replication_quota.ts";
 
@@ -78,14 +79,10 @@ export class FollowedPartition {
     return this.partition.log.epochs.latestEpoch;
   }
 
-  /**
-   * Whether the log is empty, starts after the leader's, and has no epoch with which the leader could detect a
-   * divergence. Its start may then belong to a history that an unclean election gave up.
-   */
-  hasUnprovenStart({ logStartOffset: leaderStart }: FetchedData): boolean {
-    const { logStartOffset, logEndOffset, config } = this.partition.log;
-    return this.lastFetchedEpoch < 0 && logStartOffset === logEndOffset && config.tier === null &&
-      leaderStart >= 0 && leaderStart < logStartOffset;
+  hasUnprovenStart(leader: FetchedData): boolean {
+    const { logStartOffset, logEndOffset: fetchOffset, config } = this.partition.log;
+    const position = { logStartOffset, fetchOffset, lastFetchedEpoch: this.lastFetchedEpoch };
+    return hasUnprovenStart(position, { logStartOffset: leader.logStartOffset, config });
   }
 
   /** Appends the received records and applies the leader's high watermark and log start offset. Synchronous. */

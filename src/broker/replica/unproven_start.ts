@@ -1,0 +1,22 @@
+/** A rule that a leader and its follower must apply alike. */
+
+import type { PartitionLog } from "../../log/partition_log.ts";
+
+interface FollowerPosition {
+  readonly logStartOffset: number;
+  readonly fetchOffset: number;
+  readonly lastFetchedEpoch: number;
+}
+
+/**
+ * Whether a follower's log is empty, starts after the leader's, and has no epoch with which the leader could detect a
+ * divergence. Its start may then belong to a history that an unclean election gave up. The follower begins again at the
+ * leader's start, so the leader must not count it as further on.
+ */
+export function hasUnprovenStart(
+  { logStartOffset, fetchOffset, lastFetchedEpoch }: FollowerPosition,
+  leader: Pick<PartitionLog, "logStartOffset" | "config">,
+): boolean {
+  return lastFetchedEpoch < 0 && logStartOffset === fetchOffset && leader.config.tier === null &&
+    leader.logStartOffset >= 0 && leader.logStartOffset < logStartOffset;
+}
