@@ -12,19 +12,22 @@ import { OWNER, PARTITION_METADATA } from "./file_names.ts";
 import { decodePartitionMetadata } from "./partition_metadata.ts";
 import { baseName, join } from "./paths.ts";
 
-function readOwner(
-  disk: Disk,
-  directory: string,
-): { readonly topicId: string; readonly name: string } | null {
+export interface Owner {
+  readonly topicId: string;
+  readonly name: string;
+}
+
+/** Returns null if the file is missing or damaged. Throws DiskError. */
+export function readOwner(disk: Disk, directory: string): Owner | null {
   const bytes = readIfPresent(disk, join(directory, OWNER));
   if (bytes === null || !isChecked(bytes)) return null;
   const [topicId = "", name] = checkedOrEmpty(bytes).trim().split(" ");
   return name === undefined ? null : { topicId, name };
 }
 
-/** Writes the file unless it is right already. A full disk leaves that to the next start. Throws DiskError. */
-export function saveOwner(disk: Disk, directory: string, topicId: Uuid): void {
-  const [saved, name] = [readOwner(disk, directory), baseName(directory)];
+/** Writes the file unless its content `saved` is right. A full disk leaves that to the next start. Throws DiskError. */
+export function saveOwner(disk: Disk, directory: string, topicId: Uuid, saved: Owner | null = null): void {
+  const name = baseName(directory);
   if (saved?.topicId === topicId && saved.name === name) return;
   try {
     const file = disk.open(join(directory, OWNER), { create: true });
@@ -43,8 +46,7 @@ export function saveOwner(disk: Disk, directory: string, topicId: Uuid): void {
  * Returns the name of the log whose records are in `directory`, if that is another log; otherwise null. An operator who
  * has removed or changed the topic id has given the records to this log on purpose. Throws DiskError.
  */
-export function otherOwnerOf(disk: Disk, directory: string): string | null {
-  const owner = readOwner(disk, directory);
+export function otherOwnerOf(disk: Disk, directory: string, owner: Owner | null): string | null {
   if (owner === null || owner.name === baseName(directory)) return null;
   const metadata = readIfPresent(disk, join(directory, PARTITION_METADATA));
   try {

@@ -21,7 +21,7 @@ import type { LogContext } from "../log_context.ts";
 import type { LoadedLog } from "../log_parts.ts";
 import { createSegment, isSaved, LogSegments } from "../segments/log_segments.ts";
 import { PartitionLog } from "../partition_log.ts";
-import { saveOwner } from "../files/owner_file.ts";
+import { type Owner, saveOwner } from "../files/owner_file.ts";
 import { decodePartitionMetadata } from "../files/partition_metadata.ts";
 import { baseName, join } from "../files/paths.ts";
 import { ProducerState } from "../producers/producer_state.ts";
@@ -95,12 +95,12 @@ export function* loadLog(context: LogContext, options: OpenLogOptions): Steps<Pa
   if (!context.disk.exists(directory)) {
     return createLog(context, { ...options, topicId: null, startOffset: options.logStartOffset });
   }
-  if (options.isRepairable === true) yield* setForeignAside(context, directory);
+  const owner = options.isRepairable === true ? yield* setForeignAside(context, directory) : null;
   let names = namesIn(context, directory);
   if (yield* finishSwaps(context, directory, names)) names = namesIn(context, directory);
   const found = new FoundSegments(context, directory, names);
   try {
-    return yield* openFound(context, found, options);
+    return yield* openFound(context, found, options, owner);
   } catch (error) {
     // Closes this log's files after the failure, because the process may keep running with its other logs.
     for (const segment of found.list) segment.close();
@@ -112,7 +112,12 @@ export function* loadLog(context: LogContext, options: OpenLogOptions): Steps<Pa
  * Opens a log. Marks records as missing if the log lacks them although the inventory file or the checkpoint files list
  * them.
  */
-function* openFound(context: LogContext, found: FoundSegments, saved: OpenLogOptions): Steps<PartitionLog> {
+function* openFound(
+  context: LogContext,
+  found: FoundSegments,
+  saved: OpenLogOptions,
+  owner: Owner | null,
+): Steps<PartitionLog> {
   const { directory, isRepairable = false, recoveryPoint } = saved;
   const isAllWritten = saved.cleanShutdown || saved.isAllWritten === true;
   const epochs = found.readSmallFile(LEADER_EPOCH_CHECKPOINT, LeaderEpochCache.decode);
@@ -121,7 +126,7 @@ function* openFound(context: LogContext, found: FoundSegments, saved: OpenLogOpt
   const holdings = hasInventory ? found.readSmallFile(INVENTORY, decodeHoldings) : null;
   if (hasInventory && holdings === null) context.disk.remove(join(directory, INVENTORY));
   const topicId = found.readSmallFile(PARTITION_METADATA, decodePartitionMetadata);
-  if (isRepairable && topicId !== null) saveOwner(context.disk, directory, topicId);
+  if (isRepairable && topicId !== null) saveOwner(context.disk, directory, topicId, owner);
   const trim = holdings?.trim;
   const trimmedTo = trim?.owner === ownerOf({ topicId, name: baseName(directory) }) ? trim.offset : 0;
   const options = { ...saved, logStartOffset: found.confirmedStart(savedEpochs, { ...saved, trimmedTo }) };
