@@ -487,3 +487,22 @@ for (const kind of ["whole", "copy"]) {
     });
   }
 }
+
+test("a redrive that cannot store its position sends nothing", async (wire) => {
+  const topic = freshTopic("unstored");
+  const group = `${topic}-workers`;
+  await using kafka = await client();
+  await kafka.send(topic, { value: "job" });
+  const worker = kafka.work(topic, {}, (job) => job.reject("bad"));
+  await becomes(async () => (await kafka.admin.listJobs({ group, state: ["dead"] })).jobs.length, 1);
+  await worker.close();
+  let isMember = false;
+  const reader = kafka.work(topic, { group: `${group}.redrive` }, () => isMember = true);
+  await until(() => isMember, "a share group with the name of the redrive's group");
+  await reader.close();
+  await assert.rejects(
+    kafka.admin.redriveGroup({ group }),
+    /cannot store the position.*no letter of .* was sent/,
+  );
+  assert.equal((await readAll(wire, { topic })).length, 1);
+});

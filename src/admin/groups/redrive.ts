@@ -367,10 +367,25 @@ class Redrive {
       topics: new Set<string>(),
     };
     const sentBefore = this.sent;
-    const advance = async (next: number) => {
-      if (producers !== null) await this.commit(range, next);
-      Object.assign(progress, { next, sent: this.sent - sentBefore });
+    const store = async (next: number, failure: (reason: string) => Error) => {
+      if (producers === null) return;
+      await this.commit(range, next).catch((error) => Promise.reject(failure(messageOf(error))));
     };
+    const advance = async (next: number) => {
+      const sent = this.sent - sentBefore;
+      await store(next, (reason) => {
+        const letters = `${counted(sent - progress.sent, "letter")} from offset ${progress.next} on`;
+        const message =
+          `${letters} went back, and the next redrive may repeat that unless it begins at ${next}`;
+        return new OperationError("conflict", `${reason}; ${message}`);
+      });
+      Object.assign(progress, { next, sent });
+    };
+    // If the position cannot be stored at all, each attempt would send the first letters again.
+    await store(
+      range.begin,
+      (reason) => new Obstacle("conflict", `${reason}; no letter of ${keyOf(range)} was sent`),
+    );
     while (progress.next < range.end && !this.isAtLimit) {
       const wanted = { group, limit: limit - this.#lettersRead };
       const { letters, next } = await readLetters(this.#cluster, { ...range, begin: progress.next }, wanted);
@@ -397,7 +412,7 @@ class Redrive {
     const [result] = await progress.commit([{ topic, partition, offset }], CONSUMER_PROTOCOL, {
       retentionMs: POSITION_MS,
     });
-    mustSucceed(`cannot store the position of the redrive of group "${group}"`, result!);
+    mustSucceed(`cannot store the position of the redrive in group "${redriveGroupOf(group)}"`, result!);
   }
 
   async #parcelsOf(letters: readonly Letter[]): Promise<Parcel[]> {
