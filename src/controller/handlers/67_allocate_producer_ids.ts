@@ -9,13 +9,24 @@ import { isRefusal } from "../outcome.ts";
 
 /** The number of producer ids per block. It matches Kafka's, so that the metadata logs look the same. */
 const BLOCK_SIZE = 1000;
+/**
+ * After an election, the controller skips a random number of blocks below this. It may have been restored from a backup,
+ * and producers of the lost history may still use the next ids. Brokers would drop the batches of two producers with one
+ * id as duplicates.
+ */
+const MAX_SKIPPED_BLOCKS = 2 ** 20;
 
 export function allocateProducerIdsHandler(controller: ControllerContext): Handler {
+  // The first epoch of a cluster has no history before it.
+  let lastEpoch = 1;
   return handler(allocateProducerIds, async ({ brokerId, brokerEpoch }) => {
     const outcome = await controller.write(({ image, view }) => {
       const problem = view.staleBroker(brokerId, brokerEpoch);
       if (problem !== null) return problem;
-      const producerIdStart = image.nextProducerId;
+      const { leaderEpoch } = controller.quorum.leadership;
+      const skipped = leaderEpoch === lastEpoch ? 0 : controller.platform.random.below(MAX_SKIPPED_BLOCKS);
+      lastEpoch = leaderEpoch;
+      const producerIdStart = image.nextProducerId + skipped * BLOCK_SIZE;
       const nextProducerId = producerIdStart + BLOCK_SIZE;
       return {
         records: [{ type: "ProducerIdsRecord", data: { brokerId, brokerEpoch, nextProducerId } }],

@@ -14,7 +14,7 @@ Deno.test("a new node forms a cluster at the levels of Kafka 4.4 and registers i
   await controller.shutdown();
 });
 
-Deno.test("topics, ids, configs and producer ids are the same after a restart", async () => {
+Deno.test("topics, ids and configs are the same after a restart, and producer ids go on from a random place", async () => {
   const world = await World.start();
   const epoch = await world.addBroker(1);
   const id = await world.createTopic("kept", { partitions: 3, configs: { "retention.ms": "5" } });
@@ -26,7 +26,12 @@ Deno.test("topics, ids, configs and producer ids are the same after a restart", 
   assert.deepEqual([...image.configs], [...configs]);
   assert.deepEqual(image.brokers, brokers);
   const second = await world.ask(allocateProducerIds, { brokerId: 1, brokerEpoch: epoch });
-  assert.deepEqual([first.producerIdStart, second.producerIdStart], [0, 1000]);
+  const third = await world.ask(allocateProducerIds, { brokerId: 1, brokerEpoch: epoch });
+  assert.ok(second.producerIdStart > 1000, `${second.producerIdStart}`);
+  assert.deepEqual([first.producerIdStart, third.producerIdStart], [
+    0,
+    Number(second.producerIdStart) + 1000,
+  ]);
   await world.controller.shutdown();
 });
 

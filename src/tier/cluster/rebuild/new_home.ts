@@ -19,7 +19,7 @@ export interface NewHome {
 
 /**
  * The number of producer ids that a rebuilt cluster skips. The lost cluster may have assigned ids after its last
- * backup, but fewer than this many. So no id is assigned twice.
+ * backup: fewer than this many in a row, and after an election from a random place.
  */
 const SPARE_PRODUCER_IDS = 1_000_000;
 
