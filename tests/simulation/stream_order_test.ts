@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import { alterConfigs, ResourceType, topicConfigValues } from "../../src/client/admin/configs.ts";
 import { deleteTopics } from "../../src/client/admin/topics.ts";
+import { TransactionalProducer } from "../../src/client/transactions/transactional_producer.ts";
 import { encodeUtf8, textOf } from "../../src/core/bytes/bytes.ts";
 import { declared } from "../../src/stream/graph/program.ts";
 import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
@@ -631,3 +632,29 @@ for (
     },
   );
 }
+
+test(
+  "records behind an open transaction are not late for those of other partitions",
+  () => stream("a").groupBy(() => "g").window(1_000, { emit: "onClose" }).count().to("out", json),
+  async ({ lab, produce, start, results }) => {
+    const options = { transactionalId: "upstream", timeoutMs: 60_000, lingerMs: 0 };
+    const upstream = await TransactionalProducer.init(lab.client, options);
+    upstream.begin();
+    await upstream.open("a");
+    await upstream.send("a", {
+      key: encodeUtf8("x"),
+      value: encodeUtf8("1"),
+      timestamp: OLD_MS,
+      partition: 0,
+    });
+    await lab.sleep(500);
+    await produce("a", rows(60, (at) => [`k${at % 20}`, 1, OLD_MS + 50 * at]));
+    start();
+    await lab.sleep(8_000);
+    await upstream.commit();
+    await upstream.close();
+    await produce("a", rows(20, (at) => [`k${at}`, 1, OLD_MS + 9_000]));
+    await lab.sleep(3_000);
+    assert.deepEqual(await results(), [20, 20, 21]);
+  },
+);

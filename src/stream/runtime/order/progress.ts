@@ -5,7 +5,7 @@ import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
 import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
-import { internalTopics, type Topology } from "../../graph/topology.ts";
+import type { Topology } from "../../graph/topology.ts";
 
 export interface ProgressParts {
   readonly cluster: Cluster;
@@ -24,21 +24,11 @@ export interface Position extends TopicPartition {
 }
 
 /**
- * Returns the end offsets of partitions. Those of the topics that the program writes include open transactions, because
- * the marker of a transaction that is known to be committed may not have reached the partition yet.
+ * Returns the end offsets of partitions, including open transactions. Committed records may wait behind one, and the
+ * marker of a transaction that is known to be committed may not have reached the partition yet.
  */
-export async function endOffsets(
-  { cluster, topology }: ProgressParts,
-  places: readonly TopicPartition[],
-): Promise<number[]> {
-  const own = new Set([...internalTopics(topology), ...topology.subtopologies.flatMap(({ sinks }) => sinks)]);
-  const ends = new Map<TopicPartition, number>();
-  for (const [isOwn, some] of Map.groupBy(places, ({ topic }) => own.has(topic))) {
-    const isolation = isOwn ? "read_uncommitted" : "read_committed";
-    const offsets = await findOffsets(cluster, some, { timestamp: LATEST, isolation });
-    some.forEach((place, index) => ends.set(place, offsets[index]!));
-  }
-  return places.map((place) => ends.get(place)!);
+export function endOffsets({ cluster }: ProgressParts, places: readonly TopicPartition[]): Promise<number[]> {
+  return findOffsets(cluster, places, { timestamp: LATEST, isolation: "read_uncommitted" });
 }
 
 /** Returns the positions in all partitions of `topics`. */
