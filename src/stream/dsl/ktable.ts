@@ -2,7 +2,7 @@
 
 import { UsageError } from "../../core/errors.ts";
 import { settled } from "../promises.ts";
-import { innerOf, serdeAfter } from "../serdes/serde.ts";
+import { innerOf, innerValueOf, serdeAfter } from "../serdes/serde.ts";
 import type { ForeignKeyJoin } from "../steps/joins/foreign_keys.ts";
 import type { Joiner } from "../steps/joins/stream_joins.ts";
 import { type Suppressed, suppressedView, suppressing } from "../steps/suppress.ts";
@@ -54,13 +54,12 @@ export class KTable<K, V> {
 
   /** The rows for which `predicate` returns true. */
   filter(predicate: (value: V, key: K) => boolean, options: StoreOptions<K, V> = {}): KTable<K, V> {
-    const derive = (value: V, key: K) => settled(predicate(value, key), "filter") ? value : null;
-    return this.#derive("filter", { open: ofRows(derive as Mapper), isFilter: true }, options);
+    return this.#filter(predicate, options, "filter");
   }
 
   /** The rows for which `predicate` returns false. */
   filterNot(predicate: (value: V, key: K) => boolean, options: StoreOptions<K, V> = {}): KTable<K, V> {
-    return this.filter((value, key) => !settled(predicate(value, key), "filterNot"), options);
+    return this.#filter(predicate, options, "filterNot");
   }
 
   /** Replaces the value of each row; null removes the row. */
@@ -68,7 +67,11 @@ export class KTable<K, V> {
     mapper: (value: V, key: K) => V2 | null,
     options: StoreOptions<K, NoInfer<V2>> = {},
   ): KTable<K, V2> {
-    return this.#derive("mapValues", { open: ofRows(mapper as Mapper), isFilter: false }, options);
+    return this.#derive(
+      "mapValues",
+      { open: ofRows(mapper as Mapper), isFilter: false, code: mapper },
+      options,
+    );
   }
 
   /**
@@ -88,7 +91,7 @@ export class KTable<K, V> {
     const own = Object.values(stores);
     return this.#derive(
       "transformValues",
-      { open, isFilter: false, isStateful: own.length > 0 },
+      { open, isFilter: false, isStateful: own.length > 0, code: transformer },
       options,
       { stores: own, habits, roles: [roleOfStores(stores)] },
     );
@@ -171,7 +174,7 @@ export class KTable<K, V> {
       store: timeStore<unknown, readonly unknown[]>({
         name: made.program.nameOf(undefined, `${made.label}-suppress`),
         keySerde: innerOf(made.keySerde),
-        valueSerde: listSerde(innerOf(made.valueSerde)),
+        valueSerde: listSerde(innerValueOf(made.valueSerde)),
         layout: "suppressed changes",
         retentionMs: null,
         secondBytes: 4,
@@ -179,6 +182,7 @@ export class KTable<K, V> {
     };
     const node = made.program.add([made.node], {
       kind: "suppress",
+      remakes: null,
       roles: [options.until === "windowCloses" ? "close" : "throttle"],
       delayMs: options.ms + (options.until === "windowCloses" ? made.windowMs ?? 0 : 0),
       stores: [state.store],
@@ -251,7 +255,7 @@ export class KTable<K, V> {
 
   #derive<V2>(
     kind: string,
-    derivation: Derivation,
+    { code, ...derivation }: Derivation & { readonly code: object },
     options: StoreOptions<K, NoInfer<V2>>,
     { stores, ...operator }: Pick<Node, "stores" | "roles" | "habits"> = { stores: [], roles: ["pass"] },
   ): KTable<K, V2> {
@@ -268,6 +272,7 @@ export class KTable<K, V> {
     const node = former.program.add([former.node], {
       kind,
       ...operator,
+      ...state.store === null && { remakes: code },
       ...kind === "transformValues" && { hasTimers: true },
       stores: state.store === null ? [...stores] : [state.store, ...stores],
       make: deriving(state, { ...derivation, isFilter }),
@@ -290,6 +295,17 @@ export class KTable<K, V> {
    * Creates the state of a table that is computed from another table. The new table gets a store only if the `store`
    * option is set. Without a store, each look-up computes the row again.
    */
+  #filter(
+    predicate: (value: V, key: K) => boolean,
+    options: StoreOptions<K, V>,
+    name: "filter" | "filterNot",
+  ): KTable<K, V> {
+    const isNot = name === "filterNot";
+    const derive = (value: V, key: K) => !settled(predicate(value, key), name) === isNot ? value : null;
+    const code = { toString: () => `${name} ${predicate}` };
+    return this.#derive("filter", { open: ofRows(derive as Mapper), isFilter: true, code }, options);
+  }
+
   #state(
     kind: string,
     serdes: Pick<TableParts, "keySerde" | "valueSerde">,
@@ -344,6 +360,7 @@ export class KTable<K, V> {
       program.add([side.isLeft ? left.node : right.node], {
         kind: mayLack === "none" ? "join" : mayLack === "both" ? "outerJoin" : "leftJoin",
         roles: ["joinTables"],
+        remakes: join,
         meets: [side.isLeft ? right.node : left.node],
         stores: [...side.other.stores],
         reads: side.other.stores,
@@ -353,6 +370,7 @@ export class KTable<K, V> {
     program.copartitioned.push([...left.topics, ...right.topics]);
     const node = program.add(sides, {
       roles: ["sides"],
+      ...state.store === null && { remakes: null },
       stores: state.store === null ? [] : [state.store],
       make: merging(state, isRelated),
     });

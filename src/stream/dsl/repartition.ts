@@ -1,7 +1,7 @@
 /** Sends records through an internal topic, so that equal keys are in the same partition. */
 
 import type { TopicName } from "../graph/node.ts";
-import { type AnySerde, innerKeyOf, innerOf } from "../serdes/serde.ts";
+import { type AnySerde, innerKeyOf, innerValueOf } from "../serdes/serde.ts";
 import { keyed } from "../steps/stateless.ts";
 import { type Partitioner, reading, writing } from "../steps/topics.ts";
 import type { StreamParts } from "./parts.ts";
@@ -31,7 +31,7 @@ export function repartition(former: StreamParts, options: RepartitionOptions): S
   };
   const serdes = {
     keySerde: innerKeyOf(options.keySerde),
-    valueSerde: innerOf(options.valueSerde),
+    valueSerde: innerValueOf(options.valueSerde),
   };
   const withKey = options.keepsNullKeys === true
     ? former.node

@@ -61,6 +61,11 @@ export interface Node {
    * such as two filters.
    */
   readonly code?: object | undefined;
+  /**
+   * Set if the operator keeps no results, and makes the previous value of a row again with this function of the program.
+   * Null if it passes on the previous values that it gets.
+   */
+  readonly remakes?: object | null;
   /** Set if the operator runs user code that may depend on stream time. */
   readonly hasTimers?: true;
   /** Set if the operator joins the records of a stream with the current rows of a table. */

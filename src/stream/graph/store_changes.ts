@@ -39,6 +39,11 @@ export interface KnownStore {
   readonly shapes?: Readonly<Record<string, string | undefined>>;
   /** The kinds of the operators that write it. Absent from earlier releases. */
   readonly operators?: readonly string[];
+  /**
+   * For an aggregate of a table: a hash of the functions that say what it subtracts for a stored row. Absent from earlier
+   * releases.
+   */
+  readonly subtraction?: string | undefined;
   /** The repartition topics that its records pass, and how its keys are placed. Absent from earlier releases, too. */
   readonly repartitions?: readonly string[];
   readonly placements?: readonly Placement[];
@@ -54,6 +59,8 @@ export interface KnownStore {
 function hashOf(text: string): string {
   return Array.from(murmur3(encodeUtf8(text)).slice(0, 8), (one) => one.charCodeAt(0).toString(16)).join("");
 }
+
+const textOf = (code: object | null | undefined) => code?.toString().replace(/\s+/g, "");
 
 /** Describes the shape in which a source's serde gives keys or values to the program; undefined for a user's serde. */
 function shapeOf(serde: AnySerde): string | undefined {
@@ -81,7 +88,7 @@ export function knownStores({ applicationId, subtopologies, families }: Topology
     const own = [
       source?.repartition === undefined ? source?.name : "",
       kind,
-      code?.toString().replace(/\s+/g, ""),
+      textOf(code),
     ];
     origins.set(node, hashOf(JSON.stringify([own, parentsOf(node).map(originOf)])));
     return origins.get(node)!;
@@ -102,6 +109,18 @@ export function knownStores({ applicationId, subtopologies, families }: Topology
         ]
       ),
     );
+  const remakingOf = (node: Node): unknown[] => {
+    if (node.remakes === undefined) return [];
+    const above = parentsOf(node).flatMap(remakingOf);
+    return node.remakes === null ? above : [node.kind, textOf(node.remakes), above];
+  };
+  const subtractionOf = (owner: Node) => {
+    if (!owner.roles.includes("subtract")) return undefined;
+    const above = reachable([owner], (node) => node.roles.includes("regroup") ? [] : parentsOf(node));
+    // The function of `count` is Sluice's own, and its text depends on the build.
+    const adder = owner.kind === "count" ? "" : textOf(owner.code);
+    return hashOf(JSON.stringify([adder, [...above].flatMap(remakingOf)]));
+  };
   const ownerOf = (spec: StoreSpec) => nodes.find(({ stores }) => stores.includes(spec))!;
   const writersOf = (spec: StoreSpec) => nodes.filter((node) => changedStores(node).includes(spec));
   const fillersOf = (spec: StoreSpec) => writersOf(spec).filter(({ fills }) => fills?.includes(spec) ?? true);
@@ -118,6 +137,7 @@ export function knownStores({ applicationId, subtopologies, families }: Topology
     inputs: topicsAbove(fillersOf(spec), ({ repartition }) => repartition === undefined),
     shapes: shapesAbove(writersOf(spec)),
     operators: [...new Set(writersOf(spec).flatMap(({ kind }) => kind ?? []))],
+    subtraction: subtractionOf(ownerOf(spec)),
     repartitions: topicsAbove(writersOf(spec), ({ repartition }) => repartition !== undefined),
     placements: placementsOf(applicationId, writersOf(spec), nodes),
     family: families.find(([prefix]) => name === prefix || name.startsWith(`${prefix}-`))?.[1] ?? null,
@@ -194,7 +214,7 @@ export function storeChanges(
       return `store "${store.name}" contains ${before.layout}, but the program would now read it as ` +
         `${store.layout}`;
     }
-    const differs = (part: "keys" | "values" | "closing") =>
+    const differs = (part: "keys" | "values" | "closing" | "subtraction") =>
       before[part] !== undefined && store[part] !== undefined && before[part] !== store[part];
     // The rows of a table that is filled from its topic are the bytes of that topic.
     const hasTopicBytes = before.isFilled && store.isFilled;
@@ -207,6 +227,13 @@ export function storeChanges(
     }
     if (!hasTopicBytes) mixed.push(...shapeNotes(before, store));
     mixed.push(...operatorNotes(before, store));
+    if (differs("subtraction")) {
+      mixed.push(
+        `the steps between a table and its aggregate in store "${store.name}" have changed; if they give other ` +
+          "results for the existing rows, these are not subtracted as they were added, and the aggregate stays " +
+          'wrong until you run "sluice stream reset"',
+      );
+    }
     if (differs("closing")) {
       mixed.push(closingNote(before, store));
     } else if (store.layout !== JOINED_RECORDS && (store.keptMs ?? 0) > (before.keptMs ?? Infinity)) {

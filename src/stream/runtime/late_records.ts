@@ -7,10 +7,19 @@ import type { LateRecord } from "../task/task.ts";
 /** The minimum time between two warnings, in milliseconds. */
 const INTERVAL_MS = 10_000;
 
+const REMEDIES = {
+  grace: "increase the grace period (this delays final results)",
+  history: "increase the history of the store",
+  retention: "increase the retention of the store, or put no rows with times far ahead",
+};
+
 /** A human-readable reason why a record was dropped. */
-export function lateReason({ store, timeMs }: Pick<LateRecord, "store" | "timeMs">): string {
+export function lateReason({ store, timeMs, option }: LateRecord): string {
   const time = new Date(timeMs);
-  return `too late for store "${store}", whose stream time is already ` +
+  const reached = option === "retention"
+    ? "where an earlier put has moved the time to"
+    : "whose stream time is already";
+  return `too late for store "${store}", ${reached} ` +
     `${Number.isNaN(time.getTime()) ? timeMs : time.toISOString()}`;
 }
 
@@ -26,6 +35,7 @@ export class LateRecords {
   #toldCount = 0;
   #toldMs = -Infinity;
   #last = "";
+  #remedy = "";
 
   /** `topic` is the topic that receives late records; null if they are dropped. */
   constructor({ clock, logger }: { readonly clock: Clock; readonly logger: Logger }, topic: string | null) {
@@ -37,6 +47,7 @@ export class LateRecords {
   add(late: LateRecord, partition: number): void {
     if (this.count++ > this.#toldCount) return;
     this.#last = `${late.topic}-${partition} at offset ${late.record.offset} was ${lateReason(late)}`;
+    this.#remedy = REMEDIES[late.option];
     this.tell();
   }
 
@@ -48,8 +59,7 @@ export class LateRecords {
     const nowMs = this.#clock.monotonicMs();
     if (!isLast && nowMs - this.#toldMs < INTERVAL_MS) return;
     const fate = this.#topic === null
-      ? "dropped. To process them, increase the grace period (this delays final results); to keep them, " +
-        "pass --late-topic TOPIC"
+      ? `dropped. To process them, ${this.#remedy}; to keep them, pass --late-topic TOPIC`
       : `written to "${this.#topic}"`;
     this.#logger.warn(`late records so far: ${this.count}, ${fate}`, { reason: this.#last });
     this.#toldCount = this.count;

@@ -160,6 +160,13 @@ export const storedSerde: Serde<unknown> = {
     isTextInQuotes(bytes) ? decodeUtf8(bytes, 1, bytes.length - 1) : valueOfStored(textOfBytes(bytes)),
 };
 
+/** As {@link storedSerde}, for values only. It also keeps -0 and the class `Buffer`, as stores do. */
+const storedValueSerde: Serde<unknown> = {
+  serialize: (value) =>
+    (typeof value === "string" ? bytesInQuotes(value) : null) ?? bytesOfText(storedText(value, true)),
+  deserialize: storedSerde.deserialize,
+};
+
 const HALF_CHARACTER =
   "a text with half of a surrogate pair is written with U+FFFD, so different keys or values become equal; " +
   "cut text by characters, as [...text] does";
@@ -262,6 +269,12 @@ export function serdeOf(option: AnySerde | SerdeName): AnySerde {
 export function innerOf(serde: AnySerde): AnySerde {
   const inner = serde.inner ?? serde;
   return inner === jsonSerde ? storedSerde : inner;
+}
+
+/** As {@link innerOf}, for values that go to an internal topic or into a list. */
+export function innerValueOf(serde: AnySerde): AnySerde {
+  const inner = innerOf(serde);
+  return inner === storedSerde ? storedValueSerde : inner;
 }
 
 /**

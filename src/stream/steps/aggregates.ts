@@ -6,6 +6,7 @@ import { changeStep } from "../dsl/parts.ts";
 import type { MakeStep } from "../graph/node.ts";
 import { NO_AGGREGATE, NULL_KEY } from "../task/record_problems.ts";
 import type { AnySerde } from "../serdes/serde.ts";
+import { lossesIn, LOST_IN_COPY, StateAudit } from "../serdes/state_audit.ts";
 import { storedText, unshared, valueOfStored } from "../serdes/values.ts";
 import type { TaskParts } from "../task/task_parts.ts";
 import { checkedPair } from "./pairs.ts";
@@ -30,6 +31,8 @@ export function firstOf<A>(initial: A | undefined): (() => A) | null {
   try {
     // The copy comes from the stored form, because `structuredClone` turns a `Decimal` into a plain object.
     const text = storedText(initial, true);
+    // `copiesOf` copies this value, and the audits then see what it loses.
+    if (lossesIn(initial).size > 0) return () => initial;
     return () => valueOfStored(text) as A;
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
@@ -59,11 +62,26 @@ export function checkedAggregate(task: TaskParts, result: unknown): unknown {
   return result ?? null;
 }
 
+/** Returns a function that makes an initial aggregate which no other key shares. */
+export function copiesOf(task: TaskParts, initial: () => unknown): () => unknown {
+  const audit = new StateAudit(
+    "the initial value of an aggregate",
+    (problem) => task.warn(problem),
+    LOST_IN_COPY,
+  );
+  return () => {
+    const value = initial();
+    audit.check(value);
+    return unshared(value);
+  };
+}
+
 /** Returns a function that computes the new aggregate from the previous aggregate (null at first) and a record. */
 export function adderOf(task: TaskParts, { initial, add }: Aggregation): Adder {
+  const first = initial && copiesOf(task, initial);
   return (former, value, key) => {
     if (former !== null) return checkedAggregate(task, add(former, value, key));
-    return initial === null ? value : checkedAggregate(task, add(unshared(initial()), value, key));
+    return first === null ? value : checkedAggregate(task, add(first(), value, key));
   };
 }
 

@@ -97,7 +97,10 @@ class TaskContext {
         const rows = task.store<ReturnType<typeof spec.open>>(spec);
         if (rows instanceof TimeStore) task.watchTime();
         const now = () => this.current.timestamp;
-        const late = () => task.late(spec.name, task.streamTimeMs);
+        const late = () =>
+          rows instanceof TimeStore
+            ? task.late(spec.name, rows.observedMs, "retention")
+            : task.late(spec.name, task.streamTimeMs, "history");
         const store = rows instanceof TimeStore
           ? windowStateStore(rows, { now, late })
           : stateStore(rows, { now, late });

@@ -32,7 +32,7 @@ export const storeView = (store: TableStore): View => ({
     if (!("hasForgotten" in rows)) return (key) => rows.get(key);
     return (key, asOfMs = Infinity) => {
       const row = rows.get(key, asOfMs);
-      if (row === null && rows.hasForgotten(asOfMs)) task.late(store.name, task.streamTimeMs);
+      if (row === null && rows.hasForgotten(asOfMs)) task.late(store.name, task.streamTimeMs, "history");
       return row;
     };
   },
@@ -59,7 +59,7 @@ export const keepingVersions = (state: TableState): MakeStep => (task, next) => 
     if (key === null) return task.warn(NULL_KEY);
     const previous = state.sendsPrevious ? rows.get(key)?.value ?? null : null;
     const placed = rows.put(key, value, timestamp);
-    if (placed === "expired") task.late(state.store!.name, task.streamTimeMs);
+    if (placed === "expired") task.late(state.store!.name, task.streamTimeMs, "history");
     else next(key, changeOf(value, previous, placed === "late"), timestamp, headers);
   };
 };

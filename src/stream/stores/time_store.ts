@@ -74,7 +74,7 @@ export class TimeStore<K, V> implements Store {
   constructor(options: TimeStoreOptions, parts: StoreParts) {
     this.#options = options;
     this.keys = new KeyCodec(options.keySerde, options.name, parts.keyForm);
-    this.#values = new ValueCodec(options.valueSerde, options.name);
+    this.#values = new ValueCodec(options.valueSerde, options.name, parts.warn);
     this.#parts = parts;
     this.#rows = parts.rows((id) => this.#changelogKey(id));
     this.#times = parts.rows();
@@ -83,6 +83,11 @@ export class TimeStore<K, V> implements Store {
 
   get size(): number {
     return this.#totals.count;
+  }
+
+  /** The time from which the retention counts back. */
+  get observedMs(): number {
+    return this.#totals.observedMs;
   }
 
   /** The estimated size of all rows if they were held in memory, in bytes. */

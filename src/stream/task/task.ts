@@ -20,7 +20,7 @@ import { StateMemory } from "../stores/rows/memory.ts";
 import type { Store, StoreSpec } from "../stores/store.ts";
 import { RegistryOutage } from "../serdes/schemas.ts";
 import { endsTask, TaskError } from "./task_error.ts";
-import type { GlobalRows, Mark, Origin, TaskParts } from "./task_parts.ts";
+import type { GlobalRows, LateOption, Mark, Origin, TaskParts } from "./task_parts.ts";
 import { TaskState } from "./task_state.ts";
 import { Timers } from "./timers.ts";
 import {
@@ -76,8 +76,10 @@ export interface LateRecord {
   readonly record: SourceRecord;
   /** The name of the state store of the operator that dropped the late record. */
   readonly store: string;
-  /** The stream time of the operator that dropped the late record, in Unix milliseconds. */
+  /** The stream time of the operator that dropped the late record, or the time of a window store, in Unix milliseconds. */
   readonly timeMs: number;
+  /** The option that says how late a record may be. */
+  readonly option: LateOption;
 }
 
 export interface RecordProblem {
@@ -196,6 +198,7 @@ export class Task implements TaskParts {
       });
     this.#state.onChange = (topic, key, value, timestamp) =>
       this.#host.send(topic, { key, value, timestamp, headers: NO_HEADERS, partition: this.partition });
+    this.#state.onProblem = (problem) => this.warn(problem);
     this.#state.wallMs = () => this.wallMs;
     this.#state.marks.takeCommitted(options.marks ?? "");
     this.#globals.onTask(this.#state.marks);
@@ -458,7 +461,8 @@ export class Task implements TaskParts {
   /** Tells the proof if the current record has no place of its own in the order. `timeMs` is null if it has no time. */
   #notePlace(timeMs: number | null): void {
     const { placed, last } = this.#inputOf(this.sourceTopic);
-    const { key } = this.source;
+    // A view of the key is costly, and most records have the time of the one before.
+    const key = timeMs === last.timeMs ? null : this.source.key;
     const isTwin = this.#host.order !== undefined && this.#orderMs === last.orderMs &&
       this.source.offset !== last.offset;
     for (const { habits } of placed) {
@@ -475,10 +479,10 @@ export class Task implements TaskParts {
     last.orderMs = this.#orderMs;
   }
 
-  late(store: string, timeMs: number): void {
+  late(store: string, timeMs: number, option: LateOption = "grace"): void {
     if (this.#isLate) return;
     this.#isLate = true;
-    const late = { topic: this.sourceTopic, record: this.source, store, timeMs };
+    const late = { topic: this.sourceTopic, record: this.source, store, timeMs, option };
     this.afterwards(() => this.#host.late?.(late));
   }
 

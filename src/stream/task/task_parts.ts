@@ -61,9 +61,9 @@ export interface TaskParts {
   see(timestamp: number): void;
   /**
    * Reports that the current record is late and is dropped. `store` identifies the operator that drops it, and `timeMs`
-   * is that operator's current time.
+   * is that operator's current time. `option` is "grace" by default.
    */
-  late(store: string, timeMs: number): void;
+  late(store: string, timeMs: number, option?: LateOption): void;
   /** Reports a problem with the current record. `problem` is one of the warning texts in record_problems.ts. */
   warn(problem: string): void;
   /** Returns a function that converts a key to the form in which it is written to a topic. */
@@ -96,3 +96,6 @@ export interface TaskParts {
   /** Wraps a step that the user's code calls. An error fails the record, and the user's code cannot catch it. */
   guarded(step: Step): Step;
 }
+
+/** The option that says how late a record may be: of windows and joins, of a versioned table, or of a window store. */
+export type LateOption = "grace" | "history" | "retention";

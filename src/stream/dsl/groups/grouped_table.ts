@@ -1,7 +1,7 @@
 /** The rows of a table, grouped by a new key. Aggregates over the groups are updated when rows change. */
 
 import type { Change, TopicName } from "../../graph/node.ts";
-import { innerKeyOf, innerOf, serdeAfter } from "../../serdes/serde.ts";
+import { innerKeyOf, innerValueOf, serdeAfter } from "../../serdes/serde.ts";
 import {
   aggregatingRows,
   checkedInitializer,
@@ -33,10 +33,11 @@ function regroup(
   });
   const serdes = {
     keySerde: innerKeyOf(keySerde),
-    valueSerde: changeSerde<Change<unknown>>(innerOf(valueSerde)),
+    valueSerde: changeSerde<Change<unknown>>(innerValueOf(valueSerde)),
   };
   const grouped = program.add([table.node], {
     roles: ["regroup"],
+    remakes: mapper,
     make: regrouping(mapper, serdes.keySerde),
   });
   program.add([grouped], { roles: ["pass"], sink: topic, make: writing(topic, serdes) });

@@ -1,7 +1,7 @@
 /** Declares a foreign-key join, in which each row of the left table refers to a key of the right table (KIP-213). */
 
 import type { TopicName } from "../../graph/node.ts";
-import { innerKeyOf, innerOf, serdeAfter } from "../../serdes/serde.ts";
+import { innerKeyOf, innerOf, innerValueOf, serdeAfter } from "../../serdes/serde.ts";
 import {
   answeringChanges,
   answeringSubscriptions,
@@ -43,7 +43,7 @@ export function joinByForeignKey(
   const [keySerde, valueSerde] = [innerOf(left.keySerde), innerOf(left.valueSerde)];
   const foreignKeySerde = innerKeyOf(right.keySerde);
   const askedSerdes = { keySerde: foreignKeySerde, valueSerde: subscriptionSerde(keySerde) };
-  const answeredSerdes = { keySerde, valueSerde: answerSerde(innerOf(right.valueSerde)) };
+  const answeredSerdes = { keySerde, valueSerde: answerSerde(innerValueOf(right.valueSerde)) };
   const store = subscriptionStore({ name, foreignKeySerde, keySerde });
   for (const table of [left, right]) table.sendPrevious(true);
   const [ofLeft, ofRight] = [left.view(), right.view()];

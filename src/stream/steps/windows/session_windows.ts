@@ -4,7 +4,7 @@ import type { SessionWindows } from "../../dsl/groups/windows.ts";
 import type { MakeStep } from "../../graph/node.ts";
 import { NULL_KEY, SPLIT_SESSION } from "../../task/record_problems.ts";
 import type { TimeRow } from "../../stores/time_store.ts";
-import { adderOf, type Aggregation, checkedAggregate } from "../aggregates.ts";
+import { adderOf, type Aggregation, checkedAggregate, copiesOf } from "../aggregates.ts";
 import { openWindows, type WindowState } from "./open_windows.ts";
 import { unshared } from "../../serdes/values.ts";
 
@@ -27,6 +27,7 @@ export const aggregatingSessions = (
     emitsAfterMs: onClose ? graceMs + gapMs : null,
     next,
   });
+  const first = aggregation.initial && copiesOf(task, aggregation.initial);
   const added = adderOf(task, aggregation);
   return (key, value, timestamp, headers) => {
     if (key === null) return task.warn(NULL_KEY);
@@ -34,7 +35,7 @@ export const aggregatingSessions = (
     const closedMs = observed.ms - graceMs - gapMs;
     if (onClose) close(closedMs, headers);
     let [start, end] = [timestamp, timestamp];
-    let aggregate: unknown = unshared(aggregation.initial?.() ?? null);
+    let aggregate: unknown = first?.() ?? null;
     const merged: TimeRow<unknown>[] = [];
     for (const session of rows.scan(key, timestamp - gapMs, Infinity)) {
       // Stops here: sessions do not overlap, so all remaining sessions begin even later.

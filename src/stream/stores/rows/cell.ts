@@ -5,6 +5,7 @@
 
 import { type AnySerde, storedSerde, textSerde } from "../../serdes/serde.ts";
 import { bytesOfText, textOfBytes } from "../../serdes/small_bytes.ts";
+import { StateAudit } from "../../serdes/state_audit.ts";
 import { isJson, storedText, valueOfStored } from "../../serdes/values.ts";
 
 /** A value with its timestamp. For an aggregate, this is the largest timestamp of the aggregated records. */
@@ -41,8 +42,10 @@ export function bytesOfHeld(held: Held): Uint8Array {
 export class ValueCodec<V> {
   readonly #serde: AnySerde;
   readonly #store: string;
+  readonly #audit: StateAudit;
 
-  constructor(serde: AnySerde, store: string) {
+  constructor(serde: AnySerde, store: string, warn: (warning: string) => void) {
+    this.#audit = new StateAudit(`a value in store "${store}"`, warn);
     this.#serde = serde;
     this.#store = store;
   }
@@ -53,7 +56,10 @@ export class ValueCodec<V> {
   heldOf(value: V | null): Held | null {
     if (value === null || value === undefined) return null;
     if (this.#serde === storedSerde) {
-      return typeof value === "number" && isJson(value, 0, true) ? value : storedText(value, true);
+      if (typeof value === "number" && isJson(value, 0, true)) return value;
+      const text = storedText(value, true);
+      this.#audit.check(value);
+      return text;
     }
     if (this.#serde === textSerde && typeof value === "string") return value;
     return new Uint8Array(this.#serde.serialize(value, this.#store));

@@ -170,3 +170,36 @@ Deno.test("another topic on either side of an operator with two inputs is refuse
   const former = now.map(({ inputs: _, ...store }) => ({ ...store, sources: ["a"] }));
   assert.deepEqual(storeChanges(former, now), { conflicts: [], notes: [] });
 });
+
+Deno.test("another step between a table and the aggregate of its groups is noted", async () => {
+  const rows = () => table<number>("in");
+  const counted = (of: ReturnType<typeof rows>) =>
+    of.groupBy((n) => ["g", n], { name: "g" }).count({ store: "c" });
+  const versions = [
+    () => counted(rows()),
+    () => counted(rows().filter((n) => n > 1)),
+    () => counted(rows().filter((n) => n > 2)),
+    () => counted(rows().filterNot((n) => n > 2)),
+    () => counted(rows().mapValues((n) => n + 1)),
+    () => counted(rows().mapValues((n) => n + 2)),
+    () => counted(rows().join(rows(), (n) => n)),
+    () => counted(rows().join(rows(), (n) => -n)),
+    () => rows().groupBy((n) => ["h", n], { name: "g" }).count({ store: "c" }),
+  ];
+  for (const former of versions) {
+    for (const now of versions) {
+      const { conflicts, notes } = await changesOf(former, now);
+      assert.equal(conflicts, "");
+      assert.equal(/aggregate in store "c" have changed/.test(notes), former !== now, `${former} to ${now}`);
+    }
+  }
+  const sum = (add: (all: number, n: number) => number) => () =>
+    rows().groupBy((n) => ["g", n]).reduce(add, (all, n) => all - n);
+  assert.match(
+    (await changesOf(sum((all, n) => all + n), sum((all, n) => all + 2 * n))).notes,
+    /have changed/,
+  );
+  // A step with a store subtracts the rows that it has stored.
+  const stored = (test: (n: number) => boolean) => () => counted(rows().filter(test, { store: "f" }));
+  assert.deepEqual(await changesOf(stored((n) => n > 1), stored((n) => n > 2)), NONE);
+});

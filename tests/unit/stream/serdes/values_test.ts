@@ -84,7 +84,7 @@ Deno.test("an application that began without sorted keys keeps their bytes, and 
 
 Deno.test("state keeps -0, and as a key it is 0", async () => {
   for (const value of [-0, { a: [-0] }, new Map([["a", -0]])]) {
-    const codec = new ValueCodec(storedSerde, "store");
+    const codec = new ValueCodec(storedSerde, "store", () => {});
     assert.deepEqual(codec.valueOf(codec.restored(bytesOfHeld(codec.heldOf(value)!))!), value);
   }
   const app = await testStream(() => stream<number>("in").groupBy(Math.round).count().to("out"));

@@ -1,8 +1,12 @@
 /** A program that rounds, merges, drops or deletes something by accident gets a warning. */
 
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { encodeUtf8, textOf } from "../../../../src/core/bytes/bytes.ts";
-import { session, sliding, stream, table, testStream } from "../../../../src/stream/index.ts";
+import { session, sliding, stream, table, testStream, windowStore } from "../../../../src/stream/index.ts";
+import { LateRecords } from "../../../../src/stream/runtime/late_records.ts";
+import { silentLogger } from "../../../../src/core/logger.ts";
+import type { Clock } from "../../../../src/platform/platform.ts";
 import { LocalRun } from "../../../../src/stream/local_run.ts";
 import { declared } from "../../../../src/stream/graph/program.ts";
 import { topologyOf } from "../../../../src/stream/graph/subtopologies.ts";
@@ -112,4 +116,113 @@ Deno.test("testStream lists each warning once", async () => {
   const app = await testStream(() => grouped().count());
   for (const value of [1, 2]) await app.send("in", { value });
   assert.equal(app.warnings.length, 1);
+});
+
+const ones = (count: number) => Array.from({ length: count }, () => ["k", "1"] as const);
+
+Deno.test("state that does not come back as it was stored is reported once", async () => {
+  const twice = (one: object) => ({ all: new Map([[1, one]]), current: one });
+  const cases: [() => object, RegExp][] = [
+    [() => ({
+      get mean() {
+        return 1;
+      },
+    }), /a getter/],
+    [() => twice({}), /two places/],
+    [() => twice(new Date(0)), /two places/],
+    [() => Object.defineProperty({}, "n", { value: 1 }), /not enumerable/],
+    [() => ({ [Symbol("n")]: 1 }), /a symbol/],
+    [() => Object.create(null), /without a prototype/],
+    [() =>
+      new (class Point {
+        x = 1;
+      })(), /without its class/],
+    [() => Object.assign([], { 2: 1 }), /holes/],
+    [() => new Array(2), /holes/],
+    [() => Object.freeze({ n: 1 }), /frozen/],
+    [() => Object.assign(new Uint8Array(1), { n: 1 }), /bytes with a field/],
+  ];
+  for (const [make, expected] of cases) {
+    const { warned } = await run(
+      () => grouped().aggregate<unknown>(() => 0, () => [make()]).to("out"),
+      ...ones(3),
+    );
+    assert.match(warned, expected);
+    assert.match(warned, /^a value in store "in-aggregate" has .*$/);
+  }
+  const plain =
+    () => [{ a: undefined }, [], [1], new Set([{}]), new Map([[1, {}]]), new Date(0), new Uint8Array(2)];
+  assert.equal((await run(() => grouped().aggregate(plain, plain), ...ones(3))).warned, "");
+});
+
+Deno.test("a loss is also found in an initial value, and long after the start", async () => {
+  const first = () => ({
+    n: 0,
+    get twice() {
+      return 2 * this.n;
+    },
+  });
+  const same = <T>(state: T) => state;
+  for (
+    const declare of [
+      () => grouped().aggregate(first, same),
+      () => grouped().reduce(same, first()),
+      () => grouped().windowedBy(session(10)).aggregate(first, same, same),
+    ]
+  ) {
+    assert.match(
+      (await run(declare, ...ones(2))).warned,
+      /^the initial value of an aggregate has a getter.*$/,
+    );
+  }
+  const shared = {};
+  assert.match((await run(() => grouped().reduce(same, [shared, shared]), ...ones(2))).warned, /two places/);
+  const later = () =>
+    grouped().aggregate(() => ({ n: 0 }), ({ n }) => n < 300 ? { n: n + 1 } : Object.freeze({ n }));
+  assert.match((await run(later, ...ones(1_000))).warned, /frozen/);
+});
+
+Deno.test("-0 and a Buffer pass internal topics as they pass stores", async () => {
+  const make = () => ({ zero: -0, bytes: Buffer.from("a") });
+  const show = ({ zero, bytes }: ReturnType<typeof make>) => `${Object.is(zero, -0)} ${bytes}`;
+  const rows = () => table("in").mapValues(make);
+  for (
+    const declare of [
+      () => stream("in").mapValues(make).repartition().mapValues(show),
+      () => rows().groupBy((row) => ["g", row]).aggregate(() => "", (_, row) => show(row), () => ""),
+      () => table("in").join(rows(), () => "k", (_, row) => show(row)),
+    ]
+  ) {
+    assert.equal(
+      (await run(() => declare().to("out", { value: "text" }), ...ones(1))).values.at(-1),
+      "true a",
+    );
+  }
+});
+
+Deno.test("the warning of a late record names the time and the option of its store", async () => {
+  const warningOf = async (declare: () => unknown, timestamps: readonly number[]) => {
+    let text = "";
+    const warn = (message: string, fields?: object) => void (text = `${message} ${Object.values(fields!)}`);
+    const clock = { monotonicMs: () => 0 } as Clock;
+    const late = new LateRecords({ clock, logger: { ...silentLogger, warn } }, null);
+    const local = new LocalRun(topologyOf(await declared(declare), "app"), {
+      wallMs: 0,
+      written: () => {},
+      failed: ({ error }) => assert.fail(error as Error),
+      late: (record) => late.add(record, 0),
+    });
+    for (const [at, value] of ["86400000", "1"].entries()) {
+      const record = { key: encodeUtf8("k"), value: encodeUtf8(value), headers: [] };
+      await local.process("in", { ...record, timestamp: timestamps[at]! });
+    }
+    return text;
+  };
+  const putting = () =>
+    stream<number>("in").process(({ stores }) => ({ key, value }) => stores.seen.put(key, value, 1), {
+      stores: { seen: windowStore({ retention: "1h" }) },
+    });
+  assert.match(await warningOf(putting, [1, 2]), /increase the retention.*earlier put .* 1970-01-02T/);
+  assert.match(await warningOf(() => table("in", { history: 10 }), [100, 1]), /increase the history/);
+  assert.match(await warningOf(() => grouped().window(10).count(), [100, 1]), /increase the grace/);
 });
