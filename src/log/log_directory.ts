@@ -28,11 +28,13 @@ import {
   RECOVERY_POINT_CHECKPOINT,
   RUNNING_MARKER,
 } from "./files/file_names.ts";
+import { namesMarkedAs } from "./files/directory_entries.ts";
 import { DiskLatency } from "./files/disk_latency.ts";
 import type { EpochEntry } from "./files/leader_epoch_cache.ts";
 import type { LogEvent } from "./log_context.ts";
 import type { PartitionLog } from "./partition_log.ts";
 import { join } from "./files/paths.ts";
+import { releaseName } from "./files/retired_folders.ts";
 
 /** The offsets that the checkpoint files store for one log. */
 export type SavedOffsets = Pick<
@@ -293,6 +295,16 @@ export class LogDirectory {
     return true;
   }
 
+  /** Notes that a log's directory was renamed as deleted or stray. The next log with its name is a namesake. */
+  noteRetired(name: string): void {
+    this.#named.add(name);
+  }
+
+  /** The names of all logs that may have an entry in a checkpoint file. */
+  get checkpointedNames(): ReadonlySet<string> {
+    return this.#named;
+  }
+
   /** Returns true if the checkpoint entries for `name` may belong to an earlier log with the same name. */
   isNamesake(name: string): boolean {
     return this.#disk.exists(join(join(this.path, name), NAMESAKE_MARKER));
@@ -313,6 +325,15 @@ export class LogDirectory {
     const logs = [...this.#namesakes];
     this.#namesakes.clear();
     await this.writeCheckpoints();
+    const byName = new Map(logs.map((log) => [log.name, log]));
+    const release = ({ name }: { readonly name: string }) => {
+      const isReplaced = (former: string) =>
+        byName.has(former) && this.logs.get(former) === byName.get(former);
+      const formers = namesMarkedAs(name, this.#named);
+      if (formers.length > 0 && formers.every(isReplaced)) releaseName(this.#disk, join(this.path, name));
+    };
+    const folders = this.#disk.list(this.path).filter(({ isDirectory }) => isDirectory);
+    await runSteps(mapSteps(folders, release), { loop: this.#loop, what: CHECKPOINTS });
     const removeMarker = (log: PartitionLog) => {
       if (this.logs.get(log.name) === log) this.#disk.remove(join(log.directory, NAMESAKE_MARKER));
     };

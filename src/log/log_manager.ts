@@ -339,12 +339,19 @@ export class LogManager {
   /**
    * Gives a partition's directory a `-stray` name, so that startup never opens it. Used for partitions that the cluster
    * does not know. Returns the new path, or null if there is no such log. Throws DiskError.
+   *
+   * `isReplaced` says that the partition gets a new log at once, because this one has another topic id. If the saved
+   * offsets did not fit this log, they are those of the partition's real log, which then counts as lost.
    */
-  setAside(topic: string, partition: number): string | null {
+  setAside(topic: string, partition: number, { isReplaced = false } = {}): string | null {
     const log = this.get(topic, partition);
     if (log === undefined) return null;
     this.futures.forget(log.name);
-    return this.#logs.setAside(log);
+    const { vanished } = this.#logs.directoryOf(log);
+    const target = this.#logs.setAside(log);
+    const saved = this.#logs.unfitting.get(log);
+    if (isReplaced && saved !== undefined) vanished.set(log.name, saved);
+    return target;
   }
 
   /** Saves a checkpoint file of every directory. Throws DiskError. */

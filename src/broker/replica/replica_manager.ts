@@ -295,8 +295,8 @@ export class ReplicaManager {
     }
   }
 
-  #setAside(topic: string, partition: number): void {
-    const directory = this.logs.setAside(topic, partition);
+  #setAside(topic: string, partition: number, { isReplaced = false } = {}): void {
+    const directory = this.logs.setAside(topic, partition, { isReplaced });
     const name = `${topic}-${partition}`;
     this.#parts.logger.warn(
       "renamed the directory of a stray partition, which is not in the cluster metadata",
@@ -421,7 +421,7 @@ export class ReplicaManager {
       // Moves an existing log aside if it has another topic id. The log of a deleted topic must not become the data of
       // a new topic with the same name (KIP-516).
       if (existing !== undefined && existing.topicId !== null && !namesTopic(existing.topicId, id)) {
-        this.#setAside(name, index);
+        this.#setAside(name, index, { isReplaced: true });
       }
       const config = logConfigOf(hosted.config);
       const log = logs.getOrCreate(name, index, { topicId: id, config });

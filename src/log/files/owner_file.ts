@@ -8,6 +8,7 @@ import type { Uuid } from "../../core/ids.ts";
 import { type Disk, DiskError } from "../../platform/disk.ts";
 import { checkedOrEmpty, encodeChecked, isChecked } from "./checked_text.ts";
 import { readIfPresent } from "./checkpoint_file.ts";
+import { namesMarkedAs } from "./directory_entries.ts";
 import { OWNER, PARTITION_METADATA } from "./file_names.ts";
 import { decodePartitionMetadata } from "./partition_metadata.ts";
 import { baseName, join } from "./paths.ts";
@@ -48,11 +49,15 @@ export function saveOwner(disk: Disk, directory: string, topicId: Uuid, saved: O
  */
 export function otherOwnerOf(disk: Disk, directory: string, owner: Owner | null): string | null {
   if (owner === null || owner.name === baseName(directory)) return null;
+  // A stray folder may name itself. It still belongs to the log that it was.
+  const here = baseName(directory);
+  const name = namesMarkedAs(owner.name, new Set([here]))[0] ?? owner.name;
+  if (name === here) return null;
   const metadata = readIfPresent(disk, join(directory, PARTITION_METADATA));
   try {
-    return metadata === null || decodePartitionMetadata(metadata) !== owner.topicId ? null : owner.name;
+    return metadata === null || decodePartitionMetadata(metadata) !== owner.topicId ? null : name;
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    return owner.name;
+    return name;
   }
 }

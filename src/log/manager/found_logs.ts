@@ -11,12 +11,15 @@ import {
   LOG_SUFFIX,
   offsetOfName,
   partitionDirectoryName,
+  STRAY_DIRECTORY_SUFFIX,
   type TopicPartition,
 } from "../files/file_names.ts";
 import type { LogContext } from "../log_context.ts";
 import type { LogDirectory, SavedOffsets } from "../log_directory.ts";
 import { partitionOfFuture } from "../moves/future_logs.ts";
 import { join, parentOf } from "../files/paths.ts";
+import { hasReleasedName, releaseName } from "../files/retired_folders.ts";
+import type { PartitionLog } from "../partition_log.ts";
 
 /** How the previous process ended: with a clean shutdown, by a kill, or in an unknown way such as a power cut. */
 export type LastEnd = "closed" | "killed" | "unknown";
@@ -84,10 +87,15 @@ export class LogSearch {
     const killedEpoch = closedEpoch === null ? directory.killedEpoch() : null;
     const lastEnd = closedEpoch !== null ? "closed" : killedEpoch !== null ? "killed" : "unknown";
     const deleted: string[] = [];
+    const strays: string[] = [];
     for (const { name, isDirectory } of disk.list(directory.path)) {
       if (!isDirectory) continue;
       if (isMarked(name, DELETE_DIRECTORY_SUFFIX)) deleted.push(name);
-      for (const explained of namesMarkedAs(name, names)) names.delete(explained);
+      if (isMarked(name, STRAY_DIRECTORY_SUFFIX)) strays.push(name);
+      const explained = namesMarkedAs(name, names);
+      if (explained.length > 0 && !hasReleasedName(disk, join(directory.path, name))) {
+        for (const one of explained) names.delete(one);
+      }
       yield;
       const copied = partitionOfFuture(name);
       const partition = copied ?? partitionIn(disk, directory.path, name, isKnown);
@@ -102,16 +110,16 @@ export class LogSearch {
     }
     for (const name of names) {
       if (directory.unopened.has(name)) continue;
-      const saved = savedOf(name);
-      // The log's directory is missing. After a possible power cut, this counts as data loss only if the log had
-      // flushed records. A power cut normally loses unflushed data, and that can include the directory of a new log.
-      const highWatermark = lastEnd === "unknown"
-        ? Math.min(saved.highWatermark, saved.recoveryPoint)
-        : saved.highWatermark;
+      const saved = certainOffsets({ saved: savedOf(name), lastEnd });
       // A start offset counts by itself: the saved end may be older, and deleted records must not be copied back.
-      if (endOf({ ...saved, highWatermark }) > 0 || saved.logStartOffset > 0) {
-        directory.vanished.set(name, { ...saved, highWatermark });
-      }
+      if (endOf(saved) > 0 || saved.logStartOffset > 0) directory.vanished.set(name, saved);
+    }
+    const named = directory.checkpointedNames;
+    const isFree = (name: string) =>
+      !named.has(name) || directory.unopened.has(name) && !directory.isNamesake(name);
+    for (const name of strays) {
+      if (namesMarkedAs(name, named).every(isFree)) releaseName(disk, join(directory.path, name));
+      yield;
     }
     if (deleted.length > 0) yield directory.forgetRemoved();
     for (const name of deleted) disk.remove(join(directory.path, name));
@@ -165,6 +173,22 @@ export class LogSearch {
     }
     return found;
   }
+}
+
+/** The saved offsets that a log must have reached. A power cut normally loses unflushed records, or a whole new log. */
+function certainOffsets({ saved, lastEnd }: Pick<FoundLog, "saved" | "lastEnd">): SavedOffsets {
+  if (lastEnd !== "unknown") return saved;
+  return { ...saved, highWatermark: Math.min(saved.highWatermark, saved.recoveryPoint) };
+}
+
+/**
+ * Returns the saved offsets if they do not fit the log that was opened, otherwise null. The checkpoint files have no
+ * topic ids, so only the log's end shows that it has taken the place of another log.
+ */
+export function unfittingOffsets(found: FoundLog, { logEndOffset }: PartitionLog): SavedOffsets | null {
+  const saved = certainOffsets(found);
+  const isExact = found.lastEnd === "closed" && found.directory.wasAdopted && saved.recoveryPoint > 0;
+  return logEndOffset < endOf(saved) || isExact && logEndOffset > endOf(saved) ? saved : null;
 }
 
 /** The offset that a log had reached according to its checkpoints. */

@@ -15,7 +15,7 @@ import type { FutureLogs } from "../moves/future_logs.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { join } from "../files/paths.ts";
 import { loadLog, type OpenLogOptions } from "../recovery/log_loader.ts";
-import type { FoundLog, FoundPartition } from "./found_logs.ts";
+import { type FoundLog, type FoundPartition, unfittingOffsets } from "./found_logs.ts";
 import type { OpenLogs } from "./open_logs.ts";
 import type { LogScheduler } from "./scheduler.ts";
 
@@ -125,9 +125,12 @@ export class LogOpener {
     });
   }
 
-  #adopt({ found: { directory, isNamesake }, log, disk }: Opened): void {
+  #adopt({ found, log, disk }: Opened): void {
+    const { directory, isNamesake } = found;
     const { logs, scheduler } = this.#parts;
     logs.adopt(log, directory, disk);
+    const unfitting = unfittingOffsets(found, log);
+    if (unfitting !== null) logs.unfitting.set(log, unfitting);
     if (isNamesake) void scheduler.forLog(log, () => directory.endNamesake(log));
   }
 

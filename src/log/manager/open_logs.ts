@@ -16,7 +16,7 @@ import {
   type TopicPartition,
 } from "../files/file_names.ts";
 import type { LogContext } from "../log_context.ts";
-import type { LogDirectory } from "../log_directory.ts";
+import type { LogDirectory, SavedOffsets } from "../log_directory.ts";
 import type { LogDisk } from "../files/log_disk.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { join } from "../files/paths.ts";
@@ -35,6 +35,8 @@ interface DeletedLog {
 export class OpenLogs {
   /** The directories whose disk has failed. They stay offline until the next start. */
   readonly failed = new Set<LogDirectory>();
+  /** The saved offsets that did not fit a log at startup. They may be those of a log whose place it has taken. */
+  readonly unfitting = new WeakMap<PartitionLog, SavedOffsets>();
   readonly #context: LogContext;
   readonly #scheduler: LogScheduler;
   readonly #byName = new Map<string, PartitionLog>();
@@ -204,6 +206,7 @@ export class OpenLogs {
     this.#forget(log);
     if (this.#byName.get(log.name) === log) this.#byName.delete(log.name);
     if (directory.logs.get(log.name) === log) directory.logs.delete(log.name);
+    directory.noteRetired(log.name);
     disk.end(log.directory, target);
     // Rewrites the cleaner checkpoint, so that a new log with this name does not count as already compacted.
     if (log.firstDirtyOffset > 0) this.#scheduler.inBackground(directory.writeCheckpoint("cleanerOffsets"));

@@ -1,0 +1,133 @@
+/** The folder of another topic with the same name neither hides the loss of a log nor makes one up. */
+
+import assert from "node:assert/strict";
+import { reportedMissing } from "../../src/broker/repair/damaged_replicas.ts";
+import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
+import { deleteTopics } from "../../src/protocol/messages/20_delete_topics.ts";
+import { copyOf, place } from "../simulator/disk/copies.ts";
+import type { Directory } from "../simulator/disk/directory.ts";
+import { BOTH, StagedCluster } from "./staged_cluster.ts";
+
+const RECORDS = 10;
+const ENDS = ["stop", "kill"] as const;
+
+async function fill(staged: StagedCluster, brokers: number[], records: number): Promise<void> {
+  await staged.createTopic("t", brokers);
+  for (let count = 0; count < records; count++) await staged.write("t", [{ key: "k", value: "v" }]);
+  await staged.wait(6000);
+}
+
+async function remove(staged: StagedCluster, id: number): Promise<void> {
+  await staged.send(id, deleteTopics, {
+    topics: [{ name: "t", topicId: ZERO_UUID }],
+    topicNames: ["t"],
+    timeoutMs: 5000,
+  });
+}
+
+async function end(staged: StagedCluster, how: (typeof ENDS)[number]): Promise<void> {
+  if (how === "stop") return await staged.stop(1);
+  staged.node(1).crash("process");
+  await staged.reach(() => staged.node(1).state === "down");
+}
+
+const dataOf = (staged: StagedCluster) => staged.node(1).machine.medium.entryAt("/data") as Directory;
+
+/** A single node whose topic "t" is the second of that name, and a copy of the first one's log. */
+async function recreated(earlierRecords: number) {
+  const staged = new StagedCluster([BOTH]);
+  await staged.start();
+  await fill(staged, [1], earlierRecords);
+  const earlier = copyOf(dataOf(staged).get("t-0") as Directory);
+  await remove(staged, 1);
+  await fill(staged, [1], RECORDS);
+  return { staged, earlier };
+}
+
+async function assertLossWith(staged: StagedCluster, log: Directory | null): Promise<void> {
+  place(dataOf(staged), "t-0", log);
+  staged.node(1).machine.wasDamaged = true;
+  await staged.start();
+  const leader = await staged.leaderOf("t");
+  assert.deepEqual(reportedMissing(leader).map(({ from, to }) => [from, to]), [[0, RECORDS]]);
+  assert.equal(await staged.write("t", [{ key: "k", value: "v" }]), RECORDS);
+}
+
+for (const how of ENDS) {
+  Deno.test(`a log that is lost beside the folder of a deleted topic is reported after a ${how}`, async () => {
+    const { staged } = await recreated(RECORDS);
+    await end(staged, how);
+    await assertLossWith(staged, null);
+  });
+
+  Deno.test(`a log that is lost beside an old stray folder is reported after a ${how}`, async () => {
+    const { staged, earlier } = await recreated(5);
+    await staged.stop(1);
+    place(dataOf(staged), `t-0.${"a".repeat(32)}-stray`, earlier);
+    await staged.start();
+    await end(staged, how);
+    await assertLossWith(staged, null);
+  });
+
+  Deno.test(`a topic that is made again after a broker's ${how} has no loss`, async () => {
+    for (const isDeletedBefore of [false, true]) {
+      const staged = new StagedCluster([["broker"], ["broker"], ["controller"]]);
+      await staged.start();
+      await fill(staged, [1, 2], RECORDS);
+      if (isDeletedBefore) await remove(staged, 2);
+      await end(staged, how);
+      if (!isDeletedBefore) await remove(staged, 2);
+      await staged.createTopic("t", [2, 1]);
+      await staged.stop(2);
+      await staged.start(1);
+      const { log } = staged.replica(1, "t")!;
+      assert.deepEqual([log.isShort, log.logEndOffset], [false, 0]);
+    }
+  });
+}
+
+for (const [how, records] of [["stop", 5], ["stop", 15], ["kill", 5]] as const) {
+  Deno.test(`a log that another topic's ${records} records replace is reported after a ${how}`, async () => {
+    const { staged, earlier } = await recreated(records);
+    await end(staged, how);
+    await assertLossWith(staged, earlier);
+  });
+}
+
+Deno.test("a topic that is made again just before a crash has no loss", async () => {
+  for (const death of ["process", "power"] as const) {
+    for (const ms of [0, 1, 2, 4, 8, 16, 32, 64, 500]) {
+      const { staged } = await recreated(5);
+      await staged.stop(1);
+      await staged.start();
+      await remove(staged, 1);
+      await staged.createTopic("t", [1]);
+      await staged.wait(ms);
+      staged.node(1).crash(death);
+      await staged.reach(() => staged.node(1).state === "down");
+      await staged.start();
+      assert.deepEqual(reportedMissing(await staged.leaderOf("t")), [], `${death} after ${ms} ms`);
+      assert.equal(await staged.write("t", [{ key: "k", value: "v" }]), 0);
+    }
+  }
+});
+
+Deno.test("a stray folder that has released its name is served under that name, and under no other", async () => {
+  for (const name of ["t-0", "u-0"]) {
+    const staged = new StagedCluster([BOTH]);
+    await staged.start();
+    await fill(staged, [1], RECORDS);
+    await staged.stop(1);
+    const stray = `t-0.${"a".repeat(32)}-stray`;
+    place(dataOf(staged), stray, copyOf(dataOf(staged).get("t-0") as Directory));
+    await staged.start();
+    await staged.stop(1);
+    place(dataOf(staged), name, dataOf(staged).get(stray)!);
+    place(dataOf(staged), stray, null);
+    staged.node(1).machine.wasDamaged = true;
+    await staged.start();
+    assert.equal((await staged.read("t")).size, RECORDS);
+    const strays = [...dataOf(staged).entries()].filter(([one]) => /^t-0.*-stray$/.test(one));
+    assert.equal(strays.length, name === "t-0" ? 0 : 1);
+  }
+});
