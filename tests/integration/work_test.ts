@@ -148,7 +148,7 @@ Deno.test("work: --post keeps a record until the service is up, and waits for pr
     '{"id":1} 1',
   ]);
   assert.ok(busyMs[2]! - busyMs[0]! >= 1_990, "the worker respects Retry-After");
-  assert.match(work.process.stderr.text, /answers with status 503, pausing\n/);
+  assert.match(work.process.stderr.text, /answers with status 503, pausing for up to about 5s at a time\n/);
   assert.match(work.process.stderr.text, /rejected: status 422: why\n/);
 });
 
@@ -164,6 +164,43 @@ Deno.test("work: a record that always gets status 503 does not keep the others f
   await until(() => seen.has("good 1"), "the second job");
   work.process.signal("SIGTERM");
   assert.deepEqual([await work.ended, [...seen]], [0, ["poison 1", "good 1"]]);
+});
+
+Deno.test("work: a pause says its length, and again when the service asks for a longer one", async () => {
+  await sluice(["produce", "pauses"], "job\n");
+  const asked = ["0", "0", "86400"];
+  await using service = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    () => new Response(null, { status: 503, headers: { "retry-after": asked.shift()! } }),
+  );
+  const work = startWork("pauses", "--post", `http://127.0.0.1:${service.addr.port}`);
+  await until(() => asked.length === 0, "the third request");
+  work.process.signal("SIGTERM");
+  assert.equal(await work.ended, 0);
+  assert.deepEqual(work.process.stderr.text.match(/pausing.*/g), [
+    "pausing for up to about 5s at a time",
+    "pausing for 1h",
+  ]);
+});
+
+Deno.test("work: a job gets the last value of a repeated header, and the worker warns once", async () => {
+  await sluice(["produce", "repeated", "-H", "to=eve", "-H", "cc=eve"], "a\n");
+  await sluice(["produce", "repeated", "-H", "to=ann", "-H", "to=bob"], "b\nc\n");
+  const work = startWork("repeated", "--exit", ...script('echo "$SLUICE_HEADER_TO" >>"$LOG"'));
+  assert.deepEqual([await work.ended, work.log()], [0, ["eve", "bob", "bob"]]);
+  assert.deepEqual(work.process.stderr.text.match(/offset \d repeats .*/g), [
+    'offset 1 repeats the header "to"; jobs get only the last value of a header',
+  ]);
+});
+
+Deno.test("work: a worker on the dead-letter topic of its own group warns of the loop", async () => {
+  await sluice(["topic", "create", "loop"]);
+  const cases = [["loop", "loop", false], ["dlq.loop", "loop", true], ["dlq.loop", "other", false]] as const;
+  for (const [topic, group, warns] of cases) {
+    const work = startWork(topic, "--group", group, "--exit", "--", "true");
+    assert.equal(await work.ended, 0);
+    assert.equal(work.process.stderr.text.includes("run again without end"), warns, `${topic} in ${group}`);
+  }
 });
 
 Deno.test("work: a response with status 200 that does not end is no success", async () => {

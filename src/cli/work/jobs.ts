@@ -66,5 +66,11 @@ export function fieldsOf(delivery: Delivery): Map<string, string> {
   return fields;
 }
 
+/** Returns the name of a header of which {@link fieldsOf} drops a value, if there is one. */
+export function repeatedHeaderOf({ headers }: Delivery): string | undefined {
+  const last = new Map(headers.map((header) => [header.key, header]));
+  return headers.find((header) => last.get(header.key) !== header)?.key;
+}
+
 /** Matches the field names that {@link fieldsOf} sets only for some records. For example, a record may have no key. */
 export const OPTIONAL_FIELD = /^(KEY|KEY_BASE64|TOMBSTONE|HEADER_.*)$/;

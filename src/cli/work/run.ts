@@ -9,7 +9,7 @@ import { type CliContext, sayLine, tell, warn } from "../context.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
 import type { WorkOptions } from "./command.ts";
 import { commandJobs } from "./command_jobs.ts";
-import type { Jobs } from "./jobs.ts";
+import { type Jobs, repeatedHeaderOf } from "./jobs.ts";
 import { serviceJobs } from "./service_jobs.ts";
 
 const WAITING =
@@ -24,6 +24,7 @@ export async function runWork(options: WorkOptions, context: CliContext): Promis
   }
   const counts = { accept: 0, release: 0, reject: 0, givenUp: 0 };
   const failures: unknown[] = [];
+  let isRepeatTold = false;
   await withCluster(options, context, async (cluster) => {
     const worker: ShareWorker = new ShareWorker(cluster, {
       topic: options.topic,
@@ -33,6 +34,14 @@ export async function runWork(options: WorkOptions, context: CliContext): Promis
       ready: jobs.ready?.(),
       onWaiting: () => void sayLine(context, `${context.command}: ${WAITING}`).catch(() => {}),
       async handle(delivery, lock) {
+        const repeated = isRepeatTold ? undefined : repeatedHeaderOf(delivery);
+        if (repeated !== undefined) {
+          isRepeatTold = true;
+          const fact = `${keyOf(delivery)} at offset ${delivery.offset} repeats the header ${
+            JSON.stringify(repeated)
+          }`;
+          warn(context, [`${fact}; jobs get only the last value of a header`]).catch(() => {});
+        }
         const outcome = await jobs.run(delivery, lock.signal).catch((error) => {
           // No job can run. This one is not at fault, so it keeps its deliveries.
           failures.push(error);

@@ -4,11 +4,12 @@
  */
 
 import type { Delivery, Outcome } from "../../client/share/deliveries.ts";
-import type { Deferral } from "../../client/share/job_slots.ts";
+import { type Deferral, MAX_PAUSE_MS } from "../../client/share/job_slots.ts";
 import { toBase64 } from "../../core/bytes/base64.ts";
 import { concatenate } from "../../core/bytes/byte_writer.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { encodeUtf8, textOf } from "../../core/bytes/utf8.ts";
+import { inWords } from "../../core/text/durations.ts";
 import { isLoopback } from "../../platform/network/address.ts";
 import { NetworkError, type NetworkErrorCode } from "../../platform/network/network.ts";
 import { NotSentError } from "../../platform/http.ts";
@@ -50,14 +51,21 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
   const isLocal = url.protocol === "http:" && isLoopback(host);
   let isStopping = false;
   let isDown = false;
+  let toldPauseMs = MAX_PAUSE_MS;
   const tellDown = (error: unknown) =>
     sayLine(context, `cannot reach ${url.origin}, retrying: ${messageOf(error)}`);
 
-  /** Reports the beginning of an outage. The job uses up no delivery, because it is not at fault. */
-  async function defer(tell: () => Promise<void>, pauseMs?: number): Promise<Deferral> {
-    const wasDown = isDown;
+  /**
+   * Reports the beginning of an outage, and each pause that is longer than the reported one. The job uses up no
+   * delivery, because it is not at fault.
+   */
+  async function defer(tell: () => Promise<void>, pauseMs = 0): Promise<Deferral> {
+    const isNews = !isDown || pauseMs > toldPauseMs;
     isDown = true;
-    if (!wasDown) await tell().catch(() => {});
+    if (isNews) {
+      toldPauseMs = Math.max(pauseMs, MAX_PAUSE_MS);
+      await tell().catch(() => {});
+    }
     return { type: "defer", pauseMs };
   }
 
@@ -85,7 +93,11 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
       const retryAfterMs = retryAfterMsOf(response, platform.clock.wallMs());
       if (BUSY_STATUSES.has(status) && status !== rejectCode) {
         return await defer(
-          () => sayLine(context, `${url.origin} answers with status ${status}, pausing`),
+          () =>
+            sayLine(
+              context,
+              `${url.origin} answers with status ${status}, pausing for ${pauseInWords(retryAfterMs)}`,
+            ),
           retryAfterMs,
         );
       }
@@ -124,6 +136,13 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
   }
 
   return { ready, run, stop: () => void (isStopping = true), kill() {} };
+}
+
+/** The worker's own back-off lengthens a short Retry-After. */
+function pauseInWords(retryAfterMs = 0): string {
+  return retryAfterMs >= MAX_PAUSE_MS
+    ? inWords(retryAfterMs)
+    : `up to about ${inWords(MAX_PAUSE_MS)} at a time`;
 }
 
 /** Reads a body to its end, and returns its first bytes. */

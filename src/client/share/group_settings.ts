@@ -81,6 +81,15 @@ export class GroupSettings {
 
   async #checkLetterTopic(): Promise<void> {
     const name = this.valueOf(DeadLetterConfig.topic);
+    if (name === this.#topic) {
+      this.#cluster.options.logger.warn(
+        "jobs that are rejected or reach the delivery limit run again without end",
+        {
+          reason:
+            `topic "${name}" is the dead-letter topic of group "${this.#groupId}"; use another group for it`,
+        },
+      );
+    }
     const reason = name ? await letterTopicProblem(this.#cluster, name) : null;
     if (reason === null) return;
     const fate = this.valueOf(WHOLE_LETTERS) === "true" ? "wait for their dead letters" : "are dropped";

@@ -32,7 +32,9 @@ interface SlotOptions {
   onEnded(): void;
 }
 
-const PAUSES = { backoffMs: 100, maxBackoffMs: 5_000 };
+/** The longest pause before jitter, unless a deferral asks for a longer one. */
+export const MAX_PAUSE_MS = 5_000;
+const PAUSES = { backoffMs: 100, maxBackoffMs: MAX_PAUSE_MS };
 const TURN_MS = 1_000;
 
 export class JobSlots {
