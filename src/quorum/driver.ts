@@ -30,7 +30,8 @@ import { checkFetched, type FetchedBatches, type MetadataLog } from "./files/met
 import type { QuorumStateFile } from "./files/quorum_state_file.ts";
 import type { SnapshotDownload } from "./snapshots/snapshot_download.ts";
 import type { SnapshotContent } from "./snapshots/snapshot_files.ts";
-import { HistoryCheck, OtherHistoryError } from "./peers/history_check.ts";
+import { OtherHistoryError } from "./files/commit_mark.ts";
+import { HistoryCheck } from "./peers/history_check.ts";
 import type { PeerResponse } from "./peers/wire.ts";
 
 /**
@@ -272,6 +273,14 @@ export class Driver {
     return { type: "propose", token: this.#nextToken++, recordCount: records.length, leaderEpoch };
   }
 
+  async #truncate(endOffset: Offset): Promise<void> {
+    await this.#history.checkBoundary(endOffset);
+    if (this.#isClosed) return;
+    this.#options.listener.onTruncating(endOffset);
+    this.#flushed = Math.min(this.#flushed, endOffset);
+    await this.#log.truncateTo(endOffset);
+  }
+
   /** Carries out one effect. Returns a promise if the effect is asynchronous. */
   #perform(effect: Effect): Promise<void> | undefined {
     const { listener, stateFile } = this.#options;
@@ -279,9 +288,7 @@ export class Driver {
       case "persist":
         return stateFile.write(effect.state);
       case "truncate":
-        listener.onTruncating(effect.endOffset);
-        this.#flushed = Math.min(this.#flushed, effect.endOffset);
-        return this.#log.truncateTo(effect.endOffset);
+        return this.#truncate(effect.endOffset);
       case "appendControl":
         return this.#appendControl(effect);
       case "appendProposal":

@@ -319,7 +319,7 @@ export class MetadataQuorum {
         this.#activateIfReady();
       },
       onTruncating: (endOffset) => {
-        checkTruncation(endOffset, this.#mark);
+        checkTruncation(endOffset, this.#mark, this.#log.directory);
         this.#commits.truncated(endOffset);
       },
       onSnapshot: (id, content) => this.#onSnapshot(id, content),

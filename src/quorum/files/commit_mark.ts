@@ -137,16 +137,26 @@ export function checkCommitted(
   );
 }
 
+/** The active controller does not continue the metadata in this node's log directory. */
+export class OtherHistoryError extends UsageError {
+  constructor(directory: string, difference: string) {
+    super(
+      `the active controller is missing metadata records that this node has: ${difference}. To keep them, stop all ` +
+        `nodes and run "sluice cluster recover" on this node's directory. To discard this node's metadata, delete ` +
+        `${directory} and the file ${COMMIT_MARK} beside it`,
+    );
+  }
+}
+
 /**
- * Throws {@link UsageError} if truncating to `endOffset` would remove committed records. A leader requests such a
+ * Throws {@link OtherHistoryError} if truncating to `endOffset` would remove committed records. A leader requests such a
  * truncation only if it has lost those records itself.
  */
-export function checkTruncation(endOffset: Offset, { found, path }: CommitMark): void {
+export function checkTruncation(endOffset: Offset, { found }: CommitMark, logDirectory: string): void {
   if (found === null || endOffset >= found.offset) return;
-  throw new UsageError(
-    "the active controller is missing metadata records that this node has stored as committed (offsets " +
-      `${endOffset} to ${found.offset - 1}). To keep them, stop all nodes and run "sluice cluster ` +
-      `recover" on this node's directory. To discard this node's metadata, delete ${path}`,
+  throw new OtherHistoryError(
+    logDirectory,
+    `they were committed (offsets ${endOffset} to ${found.offset - 1})`,
   );
 }
 

@@ -6,14 +6,14 @@
  * compares its last batch with the leader's before it fetches, and again whenever it has lost touch.
  */
 
-import { DecodeError, UsageError } from "../../core/errors.ts";
-import { offset } from "../../core/ids.ts";
+import { DecodeError } from "../../core/errors.ts";
+import { type Offset, offset } from "../../core/ids.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { EffectOf } from "../../raft/effects.ts";
 import type { FetchRequest } from "../../raft/messages.ts";
 import type { Raft } from "../../raft/raft.ts";
 import { BatchCursor, verifyBatch } from "../../records/batch.ts";
-import { COMMIT_MARK } from "../files/commit_mark.ts";
+import { OtherHistoryError } from "../files/commit_mark.ts";
 import type { MetadataLog } from "../files/metadata_log.ts";
 import type { PeerResponse } from "./wire.ts";
 
@@ -21,19 +21,8 @@ type Ask = (effect: EffectOf<"send">) => Promise<PeerResponse | null>;
 
 interface HistoryCheckParts {
   readonly raft: Pick<Raft, "isVoter" | "voters">;
-  readonly log: Pick<MetadataLog, "read" | "startOffset" | "directory">;
+  readonly log: Pick<MetadataLog, "read" | "startOffset" | "endOffset" | "directory">;
   readonly ask: Ask;
-}
-
-/** The active controller does not continue the metadata in this node's log directory. */
-export class OtherHistoryError extends UsageError {
-  constructor(directory: string, difference: string) {
-    super(
-      `the active controller is missing metadata records that this node has: ${difference}. To keep them, stop all ` +
-        `nodes and run "sluice cluster recover" on this node's directory. To discard this node's metadata, delete ` +
-        `${directory} and the file ${COMMIT_MARK} beside it`,
-    );
-  }
 }
 
 export class HistoryCheck {
@@ -65,6 +54,18 @@ export class HistoryCheck {
     return answer && this.#checkEpoch(effect.to, request, answer);
   }
 
+  /**
+   * Rejects with {@link OtherHistoryError} if a truncation to `endOffset` would split a batch. Within one history, an
+   * epoch ends between two batches on every node.
+   */
+  async checkBoundary(endOffset: Offset): Promise<void> {
+    const { log } = this.#parts;
+    if (endOffset >= log.endOffset) return;
+    const own = await this.#batchAt(endOffset);
+    if (!own.next() || own.baseOffset >= endOffset) return;
+    throw new OtherHistoryError(log.directory, `it has other records at offset ${endOffset}`);
+  }
+
   /** The only voter has stored every epoch of this log, so it can lead an earlier one only after a restore. */
   #checkEpoch(peer: number, { lastFetchedEpoch }: FetchRequest, answer: PeerResponse): PeerResponse {
     const { leaderId, leaderEpoch } = answer.response;
@@ -80,17 +81,22 @@ export class HistoryCheck {
   /** A batch of a later epoch proves nothing: this node's batch was then never committed, and Raft removes it. */
   async #compare({ fetchOffset, lastFetchedEpoch }: FetchRequest, bytes: Uint8Array): Promise<void> {
     const { log } = this.#parts;
-    const stored = await log.read(fetchOffset, { upTo: offset(fetchOffset + 1), maxBytes: 1 }).catch(
-      (error) => {
-        // A damaged batch proves nothing either. The next start reports and repairs it.
-        if (error instanceof DecodeError) return new Uint8Array(0);
-        throw error;
-      },
-    );
-    const own = new BatchCursor(stored);
+    const own = await this.#batchAt(fetchOffset);
     const theirs = new BatchCursor(bytes);
     if (!own.next() || !theirs.next() || verifyBatch(bytes, theirs.at) !== null) return;
     if (theirs.partitionLeaderEpoch > lastFetchedEpoch || theirs.crc === own.crc) return;
     throw new OtherHistoryError(log.directory, `it has other records at offset ${fetchOffset}`);
+  }
+
+  async #batchAt(at: Offset): Promise<BatchCursor> {
+    try {
+      return new BatchCursor(
+        await this.#parts.log.read(at, { upTo: this.#parts.log.endOffset, maxBytes: 1 }),
+      );
+    } catch (error) {
+      // A damaged batch proves nothing. The next start reports and repairs it.
+      if (error instanceof DecodeError) return new BatchCursor(new Uint8Array(0));
+      throw error;
+    }
   }
 }
