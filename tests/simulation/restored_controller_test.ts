@@ -1,9 +1,21 @@
 /** A single controller that is restored from a backup, and makes changes before its broker returns. */
 
 import assert from "node:assert/strict";
+import type { Partition } from "../../src/broker/replica/partition.ts";
+import { batch } from "../harness/batches.ts";
 import { place } from "../simulator/disk/copies.ts";
 import type { Directory } from "../simulator/disk/directory.ts";
 import { BOTH, StagedCluster } from "./staged_cluster.ts";
+
+const METADATA = ["__cluster_metadata-0", ".sluice_committed"];
+const REFUSAL =
+  /the active controller is missing metadata records.*delete .data.__cluster_metadata-0 and the file .sluice_committed/;
+
+function remove(staged: StagedCluster, id: number, names: readonly string[]): void {
+  const { machine } = staged.node(id);
+  for (const name of names) place(machine.medium.entryAt("/data") as Directory, name, null);
+  machine.wasDamaged = true;
+}
 
 async function withRestoredController(lostEpochs: number, newTopics: number): Promise<StagedCluster> {
   const staged = new StagedCluster([BOTH, ["broker"]]);
@@ -30,16 +42,108 @@ for (const lostEpochs of [1, 3]) {
       const { world, cluster } = await withRestoredController(lostEpochs, newTopics);
       cluster.node(2)!.start();
       await world.runFor(10e6);
-      assert.match(JSON.stringify(world.findings.first), /the active controller is missing metadata records/);
+      assert.match(JSON.stringify(world.findings.first), REFUSAL);
     });
   }
 
   Deno.test(`a broker that has discarded its metadata follows an old controller (${lostEpochs} epochs)`, async () => {
     const staged = await withRestoredController(lostEpochs, 25);
-    const data = staged.node(2).machine.medium.entryAt("/data") as Directory;
-    for (const name of ["__cluster_metadata-0", ".sluice_committed"]) place(data, name, null);
-    staged.node(2).machine.wasDamaged = true;
+    remove(staged, 2, METADATA);
     await staged.start(2);
     assert.deepEqual([...(await staged.read("old")).values()], ["a=1"]);
+  });
+}
+
+/** Appends a batch for each key, as with acks=1. */
+function append(leader: Partition, keys: readonly string[]): void {
+  const timestamp = leader.log.context.clock.wallMs();
+  for (const key of keys) assert.equal(leader.append(batch([{ key, value: "1", timestamp }])).error, null);
+}
+
+/** What broker 3 has seen of the epochs that the controller forgets. */
+type History = "records" | "no records" | "nothing";
+
+/** Restarts broker 2, which is the preferred leader. Each time raises the leader epoch. */
+async function raiseEpoch(staged: StagedCluster, times: number): Promise<void> {
+  for (let count = 0; count < times; count++) {
+    await staged.stop(2);
+    await staged.start(2);
+    if (staged.node(3).state === "up") await staged.preferLeaders();
+  }
+}
+
+/** Brokers 2 and 3 have a topic whose leader epoch goes back. Broker 2 alone has the last records before that. */
+async function withUncommittedTail(history: History): Promise<StagedCluster> {
+  const staged = new StagedCluster([BOTH, ["broker"], ["broker"]], { "replica.fetch.max.bytes": 1 });
+  await staged.start();
+  await staged.createTopic("t", [2, 3], { "min.insync.replicas": "2" });
+  await staged.write("t", [{ key: "a", value: "1" }]);
+  await staged.stop(1);
+  const backup = staged.backUp(1);
+  await staged.start();
+  if (history === "nothing") await staged.stop(3);
+  await raiseEpoch(staged, 6);
+  if (history === "records") await staged.write("t", [{ key: "b", value: "1" }]);
+  if (history !== "nothing") await staged.stop(3);
+  const leader = await staged.leaderOf("t");
+  append(leader, ["old1", "old2"]);
+  await staged.stop(2, 1);
+  staged.restore(1, backup);
+  for (const id of [2, 3]) remove(staged, id, METADATA);
+  return staged;
+}
+
+for (const history of ["records", "no records", "nothing"] as const) {
+  for (const newRecords of [1, 2, 3]) {
+    const name = `${newRecords} new records, the leader saw ${history} of it`;
+    Deno.test(`a replica gives up its uncommitted records of a forgotten leader epoch (${name})`, async () => {
+      const staged = await withUncommittedTail(history);
+      await staged.start(1, 3);
+      const leader = await staged.leaderOf("t");
+      const keys = Array.from({ length: newRecords }, (_, at) => `new${at}`);
+      append(leader, keys);
+      await staged.start(2);
+      await staged.preferLeaders();
+      assert.equal((await staged.leaderOf("t")).localId, 2);
+      const expected = ["a", ...history === "records" ? ["b"] : [], ...keys].map((key) => `${key}=1`);
+      assert.deepEqual([...(await staged.read("t")).values()], expected);
+      const files = [...staged.backUp(2).files("")].map(([path]) => path);
+      assert.deepEqual(files.filter((path) => path.endsWith(".cut")), [], "no committed record is cut");
+    });
+  }
+}
+
+for (const restarts of [0, 8]) {
+  Deno.test(`an empty replica copies a log whose leader epochs go back (${restarts} restarts later)`, async () => {
+    const staged = await withUncommittedTail("records");
+    await staged.start(1, 3);
+    append(await staged.leaderOf("t"), ["new"]);
+    await staged.start(2);
+    await staged.preferLeaders();
+    await raiseEpoch(staged, restarts);
+    await staged.stop(2);
+    remove(staged, 2, ["t-0"]);
+    await staged.start(2);
+    await staged.preferLeaders();
+    assert.deepEqual([...(await staged.read("t")).values()], ["a=1", "b=1", "new=1"]);
+  });
+}
+
+for (const newTopics of [0, 3, 25]) {
+  Deno.test(`a broker without its commit mark stops beside an old controller (${newTopics} new topics)`, async () => {
+    const staged = new StagedCluster([BOTH, ["broker"]]);
+    await staged.start();
+    await staged.stop(2, 1);
+    const backup = staged.backUp(1);
+    await staged.start();
+    for (let count = 0; count < 12; count++) await staged.createTopic(`lost${count}`, [2]);
+    await staged.stop(2, 1);
+    staged.restore(1, backup);
+    await staged.start(1);
+    for (let count = 0; count < newTopics; count++) await staged.createTopic(`other${count}`, [1]);
+    remove(staged, 2, [".sluice_committed"]);
+    staged.node(2).start();
+    await staged.world.runFor(10e6);
+    assert.match(JSON.stringify(staged.world.findings.first), REFUSAL);
   });
 }

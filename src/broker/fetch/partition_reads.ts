@@ -12,6 +12,7 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { batches } from "../../records/batch.ts";
 import { NO_NODE } from "../../core/ids.ts";
 import type { ReplicaManager } from "../replica/replica_manager.ts";
+import { divergence } from "./divergence.ts";
 import type { FetchedPartition } from "./session.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { FetchReader } from "./readers.ts";
@@ -29,6 +30,7 @@ type Reader = Pick<
   | "endOf"
   | "onFetch"
   | "onAhead"
+  | "hasMatched"
   | "onLogStart"
   | "mustCopyAgain"
   | "detour"
@@ -94,7 +96,7 @@ export function readPartition(
   }
   // If the offset is in the deleted part of the log, reports it as out of range, not as a divergence (KAFKA-12996).
   if (fetchOffset < found.log.logStartOffset) return refusedRead(ErrorCode.OFFSET_OUT_OF_RANGE, replica);
-  const diverging = divergence(found, wanted);
+  const diverging = divergence(found, wanted, reader);
   if ((diverging !== undefined || fetchOffset > found.log.logEndOffset) && reader.onAhead(found)) {
     return refusedRead(ErrorCode.NOT_LEADER_OR_FOLLOWER, replica);
   }
@@ -269,12 +271,4 @@ export function refusedRead(errorCode: number, replica: Partition | undefined): 
     abortedTransactions: null,
     records: null,
   };
-}
-
-function divergence(partition: Partition, wanted: FetchedPartition): PartitionRead["divergingEpoch"] {
-  const { lastFetchedEpoch, fetchOffset } = wanted;
-  if (lastFetchedEpoch < 0) return undefined;
-  const end = partition.endOfEpoch(lastFetchedEpoch);
-  if (end.epoch < 0) return undefined;
-  return end.epoch < lastFetchedEpoch || end.endOffset < fetchOffset ? end : undefined;
 }

@@ -85,6 +85,8 @@ export interface FetchReader {
    * its records and retry the fetch, rather than truncate its log.
    */
   onAhead(partition: Partition): boolean;
+  /** Whether the sender is a follower whose log has matched this leader's, and that has not restarted since. */
+  hasMatched?(partition: Partition): boolean;
   /** Lets the leader learn of a trim from a follower's log start offset, even if their logs diverge. */
   onLogStart?(partition: Partition, wanted: FetchedPartition): void;
   /** Whether the sender is a follower that has missed a tombstone or marker, and must copy the log from its start. */
@@ -244,6 +246,11 @@ class FollowerReader implements FetchReader {
 
   onAhead(partition: Partition): boolean {
     return partition.role.onFollowerAhead(this.#id);
+  }
+
+  hasMatched({ leading }: Partition): boolean {
+    const follower = leading?.follower(this.#id);
+    return follower !== undefined && follower.endOffset >= 0 && follower.brokerEpoch === this.#brokerEpoch;
   }
 
   onLogStart(partition: Partition, wanted: FetchedPartition): void {
