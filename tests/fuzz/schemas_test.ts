@@ -11,7 +11,8 @@ import { visible } from "../../src/core/text/visible.ts";
 import { currentPlatform } from "../../src/platform/adapters/current.ts";
 import { Fence } from "../../src/registry/fence/fence.ts";
 import { FencedSchema } from "../../src/registry/fence/fenced_schema.ts";
-import { type ItemTask, type Outcome, outcomesOf } from "../../src/registry/fence/record_jobs.ts";
+import type { Outcome } from "../../src/registry/fence/cheap_work.ts";
+import { type ItemTask, outcomesOf } from "../../src/registry/fence/record_jobs.ts";
 import { SchemaError, type SchemaType } from "../../src/schemas/schema.ts";
 import { damagedBytes } from "../harness/mutate.ts";
 

@@ -160,10 +160,13 @@ export const storedSerde: Serde<unknown> = {
     isTextInQuotes(bytes) ? decodeUtf8(bytes, 1, bytes.length - 1) : valueOfStored(textOfBytes(bytes)),
 };
 
-/** As {@link storedSerde}, for values only. It also keeps -0 and the class `Buffer`, as stores do. */
+/**
+ * As {@link storedSerde}, for values only. It also keeps -0. A `Buffer` comes back as plain bytes, which programs rely on
+ * being written to JSON sinks as Base64.
+ */
 const storedValueSerde: Serde<unknown> = {
   serialize: (value) =>
-    (typeof value === "string" ? bytesInQuotes(value) : null) ?? bytesOfText(storedText(value, true)),
+    (typeof value === "string" ? bytesInQuotes(value) : null) ?? bytesOfText(storedText(value, true, false)),
   deserialize: storedSerde.deserialize,
 };
 

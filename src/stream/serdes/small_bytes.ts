@@ -1,19 +1,21 @@
 /**
- * Allocates byte arrays for keys and values. Small arrays are views of a shared large buffer, because allocating a
- * small buffer takes much longer than filling it. The shared buffer is never reused, so callers may keep the arrays.
+ * Allocates byte arrays for keys and values. Arrays of middle size are views of a shared large buffer, because
+ * allocating a buffer takes much longer than filling it. The shared buffer is never reused, so callers may keep the arrays.
  */
 
 import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
 
 const SHARED_BYTES = 64 * 1024;
 const LARGEST_BYTES = 1024;
+/** Engines keep an array of this size on their own heap, which is faster than making a view. */
+const INLINE_BYTES = 64;
 
 let shared = new Uint8Array(0);
 let usedBytes = 0;
 
 /** Allocates a zero-filled array of `length` bytes. */
 export function roomFor(length: number): Uint8Array<ArrayBuffer> {
-  if (length > LARGEST_BYTES) return new Uint8Array(length);
+  if (length <= INLINE_BYTES || length > LARGEST_BYTES) return new Uint8Array(length);
   if (usedBytes + length > shared.length) {
     shared = new Uint8Array(SHARED_BYTES);
     usedBytes = 0;

@@ -132,7 +132,7 @@ const mapFields = (fields: object, map: (field: unknown) => unknown): Fields =>
  * Converts a value to JSON with type tags. Each array and each non-JSON value becomes an array that begins with the
  * name of its type.
  */
-function typed(value: unknown, depth: number, isExact: boolean): unknown {
+function typed(value: unknown, depth: number, isExact: boolean, keepsBuffer: boolean): unknown {
   if (value === undefined) return ["undefined"];
   if (typeof value === "bigint") return ["bigint", String(value)];
   if (typeof value === "number") {
@@ -145,13 +145,15 @@ function typed(value: unknown, depth: number, isExact: boolean): unknown {
   // The value is nested too deeply. `isJson` is called here only because it throws the right error.
   if (depth > MAX_DEPTH) isJson(value, depth);
   refusePromise(value, "a key or value");
-  const inner = (one: unknown) => typed(one, depth + 1, isExact);
+  const inner = (one: unknown) => typed(one, depth + 1, isExact, keepsBuffer);
   const type = typeOf(value);
   const extras = extrasOf(value, type);
   if (extras !== null) throw unstorable(value, extras);
   if (type === "Date") return [type, String((value as Date).getTime())];
   if (type === "Uint8Array") {
-    return isExact && Buffer.isBuffer(value) ? [type, base64Of(value), "Buffer"] : [type, base64Of(value)];
+    return keepsBuffer && Buffer.isBuffer(value)
+      ? [type, base64Of(value), "Buffer"]
+      : [type, base64Of(value)];
   }
   if (type === "SluiceDecimal") return ["Decimal", String(value)];
   if (["Array", "Set", "Map"].includes(type)) return [type, Array.from(value as Iterable<unknown>, inner)];
@@ -183,12 +185,12 @@ function untyped(json: unknown): unknown {
 
 /**
  * Serializes a value so that {@link valueOfStored} can restore it. Uses plain JSON if that loses nothing, and JSON with
- * type tags otherwise. Only `isExact` keeps -0 and the class `Buffer`, which must not make keys differ.
+ * type tags otherwise. Keeping -0 (`isExact`) and the class `Buffer` is optional, because neither may make keys differ.
  */
-export function storedText(value: unknown, isExact = false): string {
+export function storedText(value: unknown, isExact = false, keepsBuffer = isExact): string {
   return isJson(value, 0, isExact, true)
     ? JSON.stringify(value)
-    : TYPED + JSON.stringify(typed(value, 0, isExact));
+    : TYPED + JSON.stringify(typed(value, 0, isExact, keepsBuffer));
 }
 
 export function valueOfStored(text: string): unknown {
@@ -284,6 +286,7 @@ function nearestJson(value: unknown, depth: number, onLoss?: OnLoss): string | u
  * Base64. Throws for values that JSON cannot represent.
  */
 export function jsonOf(value: unknown, onLoss?: OnLoss): string {
+  if (Number.isFinite(value)) return `${value}`;
   const text = isJson(value) ? JSON.stringify(value) : nearestJson(value, 0, onLoss);
   if (text === undefined) {
     throw new UsageError(`a value of type ${typeof value} cannot be represented in JSON`);

@@ -48,6 +48,7 @@ export class TopicLimits {
   /** How far the timestamps of a topic's records may be from the brokers' clocks. */
   #timeLimits = new Map<string, { readonly beforeMs: number; readonly afterMs: number }>();
   #nowMs = () => 0;
+  #lastNowMs = -Infinity;
 
   constructor({ maxRequestBytes = MAX_RECORD_BYTES, compression = "none" }: Partial<ProducerOptions> = {}) {
     this.#maxRequestBytes = maxRequestBytes;
@@ -109,7 +110,12 @@ export class TopicLimits {
   timeProblem(topic: string, timestamp: number): string | null {
     const limits = this.#timeLimits.get(topic);
     if (limits === undefined) return null;
-    const aheadMs = timestamp - this.#nowMs();
+    // Reading the clock for each record is slow. An earlier reading is enough for a limit on the future alone.
+    if (timestamp <= this.#lastNowMs + limits.afterMs && limits.beforeMs >= Number.MAX_SAFE_INTEGER) {
+      return null;
+    }
+    this.#lastNowMs = this.#nowMs();
+    const aheadMs = timestamp - this.#lastNowMs;
     const [side, limitMs] = aheadMs > 0 ? ["after", limits.afterMs] : ["before", limits.beforeMs];
     if (Math.abs(aheadMs) <= limitMs) return null;
     return `the timestamp ${timestamp} is too far from the present for topic "${topic}": its ` +

@@ -13,6 +13,8 @@ import { roomFor } from "../../serdes/small_bytes.ts";
  * The maximum number of bytes passed to one `String.fromCharCode` call, because engines limit the number of arguments.
  */
 const PIECE_BYTES = 4_096;
+/** Matches a text whose JSON is ASCII, and is that text in quotes. */
+const NEEDS_NO_ESCAPE = /^[ !#-[\]-~]*$/;
 const [OPENING_BRACKET, OPENING_BRACE] = [0x5b, 0x7b];
 
 function isAscii(text: string): boolean {
@@ -73,7 +75,10 @@ export class KeyCodec<K> {
     }
     if (this.isText) return isAscii(key) ? key : idOfBytes(encodeUtf8(key));
     if (this.#last?.key !== key) {
-      this.#last = { key, id: idOfBytes(this.#serde.serialize(key, this.#store)) };
+      const id = this.isJson && NEEDS_NO_ESCAPE.test(key)
+        ? `"${key}"`
+        : idOfBytes(this.#serde.serialize(key, this.#store));
+      this.#last = { key, id };
     }
     return this.#last.id;
   }

@@ -182,9 +182,10 @@ Deno.test("a loss is also found in an initial value, and long after the start", 
   assert.match((await run(later, ...ones(1_000))).warned, /frozen/);
 });
 
-Deno.test("-0 and a Buffer pass internal topics as they pass stores", async () => {
+Deno.test("-0 passes internal topics as it passes stores, and a Buffer as plain bytes", async () => {
   const make = () => ({ zero: -0, bytes: Buffer.from("a") });
-  const show = ({ zero, bytes }: ReturnType<typeof make>) => `${Object.is(zero, -0)} ${bytes}`;
+  const show = ({ zero, bytes }: ReturnType<typeof make>) =>
+    `${Object.is(zero, -0)} ${Buffer.isBuffer(bytes)} ${bytes[0]}`;
   const rows = () => table("in").mapValues(make);
   for (
     const declare of [
@@ -195,7 +196,7 @@ Deno.test("-0 and a Buffer pass internal topics as they pass stores", async () =
   ) {
     assert.equal(
       (await run(() => declare().to("out", { value: "text" }), ...ones(1))).values.at(-1),
-      "true a",
+      "true false 97",
     );
   }
 });
