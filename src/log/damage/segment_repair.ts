@@ -61,6 +61,8 @@ export async function repairSegments(
   const { integrity, segments } = log;
   // A log that is being emptied has no segment for a moment.
   if (log.isBusy) return;
+  // A reader may have found damage in a segment that was about to be removed.
+  integrity.onDeleted(log.logStartOffset);
   let offset = segments.first.baseOffset;
   for (let range; !log.isBusy && (range = integrity.unreadableFrom(offset)) !== undefined;) {
     const segment = segments.list[segments.indexOf(Math.max(offset, range.from))]!;

@@ -240,3 +240,15 @@ Deno.test("a repair leaves a log alone while it is being emptied", async () => {
   assert(repairs.length > 0, "the log has no segment for a moment");
   await Promise.all(repairs);
 });
+
+Deno.test("damage that is found in a segment whose records were just deleted needs no repair", async () => {
+  const { log } = await openTinyLog(new CrashDisk(), { isRepairable: true });
+  appendValues(log, 2);
+  log.roll();
+  appendValues(log, 1);
+  log.raiseLogStartOffset(2);
+  log.integrity.add({ kind: "suspect", from: 0, to: 2 });
+  while (log.segments.count > 1) await log.flusher.idle().then(() => log.context.timers.yield());
+  await repairSegments(log, () => assert.fail("no copy is needed"));
+  assert.equal(log.integrity.unreadableFrom(0), undefined);
+});
