@@ -8,6 +8,9 @@
  *   unacknowledged batches of all its partitions in the new epoch, and those that were already stored are stored twice
  *   (https://github.com/confluentinc/librdkafka/issues/4953).
  *
+ * The refused batch may also have gone to the leader before this one. librdkafka can then send the next one first. So a
+ * new leader holds back the first batch that it gets from an unknown producer, unless that batch has sequence 0.
+ *
  * A batch is held back only once. If it comes again before the refused one, its producer has given that one up.
  */
 
@@ -62,6 +65,8 @@ export function sentBatchOf(topic: string, index: number, records: Uint8Array): 
 /** The last refused batch of each connection, producer and partition. */
 export class RefusedBatches {
   readonly #last = new WeakMap<Connection, Map<string, Refusal>>();
+  /** The unknown producers that each partition has held back in its leader epoch. A retry may use a new connection. */
+  readonly #held = new WeakMap<Partition, { readonly leaderEpoch: number; readonly ids: Set<Long> }>();
 
   onRefused(connection: Connection, batch: SentBatch | null, errorCode: number): void {
     if (batch === null || !RETRIED.has(errorCode) || batch.topic.length > MAX_NAME_LENGTH) return;
@@ -75,8 +80,10 @@ export class RefusedBatches {
 
   /** Returns the error of the refused batch that `batch` would overtake, or NONE. */
   errorAhead(connection: Connection, batch: SentBatch | null, partition: Partition): number {
+    if (batch === null) return ErrorCode.NONE;
+    if (this.#holdsBack(batch, partition)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     const refusals = this.#last.get(connection);
-    if (batch === null || refusals === undefined || refusals.size === 0) return ErrorCode.NONE;
+    if (refusals === undefined || refusals.size === 0) return ErrorCode.NONE;
     const key = keyOf(batch);
     const refusal = refusals.get(key);
     refusals.delete(key);
@@ -87,6 +94,18 @@ export class RefusedBatches {
     return lastSequence < baseSequence && baseSequence < batch.baseSequence
       ? refusal.errorCode
       : ErrorCode.NONE;
+  }
+
+  /** Whether an earlier batch of an unknown producer may have failed on another broker. True once for each producer. */
+  #holdsBack({ producerId, baseSequence }: SentBatch, partition: Partition): boolean {
+    const { leaderEpoch } = partition;
+    const mayFollowOther = baseSequence > 0 && leaderEpoch > 0 && partition.state.replicas.length > 1;
+    if (!mayFollowOther || (partition.log.producers.find(producerId)?.lastSequence ?? -1) >= 0) return false;
+    let held = this.#held.get(partition);
+    if (held?.leaderEpoch !== leaderEpoch) this.#held.set(partition, held = { leaderEpoch, ids: new Set() });
+    if (held.ids.has(producerId) || held.ids.size === MAX_REFUSALS) return false;
+    held.ids.add(producerId);
+    return true;
   }
 }
 

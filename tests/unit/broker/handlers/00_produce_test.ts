@@ -145,6 +145,16 @@ Deno.test("no batch overtakes a first batch that another leader has cut from the
   assert.equal(log.stored, 1);
 });
 
+Deno.test("no batch overtakes a first batch that has failed on the leader before", async () => {
+  for (const retried of [[0, 1, 2], [1, 2]]) {
+    const { log, partition, sendAt } = connectAsUnknown();
+    Object.assign(partition, { leaderEpoch: 1, state: { replicas: [1, 2] } });
+    for (const sequence of [1, 2]) assert.equal(await sendAt(sequence), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    assert.equal(log.stored, 0);
+    for (const sequence of retried) assert.equal(await sendAt(sequence), ErrorCode.NONE);
+  }
+});
+
 Deno.test("a producer that a log has forgotten goes on after an old refusal, and keeps its order", async () => {
   const { log, partition, sendAt } = connectAsUnknown();
   partition.hasEnoughInSync = false;
