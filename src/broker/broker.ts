@@ -199,7 +199,7 @@ export class Broker {
       epoch: () => this.epoch,
       onInForce: (image, change) => this.#parts.onMetadata(change, image),
     });
-    this.#replication = this.#newReplication(this.#context);
+    this.#replication = this.#newReplication(this.#context, others);
     this.#assignments = new DirectoryAssignments({
       ...{ channel, timers, logger },
       broker: () => this.#self,
@@ -355,10 +355,13 @@ export class Broker {
     return context;
   }
 
-  #newReplication({ config, logger, metadata, channel, replicas, diskGuard }: BrokerContext): Replication {
+  #newReplication(
+    { config, logger, metadata, channel, replicas, diskGuard }: BrokerContext,
+    others: OtherReplicas,
+  ): Replication {
     const { networks, platform, softwareVersion, logins } = this.#options;
     return new Replication({
-      ...{ config, logger, metadata, channel, replicas, softwareVersion },
+      ...{ config, logger, metadata, channel, replicas, softwareVersion, others },
       self: () => this.#self,
       network: networks.brokers,
       clock: platform.clock,

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { Partition } from "../../src/broker/replica/partition.ts";
+import { alterPartitionReassignments } from "../../src/protocol/messages/45_alter_partition_reassignments.ts";
 import { batch } from "../harness/batches.ts";
 import { place } from "../simulator/disk/copies.ts";
 import type { Directory } from "../simulator/disk/directory.ts";
@@ -112,6 +113,75 @@ for (const history of ["records", "no records", "nothing"] as const) {
     });
   }
 }
+
+/** Makes a broker the leader once it is in sync, and returns the keys that it serves. */
+async function keysOf(staged: StagedCluster, id: number): Promise<string[]> {
+  await staged.preferLeaders();
+  if (id === 3) await staged.stop(2);
+  assert.equal((await staged.leaderOf("t")).localId, id);
+  return [...(await staged.read("t")).values()].map((record) => record.split("=")[0]!);
+}
+
+/**
+ * Broker 2 has the records `old` of a leader epoch that the controller forgets. Broker 3 then leads in that same epoch,
+ * and writes `fresh`.
+ */
+async function withReusedEpoch(
+  { old, fresh, configs = {} }: { old: string[]; fresh: string[]; configs?: Record<string, string> },
+): Promise<StagedCluster> {
+  const staged = new StagedCluster([BOTH, ["broker"], ["broker"]]);
+  await staged.start();
+  await staged.createTopic("t", [2, 3], configs);
+  for (const key of ["a", "b", "c"]) await staged.write("t", [{ key, value: "1" }]);
+  await staged.stop(1);
+  const backup = staged.backUp(1);
+  await staged.start();
+  await staged.stop(3);
+  // A restart raises the epoch by two. This move raises it by one, so that both brokers can lead the same epoch.
+  const partitions = [{ partitionIndex: 0, replicas: [2] }];
+  await staged.send(2, alterPartitionReassignments, { topics: [{ name: "t", partitions }] });
+  await raiseEpoch(staged, 3);
+  for (const key of old) await staged.write("t", [{ key, value: "1" }]);
+  const { leaderEpoch } = await staged.leaderOf("t");
+  await staged.stop(2, 1);
+  staged.restore(1, backup);
+  for (const id of [2, 3]) remove(staged, id, METADATA);
+  await staged.start(1, 3);
+  while ((await staged.leaderOf("t")).leaderEpoch < leaderEpoch) {
+    await staged.stop(3);
+    await staged.start(3);
+  }
+  assert.equal((await staged.leaderOf("t")).leaderEpoch, leaderEpoch);
+  for (const key of fresh) await staged.write("t", [{ key, value: "1" }]);
+  return staged;
+}
+
+const keysNamed = (prefix: string, length: number) => Array.from({ length }, (_, at) => `${prefix}${at}`);
+
+for (const policy of ["delete", "compact"]) {
+  for (const [oldCount, freshCount] of [[1, 1], [2, 9], [9, 9], [9, 2]] as const) {
+    const name = `${oldCount} old and ${freshCount} new records, ${policy}`;
+    Deno.test(`a replica gives up the records of a leader epoch that is in use again (${name})`, async () => {
+      const [old, fresh] = [keysNamed("old", oldCount), keysNamed("new", freshCount)];
+      const staged = await withReusedEpoch({ old, fresh, configs: { "cleanup.policy": policy } });
+      await staged.start(2);
+      assert.deepEqual(await keysOf(staged, 2), ["a", "b", "c", ...fresh]);
+      const kept = [...staged.backUp(2).files("")].filter(([path]) => path.endsWith(".cut"));
+      assert(kept.length > 0, "the committed records of the lost history are kept");
+    });
+  }
+}
+
+Deno.test("a leader in doubt copies no records that continue another log of the same epoch", async () => {
+  const staged = await withReusedEpoch({ old: keysNamed("old", 9), fresh: ["new"] });
+  await staged.wait(2000);
+  await staged.stop(3);
+  remove(staged, 3, [".kafka_cleanshutdown"]);
+  await staged.start(2, 3);
+  assert.deepEqual(await keysOf(staged, 2), ["a", "b", "c", "new"]);
+  await staged.start();
+  assert.deepEqual(await keysOf(staged, 3), ["a", "b", "c", "new"]);
+});
 
 for (const restarts of [0, 8]) {
   Deno.test(`an empty replica copies a log whose leader epochs go back (${restarts} restarts later)`, async () => {

@@ -11,6 +11,7 @@ import { rangeText } from "../../log/damage/integrity.ts";
 import { keepCommitted } from "../../log/recovery/cut_records.ts";
 import { BatchView } from "../../records/batch.ts";
 import type { Partition } from "../replica/partition.ts";
+import { findFork } from "./fork.ts";
 import { withinFormerHistory } from "./former_history.ts";
 import {
   commonEnd,
@@ -158,7 +159,15 @@ async function takeEnd(
   const from = continuationOf(partition, first);
   if (from === null || !isWanted()) return from === null;
   const isRepair = partition.role.predecessor === null || from < log.logEndOffset;
-  if (isRepair) log.integrity.repairs++;
+  if (isRepair) {
+    if (from > log.logStartOffset && from > first.logStartOffset) {
+      const found = await findFork(others, partition, { id: first.id, endOffset: from });
+      if (found === null || !isWanted()) return false;
+      // The other replica's records continue another log. It gives them up when it follows.
+      if (found.forkOffset < from) return true;
+    }
+    log.integrity.repairs++;
+  }
   const kept = await keepCommitted(log, from);
   if (kept !== null) {
     const message = `broker ${first.id} has other records in place of the committed ${kept}`;

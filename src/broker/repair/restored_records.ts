@@ -7,10 +7,10 @@
 import { type OffsetRange, rangeText } from "../../log/damage/integrity.ts";
 import { isPlaceholder } from "../../log/damage/placeholder.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
-import { BatchView } from "../../records/batch.ts";
 import type { Timer, Timers } from "../../platform/platform.ts";
 import type { Partition } from "../replica/partition.ts";
 import { findRestored } from "./copy_source.ts";
+import { batchAt } from "./fork.ts";
 import type { OtherReplicas } from "./other_replicas.ts";
 
 const LOOK_INTERVAL_MS = 5_000;
@@ -87,14 +87,9 @@ export class RestoredRecords {
 
 /** Returns the first offset of a lost range for which the log has a batch that is no placeholder, or null. */
 async function findOwnRecords(log: PartitionLog, { from, to }: OffsetRange): Promise<number | null> {
-  for (let offset = Math.max(from, log.logStartOffset); offset < to && !log.isBusy;) {
-    const first = log.read(offset, 1, { upTo: to, minOneBatch: true });
-    const read = first.kind === "cold" ? await first.load() : first;
-    // The read itself reports damage and disk errors.
-    if (read.kind !== "records" || read.records.byteLength === 0) break;
-    const bytes = new Uint8Array(read.records.byteLength);
-    read.records.writeTo(bytes);
-    const batch = new BatchView(bytes);
+  for (let offset = Math.max(from, log.logStartOffset); offset < to;) {
+    const batch = await batchAt(log, offset);
+    if (batch === null || batch.baseOffset >= to) break;
     if (!isPlaceholder(batch)) return Math.max(offset, batch.baseOffset);
     offset = batch.nextOffset;
   }

@@ -51,10 +51,20 @@ export class FollowedPartition {
   refusal = "";
   /** Whether the records of the last Fetch response begin at an offset below the local log end offset. */
   isMisplaced = false;
+  /** Whether the log is known to have the leader's batches, and not only its epochs. */
+  isCompared: boolean;
+  failedComparisons = 0;
 
   constructor(partition: Partition) {
     this.partition = partition;
     this.leaderEpoch = partition.leaderEpoch;
+    this.isCompared = partition.state.isr.includes(partition.localId);
+  }
+
+  /** Whether the log must be compared with the leader's before it takes records. An empty log has nothing to compare. */
+  get needsComparison(): boolean {
+    const { log } = this.partition;
+    return !this.isCompared && log.logEndOffset > log.logStartOffset;
   }
 
   get name(): string {
@@ -89,6 +99,7 @@ export class FollowedPartition {
   take({ records, highWatermark, logStartOffset }: News): Taken {
     const { partition } = this;
     const { log } = partition;
+    this.isCompared = true;
     if (records !== null && records.length > 0) {
       const result = log.appendAsFollower(records);
       if (result.error !== null) return this.#refused(result);

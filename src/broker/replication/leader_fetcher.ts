@@ -21,10 +21,12 @@ import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { fetch } from "../../protocol/messages/01_fetch.ts";
 import { forward } from "../../protocol/own/forward.ts";
 import type { Decoded } from "../../protocol/schema.ts";
+import type { OtherReplicas } from "../repair/other_replicas.ts";
 import type { Partition } from "../replica/partition.ts";
 import { FetchRequests } from "./fetch_requests.ts";
 import { type FetchedData, FollowedPartition } from "./followed_partition.ts";
 import { ForwardLink } from "./forward_link.ts";
+import { LogComparisons } from "./log_comparisons.ts";
 import { backoffAfter, LogRepairs } from "./log_repairs.ts";
 import type { ReplicationQuotas } from "./replication_quota.ts";
 
@@ -41,6 +43,7 @@ export interface LeaderFetcherParts {
   readonly quotas: ReplicationQuotas;
   /** Whether the disk of a partition has room for more records. */
   readonly hasRoom: (partition: Partition) => boolean;
+  readonly others: Pick<OtherReplicas, "ask">;
 }
 
 /** The `replica.fetch.*` configs, and `replica.forwarding.enable`. */
@@ -62,6 +65,7 @@ export class LeaderFetcher {
   readonly #parts: LeaderFetcherParts;
   readonly #requests: FetchRequests;
   readonly #repairs: LogRepairs;
+  readonly #comparisons: LogComparisons;
   readonly #link: ForwardLink;
   /** The buffer can be reused, because the records of a response are appended before the next request is sent. */
   readonly #buffer = new ResponseBuffer();
@@ -91,6 +95,12 @@ export class LeaderFetcher {
       connection: () => this.#connection,
       hold: (followed) => this.#hold(followed),
       resume: (followed, delayMs) => this.#resume(followed, delayMs),
+    });
+    this.#comparisons = new LogComparisons({
+      ...parts,
+      repairs: this.#repairs,
+      hold: (followed) => this.#hold(followed),
+      fetch: (followed) => this.#resume(followed, 0, { skipsComparison: true }),
     });
   }
 
@@ -309,6 +319,7 @@ export class LeaderFetcher {
       return this.#repairs.cut(followed, data);
     }
     if (followed.hasUnprovenStart(data)) return this.#repairs.restart(followed, data);
+    if (followed.needsComparison) return void this.#comparisons.compare(followed, { isAccepted: true });
     followed.isFull = !this.#parts.hasRoom(followed.partition);
     if (followed.isFull && data.records !== null && data.records.length > 0) {
       // Drops the records but takes the leader's log start offset, because a trim is what makes room on this disk.
@@ -357,7 +368,7 @@ export class LeaderFetcher {
     this.#requests.onUnready(followed);
   }
 
-  #resume(followed: FollowedPartition, delayMs: number): void {
+  #resume(followed: FollowedPartition, delayMs: number, { skipsComparison = false } = {}): void {
     this.#link.drop(followed);
     if (delayMs > 0) {
       this.#hold(followed);
@@ -369,6 +380,9 @@ export class LeaderFetcher {
     // Retries later if the log is still being truncated. The truncation may have started in an earlier leader epoch.
     if (role.isCutting) return this.#resume(followed, RETRY_MS);
     if (followed.partition.needsFlush) return this.#repairs.flush(followed);
+    if (followed.needsComparison && !skipsComparison) {
+      return void this.#comparisons.compare(followed, { isAccepted: false });
+    }
     followed.isFull = !this.#parts.hasRoom(followed.partition);
     if (!followed.isReady) this.#readyCount++;
     followed.isReady = true;

@@ -16,6 +16,7 @@ import { keepCommitted } from "../../log/recovery/cut_records.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { BatchView } from "../../records/batch.ts";
 import { cutsCompacted } from "../repair/deleted_keys.ts";
+import type { Comparison } from "../repair/fork.ts";
 import type { FetchedData, FollowedPartition } from "./followed_partition.ts";
 import { leaderOffsets } from "./leader_offsets.ts";
 import { leaderProducers } from "./leader_producers.ts";
@@ -126,6 +127,22 @@ export class LogRepairs {
       // endless loop.
       const isSame = to === from && log.epochs.latestEpoch === epoch;
       resume(followed, isSame ? backoffMs : 0);
+    });
+  }
+
+  /** Truncates a log that has other records than the leader's, although their leader epochs agree. */
+  cutFork(followed: FollowedPartition, { forkOffset, other }: Comparison): void {
+    const { logger, leaderId, backoffMs, resume } = this.#parts;
+    const { logEndOffset } = followed.partition.log;
+    void this.#cutAt(followed, forkOffset, other).then((isCut) => {
+      if (!isCut) return resume(followed, backoffMs);
+      logger.warn("truncated a log that has other records than the leader in the same leader epoch", {
+        partition: followed.name,
+        leader: leaderId,
+        from: logEndOffset,
+        to: forkOffset,
+      });
+      resume(followed, FIRST_BACKOFF_MS);
     });
   }
 

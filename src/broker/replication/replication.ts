@@ -11,6 +11,7 @@ import type { ClientLogin } from "../../security/sasl/client_login.ts";
 import type { Logger } from "../../core/logger.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import type { ControllerChannel } from "../controller_link/controller_channel.ts";
+import type { OtherReplicas } from "../repair/other_replicas.ts";
 import type { ReplicaManager } from "../replica/replica_manager.ts";
 import type { Partition } from "../replica/partition.ts";
 import { peerAddress } from "../broker_address.ts";
@@ -31,6 +32,7 @@ export interface ReplicationParts extends Pick<Platform, "clock" | "timers"> {
   readonly softwareVersion: string;
   /** Whether the disk of a partition has room for more records. */
   readonly hasRoom: (partition: Partition) => boolean;
+  readonly others: OtherReplicas;
   /** The credentials with which this broker logs in to partition leaders. Null if no authentication is required. */
   readonly login: ClientLogin | null;
 }
@@ -82,6 +84,7 @@ export class Replication {
       logger,
       quotas: replicas.quotas,
       hasRoom,
+      others: this.#parts.others,
       address: () => peerAddress(this.#parts, leaderId),
       connection: {
         network,

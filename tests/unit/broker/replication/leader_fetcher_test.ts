@@ -1,6 +1,7 @@
 /** How a follower copies what its leader has, whatever the leader answers (KIP-227, KIP-279, KIP-595). */
 
 import assert from "node:assert/strict";
+import type { ReplicaAnswer } from "../../../../src/broker/repair/other_replicas.ts";
 import type { Partition } from "../../../../src/broker/replica/partition.ts";
 import { LeaderFetcher } from "../../../../src/broker/replication/leader_fetcher.ts";
 import { ByteQuota } from "../../../../src/core/work/byte_quota.ts";
@@ -47,6 +48,11 @@ class World implements AsyncDisposable {
   hasRoom = true;
   readonly fetcher: LeaderFetcher;
   readonly #network = new MemoryNetwork();
+  /** The response to a comparison of batches. By default the leader has none to compare. */
+  compared: ReplicaAnswer | null = {
+    ...{ id: nodeId(1), logStartOffset: 0, logEndOffset: Infinity, highWatermark: 0, missingTo: -1 },
+    ...{ epochs: [], batches: new Uint8Array(0) },
+  };
   readonly #server: Server;
   readonly #waiting: ((response: FetchResponse) => void)[] = [];
 
@@ -100,6 +106,7 @@ class World implements AsyncDisposable {
     const unlimited = () => new ByteQuota(this.time.clock, () => Infinity);
     this.fetcher = new LeaderFetcher({
       hasRoom: () => this.hasRoom,
+      others: { ask: () => Promise.resolve(this.compared) },
       leaderId: nodeId(1),
       self: () => this.self,
       address: () => address,

@@ -1,0 +1,82 @@
+/**
+ * Compares the batches of a follower that is out of sync with the leader's, before it appends any or joins the ISR.
+ *
+ * The comparison comes before the first fetch, because the leader counts a follower that has fetched. If the epochs of
+ * the two logs differ, the fetch goes first: the leader may want this follower's records or its log start offset.
+ */
+
+import type { NodeId } from "../../core/ids.ts";
+import type { Logger } from "../../core/logger.ts";
+import { LimitedRuns } from "../../core/work/limited_runs.ts";
+import { LeaderEpochCache } from "../../log/files/leader_epoch_cache.ts";
+import { findFork } from "../repair/fork.ts";
+import type { History, OtherReplicas } from "../repair/other_replicas.ts";
+import type { FollowedPartition } from "./followed_partition.ts";
+import type { LogRepairs } from "./log_repairs.ts";
+
+export interface LogComparisonsParts {
+  readonly leaderId: NodeId;
+  readonly logger: Logger;
+  readonly others: Pick<OtherReplicas, "ask">;
+  readonly repairs: Pick<LogRepairs, "cutFork">;
+  readonly hold: (followed: FollowedPartition) => void;
+  /** Fetches a partition, whether or not it has been compared. */
+  readonly fetch: (followed: FollowedPartition) => void;
+}
+
+/** Each response has a whole batch, and the repairs of other partitions share the connection. */
+const CONCURRENT_COMPARISONS = 16;
+/** How often a leader may accept a fetch and not respond to the comparison, before the follower goes on without it. */
+const MAX_FAILURES = 3;
+
+export class LogComparisons {
+  readonly #parts: LogComparisonsParts;
+  readonly #runs = new LimitedRuns(CONCURRENT_COMPARISONS);
+
+  constructor(parts: LogComparisonsParts) {
+    this.#parts = parts;
+  }
+
+  /** `isAccepted` is true if the leader has just found no divergence in a fetch. */
+  async compare(
+    followed: FollowedPartition,
+    { isAccepted }: { readonly isAccepted: boolean },
+  ): Promise<void> {
+    const { leaderId, logger, others, repairs, hold, fetch } = this.#parts;
+    const { partition, partition: { log, log: { truncations, logEndOffset: endOffset } } } = followed;
+    hold(followed);
+    const found = await this.#runs.run(async () =>
+      followed.isActive ? await findFork(others, partition, { id: leaderId, endOffset }) : null
+    );
+    if (!followed.isActive || partition.log !== log || log.truncations !== truncations) {
+      return fetch(followed);
+    }
+    if (found === null) {
+      if (isAccepted && ++followed.failedComparisons === MAX_FAILURES) {
+        logger.warn(
+          "failed to compare the last batch with the leader's; only their leader epochs are compared",
+          {
+            partition: followed.name,
+            leader: leaderId,
+          },
+        );
+        followed.isCompared = true;
+      }
+    } else if (isAccepted || !epochsDiverge(followed, found.other)) {
+      if (found.forkOffset < endOffset) return repairs.cutFork(followed, found);
+      followed.isCompared = true;
+    }
+    fetch(followed);
+  }
+}
+
+/** Whether the leader will answer a fetch with a divergence. It lists no epochs from before they went back. */
+function epochsDiverge(
+  { partition: { log }, lastFetchedEpoch }: FollowedPartition,
+  leader: History,
+): boolean {
+  if (log.logEndOffset > leader.logEndOffset) return true;
+  if (log.logEndOffset <= (leader.epochs[0]?.startOffset ?? Infinity)) return false;
+  const end = new LeaderEpochCache(leader.epochs).endOffsetFor(lastFetchedEpoch, leader.logEndOffset);
+  return end.epoch !== lastFetchedEpoch || end.endOffset < log.logEndOffset;
+}
