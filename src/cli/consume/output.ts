@@ -8,16 +8,16 @@ import type { TopicPartition } from "../../client/leaders.ts";
 import { ByteWriter } from "../../core/bytes/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
 import { PLAIN_TYPES } from "../../registry/reading/plain_types.ts";
-import {
-  type Decoded,
-  type ReadableRecord,
+import type {
+  Decoded,
+  ReadableRecord,
   ReadableRecords,
-  type ReadAs,
+  ReadAs,
 } from "../../registry/reading/readable_records.ts";
-import { MAX_JSON_BYTES } from "../../schemas/schema.ts";
 import type { RecordPart } from "../../schemas/wire_format.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import { openSchemasLater } from "../shared/schemas/later_sources.ts";
+import { readableRecordsOf } from "../shared/schemas/readable.ts";
 import type { ConsumeOptions } from "./command.ts";
 import type { RecordPrinter } from "../shared/records/format.ts";
 import {
@@ -29,8 +29,6 @@ import {
 import { statesOf } from "../../admin/records/fetch_with_states.ts";
 
 const OUTPUT_BYTES = 256 * 1024;
-/** How long records wait for their schemas, in milliseconds. */
-const SCHEMA_TIMEOUT_MS = 10_000;
 /** The maximum number of different record problems to report. */
 const MAX_TOLD = 20;
 
@@ -65,7 +63,6 @@ export class RecordOutput {
   readonly #cluster: Cluster;
 
   constructor(cluster: Cluster, print: RecordPrinter, options: ConsumeOptions, context: CliContext) {
-    const { clock, timers } = context.platform;
     this.#cluster = cluster;
     this.#print = print;
     this.#options = options;
@@ -73,13 +70,7 @@ export class RecordOutput {
     this.#schemas = openSchemasLater(cluster, options, context);
     this.#left = options.count ?? Infinity;
     const isUndecoded = options.undecoded || (options.format === "raw" && options.filter === undefined);
-    this.#readable = isUndecoded ? null : new ReadableRecords({
-      clock,
-      timers,
-      timeoutMs: SCHEMA_TIMEOUT_MS,
-      maxJsonBytes: MAX_JSON_BYTES,
-      find: this.#schemas.find,
-    });
+    this.#readable = isUndecoded ? null : readableRecordsOf(this.#schemas, context);
   }
 
   /** Reads the schema files of --key-as and --value-as, and parses --filter. */

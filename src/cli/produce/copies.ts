@@ -2,15 +2,12 @@
 
 import { type CopiedBytes, misreadings } from "../../admin/records/schema_ids.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { ReadableRecords } from "../../registry/reading/readable_records.ts";
-import { MAX_JSON_BYTES } from "../../schemas/schema.ts";
+import type { ReadableRecords } from "../../registry/reading/readable_records.ts";
 import type { CliContext } from "../context.ts";
 import { unusedDecoded } from "../shared/records/json_record.ts";
 import { openSchemasLater } from "../shared/schemas/later_sources.ts";
+import { readableRecordsOf } from "../shared/schemas/readable.ts";
 import type { ProduceOptions } from "./command.ts";
-
-/** How long the check waits for a schema, in milliseconds. */
-const SCHEMA_TIMEOUT_MS = 10_000;
 
 export class CopyCheck {
   /** The copies that the next call of {@link warnings} checks. */
@@ -20,16 +17,9 @@ export class CopyCheck {
   readonly #readable: ReadableRecords;
 
   constructor(cluster: Cluster, options: ProduceOptions, context: CliContext) {
-    const { clock, timers } = context.platform;
     this.#topic = options.topic;
     this.#schemas = openSchemasLater(cluster, options, context);
-    this.#readable = new ReadableRecords({
-      clock,
-      timers,
-      timeoutMs: SCHEMA_TIMEOUT_MS,
-      maxJsonBytes: MAX_JSON_BYTES,
-      find: this.#schemas.find,
-    });
+    this.#readable = readableRecordsOf(this.#schemas, context);
   }
 
   /** Returns each warning once for every copy that it concerns. */
