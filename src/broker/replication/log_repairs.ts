@@ -136,7 +136,7 @@ export class LogRepairs {
     const { logEndOffset } = followed.partition.log;
     void this.#cutAt(followed, forkOffset, other).then((isCut) => {
       if (!isCut) return resume(followed, backoffMs);
-      logger.warn("truncated a log that has other records than the leader in the same leader epoch", {
+      logger.error("truncated a log that has other records than the leader in the same leader epoch", {
         partition: followed.name,
         leader: leaderId,
         from: logEndOffset,
