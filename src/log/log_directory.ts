@@ -5,6 +5,7 @@
 
 import { encodeUtf8 } from "../core/bytes/bytes.ts";
 import { messageOf } from "../core/errors.ts";
+import type { Uuid } from "../core/ids.ts";
 import { SharedRuns } from "../core/work/shared_runs.ts";
 import { type Loop, runSteps } from "../core/work/runner.ts";
 import { mapSteps, type PlainSteps } from "../core/work/steps.ts";
@@ -36,10 +37,10 @@ import type { PartitionLog } from "./partition_log.ts";
 import { join } from "./files/paths.ts";
 import { releaseName } from "./files/retired_folders.ts";
 
-/** The offsets that the checkpoint files store for one log. */
+/** The offsets that the checkpoint files store for one log, and the id of its topic if they have it. */
 export type SavedOffsets = Pick<
   PartitionLog,
-  "recoveryPoint" | "logStartOffset" | "highWatermark" | "firstDirtyOffset" | "committedEpochs"
+  "recoveryPoint" | "logStartOffset" | "highWatermark" | "firstDirtyOffset" | "committedEpochs" | "topicId"
 >;
 
 /** The checkpoint files of a directory, and the offset that each file stores per log. */
@@ -48,7 +49,10 @@ const checkpoints = {
   logStartOffsets: { file: LOG_START_OFFSET_CHECKPOINT, offset: "logStartOffset" },
   highWatermarks: { file: HIGH_WATERMARK_CHECKPOINT, offset: "highWatermark" },
   cleanerOffsets: { file: CLEANER_CHECKPOINT, offset: "firstDirtyOffset" },
-  /** Has an entry `LOG-EPOCH` with the start offset of each epoch. */
+  /**
+   * Has an entry `LOG-EPOCH` with the start offset of each epoch, and an entry `LOG:TOPIC_ID-0`. A reader that knows no
+   * ids takes the second for an epoch of a log that it does not have.
+   */
   epochs: { file: EPOCHS_CHECKPOINT, offset: "committedEpochs" },
 } as const satisfies Record<string, { readonly file: string; readonly offset: keyof SavedOffsets }>;
 
@@ -79,6 +83,11 @@ export class LogDirectory {
    * have been deleted on purpose.
    */
   readonly vanished = new Map<string, SavedOffsets>();
+  /**
+   * For a log that was found in the place of another topic's log, the saved offsets of that other log. They stay in the
+   * checkpoint files until the metadata says which topic has the name.
+   */
+  readonly displaced = new WeakMap<PartitionLog, SavedOffsets>();
   /**
    * True if the high watermark checkpoint must be rewritten before the marker `.sluice_running`. Either another program
    * wrote it, or it has an offset beyond the end of a log, because a power cut lost the log's last records.
@@ -166,15 +175,21 @@ export class LogDirectory {
     }
   }
 
-  /** The saved {@link PartitionLog.committedEpochs}, by log name. */
-  readEpochs(report: (event: LogEvent) => void): Map<string, EpochEntry[]> {
+  /**
+   * The saved {@link PartitionLog.committedEpochs} and topic ids, by log name. Call it after reading the high
+   * watermarks: the ids are outdated if another program has written those.
+   */
+  readEpochs(report: (event: LogEvent) => void) {
     const epochs = new Map<string, EpochEntry[]>();
+    const topicIds = new Map<string, Uuid>();
     for (const [key, startOffset] of this.readCheckpoint("epochs", report)) {
       const dash = key.lastIndexOf("-");
-      const name = key.slice(0, dash);
-      epochs.set(name, [...epochs.get(name) ?? [], { epoch: Number(key.slice(dash + 1)), startOffset }]);
+      const [name = "", topicId] = key.slice(0, dash).split(":");
+      if (topicId === undefined) {
+        epochs.set(name, [...epochs.get(name) ?? [], { epoch: Number(key.slice(dash + 1)), startOffset }]);
+      } else if (!this.isHighWatermarkStale) topicIds.set(name, topicId as Uuid);
     }
-    return epochs;
+    return { epochs, topicIds };
   }
 
   get isAdopted(): boolean {
@@ -194,7 +209,7 @@ export class LogDirectory {
    * call are on disk. Calls that are waiting for the next write share that write. Throws DiskError.
    */
   async writeCheckpoint(kind: CheckpointKind): Promise<void> {
-    // A high watermark shows that records are lost, and the epochs show which records they were.
+    // A high watermark shows that records are lost, and the epochs and topic ids show which records they were.
     if (kind === "highWatermarks") await this.writeCheckpoint("epochs");
     await this.#writes.get(kind)!.run();
     if (kind !== "logStartOffsets") return;
@@ -248,16 +263,16 @@ export class LogDirectory {
     }
     for (const [name, log] of this.logs) {
       if (kind === "cleanerOffsets" && !log.config.cleanupCompact) continue;
-      if (isNamed(log[offset])) yield [name, log[offset]];
+      const value = (this.displaced.get(log) ?? log)[offset];
+      if (isNamed(value)) yield [name, value];
     }
   }
 
   *#epochStarts(): Generator<readonly [name: string, offset: number]> {
-    for (const logs of [this.vanished, this.unopened, this.logs]) {
-      for (const [name, { committedEpochs }] of logs) {
-        for (const { epoch, startOffset } of committedEpochs) yield [`${name}-${epoch}`, startOffset];
-      }
+    for (const closed of [this.vanished, this.unopened]) {
+      for (const [name, saved] of closed) yield* epochEntries(name, saved);
     }
+    for (const [name, log] of this.logs) yield* epochEntries(name, this.displaced.get(log) ?? log);
   }
 
   /** Writes all checkpoint files for the logs that are here now. Throws DiskError. */
@@ -434,4 +449,12 @@ export class LogDirectory {
     const content = encodeUtf8(JSON.stringify({ version: 0, brokerEpoch }));
     await this.#disk.writeFileAtomic(join(this.path, CLEAN_SHUTDOWN_MARKER), content);
   }
+}
+
+function* epochEntries(
+  name: string,
+  saved: SavedOffsets,
+): Generator<readonly [name: string, offset: number]> {
+  if (saved.topicId !== null) yield [`${name}:${saved.topicId}-0`, 0];
+  for (const { epoch, startOffset } of saved.committedEpochs) yield [`${name}-${epoch}`, startOffset];
 }

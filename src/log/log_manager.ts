@@ -14,7 +14,7 @@ import type { LogConfig } from "./log_config.ts";
 import { createLogContext, type LogContext, type LogContextOptions } from "./log_context.ts";
 import { LogDirectory } from "./log_directory.ts";
 import { LogDisk } from "./files/log_disk.ts";
-import { endOf } from "./manager/found_logs.ts";
+import { endOf, hadRecords } from "./manager/found_logs.ts";
 import { NewTopicIds } from "./manager/new_topic_ids.ts";
 import { OpenLogs } from "./manager/open_logs.ts";
 import { LogScheduler } from "./manager/scheduler.ts";
@@ -24,7 +24,7 @@ import type { UncheckedLogs } from "./manager/unchecked_logs.ts";
 import { startUpkeep, type UpkeepIntervals, writeCheckpoints } from "./manager/upkeep.ts";
 import { FutureLogs } from "./moves/future_logs.ts";
 import type { PartitionLog } from "./partition_log.ts";
-import { namesTopic } from "./files/partition_metadata.ts";
+import { areOtherTopics, namesTopic } from "./files/partition_metadata.ts";
 import { join } from "./files/paths.ts";
 import { createLog } from "./recovery/log_loader.ts";
 import { RetentionRunner } from "./retention/retention_runner.ts";
@@ -236,6 +236,7 @@ export class LogManager {
       if (topicId === null || isDamaged) {
         void scheduler.forLog(existing, () => existing.saveTopicId(options.topicId));
       }
+      this.#confirm(existing);
       return existing;
     }
     assert(!scheduler.stopped, "no log is created after the log manager is closed");
@@ -243,11 +244,13 @@ export class LogManager {
     assert(!this.unchecked.has(name), "no log takes the place of one that is not open yet");
     const directory = this.#directoryForNew(name);
     this.#logs.freeName(directory, name);
-    const isNamesake = directory.beginNamesake(name);
-    const disk = new LogDisk(this.context.disk);
     const vanished = this.directories.map((each) => each.vanished.get(name)).find((saved) =>
-      saved !== undefined
+      saved !== undefined && !areOtherTopics(saved.topicId, options.topicId)
     );
+    // The entries of a lost log must count after a crash, until the inventory of its successor has the loss.
+    const isSuccessor = vanished !== undefined && directory.vanished.get(name) === vanished;
+    const isNamesake = isSuccessor || directory.beginNamesake(name);
+    const disk = new LogDisk(this.context.disk);
     const log = createLog({ ...this.context, disk, latency: directory.latency }, {
       directory: join(directory.path, name),
       config: options.config,
@@ -259,8 +262,8 @@ export class LogManager {
     // A log that is created during startup may replace a lost log, so it is not marked as complete. Such a loss may go
     // unnoticed, because the old directory may have vanished before any checkpoint file listed it.
     log.integrity.isEndProven = this.#hasStarted;
+    for (const each of this.directories) each.vanished.delete(name);
     if (vanished !== undefined) {
-      for (const each of this.directories) each.vanished.delete(name);
       log.reportDamage("its directory is missing");
       log.integrity.formerEpochs = vanished.committedEpochs;
       log.expectEnd(endOf(vanished));
@@ -273,6 +276,16 @@ export class LogManager {
       void scheduler.forLog(log, () => this.context.timers.yield().then(() => directory.endNamesake(log)));
     }
     return log;
+  }
+
+  /** Drops the saved offsets of other topics with the name of `log`, which the metadata has named. Throws DiskError. */
+  #confirm(log: PartitionLog): void {
+    for (const { vanished } of this.directories) vanished.delete(log.name);
+    const directory = this.#logs.directoryOf(log);
+    if (!directory.displaced.has(log)) return;
+    const isNamesake = directory.beginNamesake(log.name);
+    directory.displaced.delete(log);
+    if (isNamesake) void this.#scheduler.forLog(log, () => directory.endNamesake(log));
   }
 
   /**
@@ -340,17 +353,17 @@ export class LogManager {
    * Gives a partition's directory a `-stray` name, so that startup never opens it. Used for partitions that the cluster
    * does not know. Returns the new path, or null if there is no such log. Throws DiskError.
    *
-   * `isReplaced` says that the partition gets a new log at once, because this one has another topic id. If the saved
-   * offsets did not fit this log, they are those of the partition's real log, which then counts as lost.
+   * `isReplaced` says that the partition gets a new log at once, because this one has another topic id. If this log
+   * has taken the place of the partition's real log, that one then counts as lost.
    */
   setAside(topic: string, partition: number, { isReplaced = false } = {}): string | null {
     const log = this.get(topic, partition);
     if (log === undefined) return null;
     this.futures.forget(log.name);
-    const { vanished } = this.#logs.directoryOf(log);
+    const { vanished, displaced } = this.#logs.directoryOf(log);
     const target = this.#logs.setAside(log);
-    const saved = this.#logs.unfitting.get(log);
-    if (isReplaced && saved !== undefined) vanished.set(log.name, saved);
+    const saved = displaced.get(log) ?? this.#logs.unfitting.get(log);
+    if (isReplaced && saved !== undefined && hadRecords(saved)) vanished.set(log.name, saved);
     return target;
   }
 

@@ -25,9 +25,9 @@ async function remove(staged: StagedCluster, id: number): Promise<void> {
   });
 }
 
-async function end(staged: StagedCluster, how: (typeof ENDS)[number]): Promise<void> {
+async function end(staged: StagedCluster, how: "stop" | "kill" | "power cut"): Promise<void> {
   if (how === "stop") return await staged.stop(1);
-  staged.node(1).crash("process");
+  staged.node(1).crash(how === "kill" ? "process" : "power");
   await staged.reach(() => staged.node(1).state === "down");
 }
 
@@ -44,9 +44,17 @@ async function recreated(earlierRecords: number) {
   return { staged, earlier };
 }
 
-async function assertLossWith(staged: StagedCluster, log: Directory | null): Promise<void> {
+function replaceLog(staged: StagedCluster, log: Directory | null): void {
   place(dataOf(staged), "t-0", log);
   staged.node(1).machine.wasDamaged = true;
+}
+
+async function assertLossWith(staged: StagedCluster, log: Directory | null): Promise<void> {
+  replaceLog(staged, log);
+  await assertLoss(staged);
+}
+
+async function assertLoss(staged: StagedCluster): Promise<void> {
   await staged.start();
   const leader = await staged.leaderOf("t");
   assert.deepEqual(reportedMissing(leader).map(({ from, to }) => [from, to]), [[0, RECORDS]]);
@@ -70,29 +78,57 @@ for (const how of ENDS) {
   });
 
   Deno.test(`a topic that is made again after a broker's ${how} has no loss`, async () => {
-    for (const isDeletedBefore of [false, true]) {
+    for (const variant of ["deleted before", "deleted after", "directory removed"]) {
+      const isDeletedBefore = variant === "deleted before";
       const staged = new StagedCluster([["broker"], ["broker"], ["controller"]]);
       await staged.start();
       await fill(staged, [1, 2], RECORDS);
       if (isDeletedBefore) await remove(staged, 2);
       await end(staged, how);
       if (!isDeletedBefore) await remove(staged, 2);
+      if (variant === "directory removed") replaceLog(staged, null);
       await staged.createTopic("t", [2, 1]);
       await staged.stop(2);
       await staged.start(1);
       const { log } = staged.replica(1, "t")!;
-      assert.deepEqual([log.isShort, log.logEndOffset], [false, 0]);
+      assert.deepEqual([log.isShort, log.logEndOffset], [false, 0], variant);
     }
   });
 }
 
-for (const [how, records] of [["stop", 5], ["stop", 15], ["kill", 5]] as const) {
-  Deno.test(`a log that another topic's ${records} records replace is reported after a ${how}`, async () => {
-    const { staged, earlier } = await recreated(records);
-    await end(staged, how);
-    await assertLossWith(staged, earlier);
-  });
+for (const how of [...ENDS, "power cut"] as const) {
+  for (const records of [5, RECORDS, 15]) {
+    Deno.test(`a log that another topic's ${records} records replace is reported after a ${how}`, async () => {
+      const { staged, earlier } = await recreated(records);
+      await end(staged, how);
+      await assertLossWith(staged, earlier);
+    });
+  }
 }
+
+Deno.test("a log that a shorter one replaces is reported in a directory without saved topic ids", async () => {
+  const { staged, earlier } = await recreated(5);
+  await staged.stop(1);
+  place(dataOf(staged), ".sluice_epochs", null);
+  await assertLossWith(staged, earlier);
+});
+
+Deno.test("a replaced log is reported if the next start is killed at any time", async () => {
+  const { staged, earlier } = await recreated(15);
+  await staged.stop(1);
+  replaceLog(staged, earlier);
+  const backup = staged.backUp(1);
+  const hasStray = () => [...dataOf(staged).entries()].some(([name]) => name.endsWith("-stray"));
+  for (const ms of [0, 0.1, 0.3, 1, 2, 4, 8, 16, 32, 64]) {
+    staged.restore(1, backup);
+    staged.node(1).start();
+    await staged.reach(hasStray);
+    await staged.wait(ms);
+    await end(staged, "kill");
+    await assertLoss(staged);
+    await staged.stop(1);
+  }
+});
 
 Deno.test("a topic that is made again just before a crash has no loss", async () => {
   for (const death of ["process", "power"] as const) {

@@ -31,3 +31,8 @@ export function decodePartitionMetadata(bytes: Uint8Array): Uuid {
 export function namesTopic(saved: Uuid, wanted: Uuid): boolean {
   return saved === wanted || [...wanted].filter((character, at) => character !== saved[at]).length === 1;
 }
+
+/** Whether both ids are known, and name different topics. */
+export function areOtherTopics(a: Uuid | null, b: Uuid | null): boolean {
+  return a !== null && b !== null && !namesTopic(a, b);
+}

@@ -7,12 +7,18 @@
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { type Disk, DiskError } from "../../platform/disk.ts";
 import type { Uuid } from "../../core/ids.ts";
+import { areOtherTopics } from "./partition_metadata.ts";
 import { readOwner, saveOwner } from "./owner_file.ts";
 import { baseName } from "./paths.ts";
 
-/** Returns true if the checkpoint entries of the folder's former name belong to another log. Throws DiskError. */
-export function hasReleasedName(disk: Disk, folder: string): boolean {
-  return ifAccessible(() => readOwner(disk, folder))?.name === baseName(folder);
+/**
+ * Returns true if the checkpoint entries of the folder's former name belong to another log. `savedId` is their topic id.
+ * Throws DiskError.
+ */
+export function hasReleasedName(disk: Disk, folder: string, savedId: Uuid | null): boolean {
+  const owner = ifAccessible(() => readOwner(disk, folder));
+  return owner !== null &&
+    (owner.name === baseName(folder) || areOtherTopics(owner.topicId as Uuid, savedId));
 }
 
 /** Call it only when no checkpoint file on disk has the offsets of the folder's log. Throws DiskError. */

@@ -8,8 +8,10 @@ import type { DirectoryLock, Disk } from "../../platform/disk.ts";
 import { isMarked, namesMarkedAs, partitionIn } from "../files/directory_entries.ts";
 import {
   DELETE_DIRECTORY_SUFFIX,
+  INVENTORY,
   LOG_SUFFIX,
   offsetOfName,
+  PARTITION_METADATA,
   partitionDirectoryName,
   STRAY_DIRECTORY_SUFFIX,
   type TopicPartition,
@@ -61,6 +63,7 @@ const NO_OFFSETS: SavedOffsets = {
   highWatermark: 0,
   firstDirtyOffset: 0,
   committedEpochs: [],
+  topicId: null,
 };
 
 export class LogSearch {
@@ -88,19 +91,26 @@ export class LogSearch {
     const lastEnd = closedEpoch !== null ? "closed" : killedEpoch !== null ? "killed" : "unknown";
     const deleted: string[] = [];
     const strays: string[] = [];
-    for (const { name, isDirectory } of disk.list(directory.path)) {
-      if (!isDirectory) continue;
+    const folders = disk.list(directory.path).filter(({ isDirectory }) => isDirectory);
+    // The logs whose checkpoint entries are those of a deleted or stray folder.
+    const retired = new Set<string>();
+    for (const { name } of folders) {
       if (isMarked(name, DELETE_DIRECTORY_SUFFIX)) deleted.push(name);
       if (isMarked(name, STRAY_DIRECTORY_SUFFIX)) strays.push(name);
-      const explained = namesMarkedAs(name, names);
-      if (explained.length > 0 && !hasReleasedName(disk, join(directory.path, name))) {
-        for (const one of explained) names.delete(one);
+      for (const one of namesMarkedAs(name, names)) {
+        if (!hasReleasedName(disk, join(directory.path, name), savedOf(one).topicId)) retired.add(one);
       }
+      yield;
+    }
+    for (const name of retired) names.delete(name);
+    for (const { name } of folders) {
       yield;
       const copied = partitionOfFuture(name);
       const partition = copied ?? partitionIn(disk, directory.path, name, isKnown);
       if (partition === null || this.#options.isForeign?.(partition) === true) continue;
       const found = this.#partition(partition);
+      // A power cut may keep the directory of a new log, and lose its marker.
+      if (retired.has(name) && isBare(disk, join(directory.path, name))) directory.beginNamesake(name);
       const isNamesake = copied === null && directory.isNamesake(name);
       const saved = isNamesake ? NO_OFFSETS : savedOf(found.name);
       const isListed = isNamesake || names.has(found.name) || isKnown(found.name);
@@ -111,8 +121,7 @@ export class LogSearch {
     for (const name of names) {
       if (directory.unopened.has(name)) continue;
       const saved = certainOffsets({ saved: savedOf(name), lastEnd });
-      // A start offset counts by itself: the saved end may be older, and deleted records must not be copied back.
-      if (endOf(saved) > 0 || saved.logStartOffset > 0) directory.vanished.set(name, saved);
+      if (hadRecords(saved)) directory.vanished.set(name, saved);
     }
     const named = directory.checkpointedNames;
     const isFree = (name: string) =>
@@ -150,7 +159,7 @@ export class LogSearch {
     const logStartOffsets = directory.readCheckpoint("logStartOffsets", report);
     const highWatermarks = directory.readCheckpoint("highWatermarks", report);
     const cleanerOffsets = directory.readCheckpoint("cleanerOffsets", report);
-    const epochs = directory.readEpochs(report);
+    const { epochs, topicIds } = directory.readEpochs(report);
     return {
       // Takes the log names from the high watermark checkpoint, because it is the most often updated checkpoint file.
       names: new Set(highWatermarks.keys()),
@@ -161,6 +170,7 @@ export class LogSearch {
         highWatermark: highWatermarks.get(name) ?? 0,
         firstDirtyOffset: cleanerOffsets.get(name) ?? 0,
         committedEpochs: epochs.get(name) ?? [],
+        topicId: topicIds.get(name) ?? null,
       }),
     };
   }
@@ -175,6 +185,11 @@ export class LogSearch {
   }
 }
 
+/** Whether a log's directory has neither a topic id nor an inventory yet. */
+function isBare(disk: Disk, path: string): boolean {
+  return ![PARTITION_METADATA, INVENTORY].some((file) => disk.exists(join(path, file)));
+}
+
 /** The saved offsets that a log must have reached. A power cut normally loses unflushed records, or a whole new log. */
 function certainOffsets({ saved, lastEnd }: Pick<FoundLog, "saved" | "lastEnd">): SavedOffsets {
   if (lastEnd !== "unknown") return saved;
@@ -182,13 +197,17 @@ function certainOffsets({ saved, lastEnd }: Pick<FoundLog, "saved" | "lastEnd">)
 }
 
 /**
- * Returns the saved offsets if they do not fit the log that was opened, otherwise null. The checkpoint files have no
- * topic ids, so only the log's end shows that it has taken the place of another log.
+ * Returns the saved offsets if they have no topic id and the log ends before them, otherwise null. In a directory from
+ * Kafka or an earlier release, nothing else shows that the log has taken the place of another one.
  */
 export function unfittingOffsets(found: FoundLog, { logEndOffset }: PartitionLog): SavedOffsets | null {
   const saved = certainOffsets(found);
-  const isExact = found.lastEnd === "closed" && found.directory.wasAdopted && saved.recoveryPoint > 0;
-  return logEndOffset < endOf(saved) || isExact && logEndOffset > endOf(saved) ? saved : null;
+  return saved.topicId === null && logEndOffset < endOf(saved) ? saved : null;
+}
+
+/** A start offset counts by itself: the saved end may be older, and deleted records must not be copied back. */
+export function hadRecords(saved: SavedOffsets): boolean {
+  return endOf(saved) > 0 || saved.logStartOffset > 0;
 }
 
 /** The offset that a log had reached according to its checkpoints. */

@@ -8,6 +8,7 @@
 import type { Steps } from "../../core/work/steps.ts";
 import { DiskError } from "../../platform/disk.ts";
 import { MOVED_MARKER, PARTITION_METADATA } from "../files/file_names.ts";
+import { areOtherTopics } from "../files/partition_metadata.ts";
 import type { LogConfig } from "../log_config.ts";
 import type { LogContext } from "../log_context.ts";
 import { LogDisk } from "../files/log_disk.ts";
@@ -15,7 +16,7 @@ import type { FutureLogs } from "../moves/future_logs.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { join } from "../files/paths.ts";
 import { loadLog, type OpenLogOptions } from "../recovery/log_loader.ts";
-import { type FoundLog, type FoundPartition, unfittingOffsets } from "./found_logs.ts";
+import { type FoundLog, type FoundPartition, hadRecords, unfittingOffsets } from "./found_logs.ts";
 import type { OpenLogs } from "./open_logs.ts";
 import type { LogScheduler } from "./scheduler.ts";
 
@@ -62,7 +63,9 @@ export class LogOpener {
       }
       for (const copy of found.copies) yield* this.#resumeMove(found, copy, current);
       return () => {
-        if (current !== undefined) this.#adopt(current);
+        if (current === undefined) return;
+        this.#adopt(current);
+        for (const one of opened.slice(0, -1)) this.#noteOtherTopic(one.found, current.log);
       };
     } catch (error) {
       for (const { log } of opened) log.abandon();
@@ -82,19 +85,25 @@ export class LogOpener {
     const hasCopy = found.copies.some((copy) => copy.directory === directory);
     const isLeft = found.logs.length > 1 && (hasCopy || disk.exists(join(path, MOVED_MARKER)));
     const saved = isLeft ? { ...one.saved, highWatermark: 0, recoveryPoint: 0 } : one.saved;
+    // After a data loss, removes the "running" marker file. At the next start, that file would mean that no data was
+    // lost, and this replica could wrongly count as in sync.
+    const onLoss = () => {
+      this.#parts.onLoss();
+      directory.removeRunningMarker();
+    };
     const log = yield* this.#openFiles({ ...one, saved }, disk, {
       directory: path,
       config: this.#parts.configOf(found.topic),
       // An old log was not closed, and the checkpoint no longer has its start offset. Its deleted segments would seem
       // missing.
       ...isLeft ? { isAdopted: false, isStartComplete: false, isCompactionOwn: false } : {},
-      // After a data loss, removes the "running" marker file. At the next start, that file would mean that no data was
-      // lost, and this replica could wrongly count as in sync.
-      onLoss: () => {
-        this.#parts.onLoss();
-        directory.removeRunningMarker();
-      },
+      onLoss,
     });
+    if (areOtherTopics(saved.topicId, log.topicId)) {
+      directory.displaced.set(log, saved);
+      if (hadRecords(saved)) onLoss();
+      return { found: one, log, disk };
+    }
     // If the saved high watermark is beyond the log's end, the checkpoint file must be rewritten. Otherwise the next
     // start would conclude that the log has lost records.
     if (one.saved.highWatermark > log.logEndOffset) directory.isHighWatermarkStale = true;
@@ -132,6 +141,13 @@ export class LogOpener {
     const unfitting = unfittingOffsets(found, log);
     if (unfitting !== null) logs.unfitting.set(log, unfitting);
     if (isNamesake) void scheduler.forLog(log, () => directory.endNamesake(log));
+  }
+
+  /** Keeps the offsets of a log that gave way to another topic's log, in case the metadata names its topic. */
+  #noteOtherTopic({ directory, saved }: FoundLog, better: PartitionLog): void {
+    if (!areOtherTopics(saved.topicId, better.topicId) || !hadRecords(saved)) return;
+    directory.vanished.set(better.name, saved);
+    this.#parts.onLoss();
   }
 
   /**

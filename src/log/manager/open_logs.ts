@@ -35,7 +35,7 @@ interface DeletedLog {
 export class OpenLogs {
   /** The directories whose disk has failed. They stay offline until the next start. */
   readonly failed = new Set<LogDirectory>();
-  /** The saved offsets that did not fit a log at startup. They may be those of a log whose place it has taken. */
+  /** The saved offsets without a topic id that a log did not reach at startup. It may have replaced their log. */
   readonly unfitting = new WeakMap<PartitionLog, SavedOffsets>();
   readonly #context: LogContext;
   readonly #scheduler: LogScheduler;

@@ -22,7 +22,7 @@ import type { LoadedLog } from "../log_parts.ts";
 import { createSegment, isSaved, LogSegments } from "../segments/log_segments.ts";
 import { PartitionLog } from "../partition_log.ts";
 import { type Owner, saveOwner } from "../files/owner_file.ts";
-import { decodePartitionMetadata } from "../files/partition_metadata.ts";
+import { areOtherTopics, decodePartitionMetadata } from "../files/partition_metadata.ts";
 import { baseName, join } from "../files/paths.ts";
 import { ProducerState } from "../producers/producer_state.ts";
 import type { Segment } from "../segments/segment.ts";
@@ -69,6 +69,8 @@ export interface OpenLogOptions {
   readonly highWatermark: number;
   /** The entries from the file `.sluice_epochs`; none by default. See {@link PartitionLog.committedEpochs}. */
   readonly committedEpochs?: readonly EpochEntry[];
+  /** The topic that the saved offsets belong to, if known. A log of another topic opens without them. */
+  readonly topicId?: Uuid | null;
   /**
    * The first uncompacted offset, from the file `cleaner-offset-checkpoint`; 0 if the file has no entry for this log.
    */
@@ -83,6 +85,12 @@ export interface OpenLogOptions {
   /** Whether the log supports the repair of corrupt data; false by default. See {@link PartitionLog.isRepairable}. */
   readonly isRepairable?: boolean;
 }
+
+/** The options for a log that the checkpoint files say nothing about. */
+const NOTHING_SAVED = {
+  ...{ recoveryPoint: 0, logStartOffset: 0, highWatermark: 0, firstDirtyOffset: 0, committedEpochs: [] },
+  ...{ isStartUnknown: true, isStartComplete: false, isAdopted: false, isCompactionOwn: false },
+} satisfies Partial<OpenLogOptions>;
 
 /** Opens the log in a directory, which is created when it is absent. Throws DiskError. */
 export async function openLog(context: LogContext, options: OpenLogOptions): Promise<PartitionLog> {
@@ -115,9 +123,11 @@ export function* loadLog(context: LogContext, options: OpenLogOptions): Steps<Pa
 function* openFound(
   context: LogContext,
   found: FoundSegments,
-  saved: OpenLogOptions,
+  given: OpenLogOptions,
   owner: Owner | null,
 ): Steps<PartitionLog> {
+  const topicId = found.readSmallFile(PARTITION_METADATA, decodePartitionMetadata);
+  const saved = areOtherTopics(given.topicId ?? null, topicId) ? { ...given, ...NOTHING_SAVED } : given;
   const { directory, isRepairable = false, recoveryPoint } = saved;
   const isAllWritten = saved.cleanShutdown || saved.isAllWritten === true;
   const epochs = found.readSmallFile(LEADER_EPOCH_CHECKPOINT, LeaderEpochCache.decode);
@@ -125,7 +135,6 @@ function* openFound(
   const hasInventory = isRepairable && found.names.includes(INVENTORY);
   const holdings = hasInventory ? found.readSmallFile(INVENTORY, decodeHoldings) : null;
   if (hasInventory && holdings === null) context.disk.remove(join(directory, INVENTORY));
-  const topicId = found.readSmallFile(PARTITION_METADATA, decodePartitionMetadata);
   if (isRepairable && topicId !== null) saveOwner(context.disk, directory, topicId, owner);
   const trim = holdings?.trim;
   const trimmedTo = trim?.owner === ownerOf({ topicId, name: baseName(directory) }) ? trim.offset : 0;

@@ -61,7 +61,8 @@ Deno.test("a checkpoint of many logs is made in slices, and says the last of eac
   const lines = new TextDecoder().decode(disk.readFile("/data/replication-offset-checkpoint")).split("\n");
   assert.deepEqual(lines.slice(0, 3), ["0", String(MANY + 1), "a 0 1"]);
   assert.ok(time.most > 0 && time.most <= MOST, `${time.most} logs in one turn`);
-  assert.ok(time.all <= 2 * MANY, `${time.all} looks at ${MANY} logs for three who ask`);
+  // Two passes for each of two files: the topic ids are saved before the high watermarks.
+  assert.ok(time.all <= 4 * MANY, `${time.all} looks at ${MANY} logs for three who ask`);
 });
 
 Deno.test("the checkpoint files are made to speak of many namesakes at once, not for each", async () => {
@@ -74,5 +75,5 @@ Deno.test("the checkpoint files are made to speak of many namesakes at once, not
   for (let turn = 0; turn < 50 * MANY; turn++) await Promise.resolve();
   for (const log of manager.logs()) assert.equal(disk.exists(`${log.directory}/.namesake`), false, log.name);
   assert.ok(time.most > 0 && time.most <= MOST, `${time.most} logs in one turn`);
-  assert.ok(time.all <= 10 * MANY, `${time.all} looks at ${MANY} logs`);
+  assert.ok(time.all <= 14 * MANY, `${time.all} looks at ${MANY} logs`);
 });
