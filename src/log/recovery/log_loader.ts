@@ -252,6 +252,8 @@ function* assemble(
   const { directory, config, cleanShutdown, holdings, epochs: known } = options;
   const { names } = found;
   const epochs = known ?? new LeaderEpochCache();
+  // A recovery drops the entries from the recovery point on, and finds only those again that have a batch.
+  const atStart = epochs.entries.find(({ startOffset }) => startOffset === options.logStartOffset);
   const opened = yield* openSegments(context, found.list, { ...options, epochs });
   let { list } = opened;
   let logEndOffset = opened.nextOffset;
@@ -269,6 +271,9 @@ function* assemble(
   // A log that deletion has emptied keeps its epoch, which tells to which history its start offset belongs.
   const isEmptied = logStartOffset > 0 && logStartOffset === logEndOffset;
   epochs.truncateFromEnd(isEmptied ? logEndOffset + 1 : logEndOffset);
+  if (isEmptied && epochs.latestEpoch < 0 && atStart?.startOffset === logStartOffset) {
+    epochs.assign(atStart.epoch, logStartOffset);
+  }
   // The index may have outlived the last records.
   list.at(-1)!.abortedTxns?.truncateToOffset(logEndOffset);
   // Reads missing leader epochs from the batches. This is not needed after a clean shutdown, because the epoch file is
