@@ -110,6 +110,31 @@ Deno.test({
 });
 
 Deno.test({
+  name: "start: a used directory on a disk without any room is refused with a way out that works",
+  ignore: !hasTinyDisks,
+  sanitizeOps: false,
+  sanitizeResources: false,
+  fn: async () => {
+    const diskBytes = 8 * 1024 * 1024;
+    await withTinyDisk(diskBytes, async (path) => {
+      const dataDir = `${path}/data`;
+      {
+        await using first = await startBroker({ dataDir });
+        await first.kill();
+      }
+      await Deno.writeFile(`${dataDir}/.sluice_ballast`, new Uint8Array(0));
+      await Deno.writeFile(`${path}/few`, new Uint8Array(1024 * 1024));
+      await assert.rejects(Deno.writeFile(`${path}/filler`, new Uint8Array(diskBytes)));
+      const ended = await refusal({ dataDir });
+      assertClear(ended, /is full.*\nFree a few megabytes/);
+      assert.ok(ended.stderr.includes(`the disk of ${dataDir}`), ended.stderr);
+      await Deno.remove(`${path}/few`);
+      await using _second = await startBroker({ dataDir });
+    });
+  },
+});
+
+Deno.test({
   name: "start: a directory on a read-only file system is named",
   ignore: !hasTinyDisks,
   sanitizeOps: false,

@@ -2,6 +2,7 @@
 
 import type { BrokerConfig } from "../../../config/broker_config.ts";
 import { Node, type NodeOptions } from "../../../node/node.ts";
+import { DiskError } from "../../../platform/disk.ts";
 import { NetworkError } from "../../../platform/network/network.ts";
 import { type CliContext, ExitCode, print } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
@@ -15,6 +16,19 @@ const START_GRACE_MS = 3_000;
 
 /** Starts a node, reports when it is ready, and stops it on a signal. */
 export async function serveNode(config: BrokerConfig, run: Run, context: CliContext): Promise<void> {
+  try {
+    await serve(config, run, context);
+  } catch (error) {
+    if (!(error instanceof DiskError && error.code === "no-space")) throw error;
+    // Even a node that only serves reads must store its vote and its registration first.
+    throw new CommandError([
+      `the disk of ${error.path} is full, and the node cannot run without writing to it (${error.message})`,
+      "Free a few megabytes on that disk or enlarge it, and start the node again. Do not remove segments.",
+    ]);
+  }
+}
+
+async function serve(config: BrokerConfig, run: Run, context: CliContext): Promise<void> {
   const { process, platform } = context;
   const { logger, directories, kept } = run;
   const failed = Promise.withResolvers<never>();
