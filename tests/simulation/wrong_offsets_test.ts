@@ -2,6 +2,8 @@
 
 import assert from "node:assert/strict";
 import { reportedMissing } from "../../src/broker/repair/damaged_replicas.ts";
+import { ConfigResourceType } from "../../src/metadata/image.ts";
+import { incrementalAlterConfigs } from "../../src/protocol/messages/44_incremental_alter_configs.ts";
 import { alterPartitionReassignments } from "../../src/protocol/messages/45_alter_partition_reassignments.ts";
 import { place } from "../simulator/disk/copies.ts";
 import type { Directory } from "../simulator/disk/directory.ts";
@@ -103,4 +105,40 @@ for (const second of [2, 4]) {
     assert.equal(await countLost(), 1);
     assert.deepEqual(missingOn(1).map(({ isLost }) => isLost), [true]);
   });
+}
+
+for (const [what, harm] of Object.entries(HARMS)) {
+  for (const when of ["at once", "after a restart", "on two replicas"]) {
+    Deno.test(`compaction waits at ${what}, and goes on when the loss is accepted ${when}`, async () => {
+      const { staged, logOf, missingOn, change, reassign } = await withLoss(harm);
+      if (when === "on two replicas") await reassign([1, 2]);
+      const served = await staged.read("t");
+      const cutFiles = () => [...logOf(1).entries()].filter(([name]) => name.endsWith(".cut"));
+      await staged.send(1, incrementalAlterConfigs, {
+        validateOnly: false,
+        resources: [{
+          ...{ resourceType: ConfigResourceType.TOPIC, resourceName: "t" },
+          configs: [{ name: "cleanup.policy", configOperation: 0, value: "compact" }],
+        }],
+      });
+      await staged.wait(10_000);
+      if (when === "after a restart") await change(() => {}).then(() => staged.wait(10_000));
+      // Another replica has placeholders instead of these batches, and compacts its own log.
+      assert.equal(staged.replica(1, "t")!.log.firstDirtyOffset, 0);
+      assert(missingOn(1).length > 0 && missingOn(1).every(({ isLost }) => isLost));
+      assert.deepEqual(cutFiles(), []);
+
+      const { log } = staged.replica(1, "t")!;
+      for (const id of [1, 2]) staged.replica(id, "t")?.log.integrity.acceptLoss();
+      await staged.reach(() => log.firstDirtyOffset === log.active.baseOffset);
+      await staged.preferLeaders();
+      assert.notDeepEqual(cutFiles(), []);
+      const kept = [...served].filter(([offset]) => offset >= log.active.baseOffset - 1);
+      for (let starts = 0; starts < 2; starts++) {
+        assert.deepEqual([[...await staged.read("t")], missingOn(1)], [kept, []]);
+        await change(() => {});
+        await staged.preferLeaders();
+      }
+    });
+  }
 }

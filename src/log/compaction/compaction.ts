@@ -171,7 +171,9 @@ class Compaction {
     } catch (error) {
       if (error instanceof Stopped) return "interrupted";
       if (!(error instanceof Damage)) throw error;
-      log.context.report({ kind: "uncleanable", log: log.name, message: error.message });
+      const message =
+        `${error.message}. Compaction waits for a repair; without a copy, the repair needs "sluice topic accept-loss"`;
+      log.context.report({ kind: "uncleanable", log: log.name, message });
       log.noteDamage(error.message, error.offset);
       return "damaged";
     }

@@ -84,7 +84,7 @@ export class LogIntegrity implements SavedDamage {
   isRestoring = false;
   /** The offset at which this replica began to lead from an older copy of the log; -1 if it did not. Not saved. */
   restoredAt = -1;
-  /** Counts the repairs that have changed a segment or the end of the log. */
+  /** Counts the repairs that have changed a segment or the end of the log, and the accepted losses. */
   repairs = 0;
   /**
    * The compacted segments that were found with another size or stamp than the inventory lists, with their entries by
@@ -180,11 +180,13 @@ export class LogIntegrity implements SavedDamage {
   }
 
   /**
-   * Called when an operator accepts the data loss. This has two effects:
+   * Called when an operator accepts the data loss. This has three effects:
    * - Ranges that are marked as lost are no longer reported.
    * - A repair may declare a missing range lost as soon as no live replica has it.
+   * - Compaction that has stopped at the damage tries again.
    */
   acceptLoss(): void {
+    this.repairs++;
     this.#ranges = this.#ranges.map((range) =>
       range.kind === "lost" ? { ...range, kind: "accepted" } : range
     );

@@ -10,6 +10,8 @@ import { isPlaceholder } from "./placeholder.ts";
 
 /** The fault for batches whose checksum is valid, but whose offsets do not fit their position in the file. */
 export const WRONG_OFFSET = "a wrong offset";
+/** The fault for such batches once their loss is accepted, if they keep the log from being compacted. */
+export const ACCEPTED_OFFSET = "a wrong offset whose loss is accepted";
 
 /**
  * A part of a segment where offsets are missing or bytes are damaged. It lies between two valid batches, or at the
@@ -81,8 +83,10 @@ export function* checkSegment(
     if (isMisplaced) {
       const isGivenUp = log.integrity.hasGivenUp({ from, to }) &&
         log.integrity.givenUpTo(Math.max(from, log.logStartOffset)) >= to;
-      if (isGivenUp) placeholders.push({ from, to });
-      else fault ??= WRONG_OFFSET;
+      if (!isGivenUp) fault ??= WRONG_OFFSET;
+      else if (log.config.cleanupCompact && log.integrity.within({ from, to }, "lost").length === 0) {
+        fault ??= ACCEPTED_OFFSET;
+      } else placeholders.push({ from, to });
     }
     // Batches that only repeat earlier offsets (KAFKA-3919) are not a fault, because no records are missing. A repair
     // leaves such batches in the file.

@@ -18,7 +18,7 @@ import { rebuildIndexes } from "../recovery/segment_rebuild.ts";
 import { Segment } from "../segments/segment.ts";
 import { type OffsetRange, overlaps, rangeText } from "./integrity.ts";
 import { firstPlaceholder } from "./placeholder.ts";
-import { checkSegment, type Gap, type OddEpoch, WRONG_OFFSET } from "./segment_check.ts";
+import { ACCEPTED_OFFSET, checkSegment, type Gap, type OddEpoch, WRONG_OFFSET } from "./segment_check.ts";
 import { readDigest, stampOf } from "./stamp.ts";
 
 /**
@@ -155,7 +155,9 @@ class SegmentRepair {
       repaired.pins++;
       try {
         await runSteps(this.#write(repaired, gaps), work);
-        if (this.#isWanted && await swapSegments(this.#log, [this.#old], repaired)) await this.#noteFilled();
+        if (this.#isWanted && await swapSegments(this.#log, [this.#old], repaired)) {
+          await this.#noteFilled(gaps);
+        }
       } finally {
         repaired.pins--;
         if (repaired.path("").endsWith(CLEANED_SUFFIX)) repaired.removeFiles();
@@ -214,7 +216,8 @@ class SegmentRepair {
     for (const range of lost) {
       for (const one of placeholders) integrity.add({ ...clipped(one, range), kind: "lost" });
     }
-    for (const { from, to } of gaps) {
+    for (const { from, to, fault } of gaps) {
+      if (fault === ACCEPTED_OFFSET) continue;
       integrity.add({ kind: "missing", from, to });
       if (from === to || to <= log.logStartOffset || known.some((one) => overlaps(one, { from, to }))) {
         continue;
@@ -256,7 +259,10 @@ class SegmentRepair {
     let position = 0;
     for (const gap of gaps) {
       yield* this.#copy(repaired, { from: position, to: gap.start.position });
-      yield* this.#fill(repaired, { from: gap.start.offset, to: gap.to });
+      const range = { from: gap.start.offset, to: gap.to };
+      yield* gap.fault === ACCEPTED_OFFSET
+        ? this.#addPlaceholders(repaired, range)
+        : this.#fill(repaired, range);
       position = gap.endPosition;
     }
     yield* this.#copy(repaired, { from: position, to: this.#old.sizeBytes });
@@ -348,7 +354,7 @@ class SegmentRepair {
   }
 
   /** Records the filled ranges as repaired or lost, after the new segment has replaced the old one. */
-  async #noteFilled(): Promise<void> {
+  async #noteFilled(gaps: readonly Gap[]): Promise<void> {
     const log = this.#log;
     const { integrity } = log;
     if (log.truncations !== this.#truncations) return;
@@ -359,6 +365,13 @@ class SegmentRepair {
       integrity.add({ ...range, kind: "repaired" });
       if (origin === null) log.noteLost(range);
       else this.#report("repaired", `copied ${rangeText(range)} from ${origin}`);
+    }
+    for (const gap of gaps) {
+      if (gap.fault !== ACCEPTED_OFFSET) continue;
+      this.#report(
+        "repaired",
+        `set aside the batches in place of ${rangeText(gap)}, so that compaction can go on`,
+      );
     }
     // Also clears missing ranges below the log start offset, because deleted records need no repair.
     integrity.onDeleted(log.logStartOffset);
