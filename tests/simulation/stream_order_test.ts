@@ -658,3 +658,35 @@ test(
     assert.deepEqual(await results(), [20, 20, 21]);
   },
 );
+
+const lastStatus = () =>
+  stream<string>("a").groupBy((event) => event.split(" ")[0]!).reduce((_, event) => event).to("out", json);
+const twiceRegrouped = () =>
+  stream<string>("a").selectKey((event) => event).repartition().groupBy(() => "all").reduce((_, one) => one);
+
+for (
+  const [name, declare, events, warning] of [
+    [
+      "one key from two partitions",
+      lastStatus,
+      [["o1 open", 0], ["o1 paid", 1]],
+      /of reduce .* the same time/,
+    ],
+    ["one key from one partition", lastStatus, [["o1 open", 0], ["o1 paid", 0], ["o2 open", 1]], /^$/],
+    ["two keys that meet later", twiceRegrouped, [["x", 0], ["y", 1]], /of reduce .* the same time/],
+    ["a count", () => void stream("a").groupBy(() => "g").window("1m").count(), [["x", 0], ["y", 1]], /^$/],
+  ] as const
+) {
+  test(`records of one millisecond are told of if their order is open: ${name}`, declare, async (app) => {
+    await app.lab.produce(
+      "a",
+      events.map(([event, partition]) => ({
+        ...{ key: encodeUtf8(event), value: encodeUtf8(JSON.stringify(event)) },
+        ...{ timestamp: OLD_MS, partition, headers: [] },
+      })),
+    );
+    app.start();
+    await app.results();
+    assert.match(app.lab.warnings.join(), warning);
+  });
+}

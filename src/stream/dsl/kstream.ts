@@ -411,7 +411,7 @@ export class KStream<K, V> {
     return program.add([node], {
       kind: keepsKeys ? "processValues" : "process",
       code: processor as object,
-      roles: [roleOfStores(stores), "expand", keepsKeys ? "select" : "rename"],
+      roles: [roleOfStores(stores), "stamped", "expand", keepsKeys ? "select" : "rename"],
       habits,
       hasTimers: true,
       stores: Object.values(stores),

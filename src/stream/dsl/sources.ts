@@ -4,7 +4,6 @@ import { types } from "node:util";
 import { UsageError } from "../../core/errors.ts";
 import type { TopicName } from "../graph/node.ts";
 import { currentProgram, type Program } from "../graph/program.ts";
-import { Habits } from "../graph/proof/habits.ts";
 import { serdeAt } from "../serdes/schemas.ts";
 import { type AnySerde, innerOf, type NamedTypes, type SerdeName, serdeOf } from "../serdes/serde.ts";
 import { checkedTopic, extracting, reading, type ReadingOptions } from "../steps/topics.ts";
@@ -68,7 +67,6 @@ function read(topic: string | RegExp, options: SourceOptions): StreamParts {
     node: program.add([], {
       roles: ["pass"],
       source: name,
-      habits: new Habits(program.habits),
       serdes,
       ...reading({ ...serdes, timestampOf }),
       ...timestampOf && { timeOf: extracting(serdes, timestampOf) },

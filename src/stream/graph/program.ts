@@ -4,7 +4,7 @@ import { UsageError } from "../../core/errors.ts";
 import { takeMistakes } from "./mistakes.ts";
 import type { Node, TopicName } from "./node.ts";
 import type { ProgramSchemas } from "../serdes/schemas.ts";
-import type { HabitWatch } from "./proof/habits.ts";
+import { Habits, type HabitWatch } from "./proof/habits.ts";
 import type { GlobalTable } from "./topology.ts";
 
 /** Collects the operators that `stream`, `table` and their chained methods declare. */
@@ -26,7 +26,12 @@ export class Program {
     parents: readonly Node[],
     node: Omit<Node, "children" | "stores"> & Partial<Pick<Node, "stores">>,
   ): Node {
-    const added = { stores: [], ...node, children: [] };
+    const added = {
+      stores: [],
+      ...node.source && { habits: new Habits(this.habits) },
+      ...node,
+      children: [],
+    };
     for (const parent of parents) parent.children.push(added);
     this.nodes.push(added);
     return added;

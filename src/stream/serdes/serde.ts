@@ -129,9 +129,11 @@ function numberSerde(
 function wanted<T>(value: T, type: string, fits: boolean): T {
   if (fits) return value;
   const text = String(value);
-  throw new UsageError(
-    `"${text.length > SHOWN_LENGTH ? `${text.slice(0, SHOWN_LENGTH)}…` : text}" is not a valid ${type}`,
-  );
+  const shown = text.length > SHOWN_LENGTH ? `${text.slice(0, SHOWN_LENGTH)}…` : text;
+  const kind = type === "text"
+    ? `; it has the type ${typeof value}, so convert it with String() or choose another serde`
+    : "";
+  throw new UsageError(`"${shown}" is not a valid ${type}${kind}`);
 }
 
 /** Whether `value` is a Uint8Array, even one from another JavaScript realm, as in Jest. */

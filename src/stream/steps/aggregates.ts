@@ -4,6 +4,7 @@ import { UsageError } from "../../core/errors.ts";
 import { isSameList } from "../../core/collections/lists.ts";
 import { changeStep } from "../dsl/parts.ts";
 import type { MakeStep } from "../graph/node.ts";
+import type { Habits } from "../graph/proof/habits.ts";
 import { NO_AGGREGATE, NULL_KEY } from "../task/record_problems.ts";
 import type { AnySerde } from "../serdes/serde.ts";
 import { lossesIn, LOST_IN_COPY, StateAudit } from "../serdes/state_audit.ts";
@@ -108,7 +109,7 @@ export interface TableAggregation extends Aggregation {
 
 /** Aggregates the rows of a table: the old value of a row is subtracted before the new one is added. */
 export const aggregatingRows =
-  (state: TableState, aggregation: TableAggregation): MakeStep => (task, next) => {
+  (state: TableState, aggregation: TableAggregation, habits: Habits): MakeStep => (task, next) => {
     const rows = task.store(state.store!);
     const added = adderOf(task, aggregation);
     return changeStep((key, change, recordTimestamp, headers) => {
@@ -121,6 +122,7 @@ export const aggregatingRows =
         aggregate = checkedAggregate(task, aggregation.subtract(aggregate, change.previous, key));
       }
       if (change.next !== null) aggregate = added(aggregate, change.next, key);
+      habits.noteLists(aggregate);
       rows.put(key, aggregate, timestamp);
       next(key, { next: aggregate, previous }, timestamp, headers);
     });

@@ -3,28 +3,37 @@
  *
  * Its value is the largest timestamp that the writing task had read. The record's own timestamp cannot serve: a record
  * that came late, or the result of a closed window, must stay behind the newer records that the task wrote before it.
+ * One more byte may follow, which tells the writing tasks apart.
  */
 
 import type { Header } from "../records.ts";
 import { roomFor } from "../serdes/small_bytes.ts";
 
 const KEY = "~order";
-const LENGTH = 7;
+const TIME_BYTES = 7;
 
-export function orderHeader(orderMs: number): Header {
-  const value = roomFor(LENGTH);
-  for (let at = LENGTH - 1, rest = Math.max(0, orderMs); at >= 0; at--, rest = Math.floor(rest / 256)) {
+export function orderHeader(orderMs: number, writer: number): Header {
+  const value = roomFor(TIME_BYTES + 1);
+  for (let at = TIME_BYTES - 1, rest = Math.max(0, orderMs); at >= 0; at--, rest = Math.floor(rest / 256)) {
     value[at] = rest % 256;
   }
+  value[TIME_BYTES] = writer % 256;
   return { key: KEY, value };
+}
+
+/** Returns the writer in the order header of a record that has that header; 0 if it names none. */
+export function writerIn(headers: readonly Header[]): number {
+  return headers[headers.length - 1]!.value![TIME_BYTES] ?? 0;
 }
 
 /** Returns the time in the order header, which is always the last header; null if there is none. */
 export function orderIn(headers: readonly Header[]): number | null {
   if (headers.length === 0) return null;
   const { key, value } = headers[headers.length - 1]!;
-  if (key !== KEY || value?.length !== LENGTH) return null;
+  if (key !== KEY || value === null || value.length < TIME_BYTES || value.length > TIME_BYTES + 1) {
+    return null;
+  }
   let orderMs = 0;
-  for (let at = 0; at < LENGTH; at++) orderMs = orderMs * 256 + value[at]!;
+  for (let at = 0; at < TIME_BYTES; at++) orderMs = orderMs * 256 + value[at]!;
   return orderMs;
 }

@@ -9,7 +9,7 @@ import { toNumber } from "../../core/bytes/long.ts";
 import { AsyncWork } from "./async_work.ts";
 import { Attempts, type Failure, noRecord } from "./attempts.ts";
 import { mayFailPartly } from "../graph/flow.ts";
-import { orderHeader, orderIn } from "./order_header.ts";
+import { orderHeader, orderIn, writerIn } from "./order_header.ts";
 import { GlobalTables } from "./global_tables.ts";
 import { asJson } from "../serdes/key_form.ts";
 import type { Node, Step, TopicName } from "../graph/node.ts";
@@ -23,6 +23,7 @@ import { endsTask, TaskError } from "./task_error.ts";
 import type { GlobalRows, LateOption, Mark, Origin, TaskParts } from "./task_parts.ts";
 import { TaskState } from "./task_state.ts";
 import { Timers } from "./timers.ts";
+import { WriterTies } from "./writer_ties.ts";
 import {
   internalTopics,
   joinedWith,
@@ -128,6 +129,7 @@ interface TaskInput {
   readonly timed: Node | undefined;
   /** The source operators, if the task gives the records of the topic their places in the order. */
   readonly placed: readonly Node[];
+  readonly ties: WriterTies;
   /**
    * The offset and the place of the last record, and the largest time so far with the hash of its key. Until there is
    * a record, those that the task had before.
@@ -151,9 +153,9 @@ export class Task implements TaskParts {
   readonly #formerKeyHash: number;
   /** The hash of the key whose record has last advanced the time of an input. */
   readonly #newestKey: Mark;
-  /** The stream times of the operators, by name. The map is ordered from downstream to upstream. */
   /** Set by {@link watchTime}. */
   isTimeWatched = false;
+  /** The stream times of the operators, by name. The map is ordered from downstream to upstream. */
   readonly #times = new Map<string, OperatorTime>();
   /** The topics that only the application reads. */
   readonly #internal: ReadonlySet<string>;
@@ -180,6 +182,8 @@ export class Task implements TaskParts {
   /** Whether the current record came with an order header. */
   #hasOrder = false;
   #isFromLoop = false;
+  /** Names this task in order headers. The tasks of neighbouring subtopologies get numbers that are far apart. */
+  readonly #writer: number;
 
   constructor(topology: Topology, options: TaskOptions) {
     this.partition = options.partition;
@@ -189,6 +193,7 @@ export class Task implements TaskParts {
     this.#host = options.host;
     this.#globals = options.globals ?? new GlobalTables(topology);
     this.subtopology = options.subtopology;
+    this.#writer = 97 * this.subtopology.id + this.partition;
     this.getsDelayed = getsDelayed(topology, this.subtopology);
     this.#internal = internalTopics(topology);
     this.#state = options.state ??
@@ -300,7 +305,7 @@ export class Task implements TaskParts {
     this.work.change(-1, -1);
   }
 
-  #take(topic: string, record: SourceRecord, { step, isInternal, isInLoop, timed }: TaskInput): void {
+  #take(topic: string, record: SourceRecord, { step, isInternal, isInLoop, timed, ties }: TaskInput): void {
     this.#isLate = false;
     this.source = record;
     this.sourceTopic = topic;
@@ -311,6 +316,7 @@ export class Task implements TaskParts {
     this.#hasOrder = orderMs !== null;
     this.#isFromLoop = isInLoop;
     this.#reach(orderMs ?? -1);
+    if (orderMs !== null) ties.see(record.key, orderMs, writerIn(all));
     // Such a tombstone has no time for `see`.
     if (timed !== undefined && record.value === null) this.#notePlace(null);
     this.#attempts.run(() => step(record.key, record.value, timestamp, headers), this.#blameSource);
@@ -519,7 +525,7 @@ export class Task implements TaskParts {
 
   send(topic: string, given: SinkRecord): void {
     const ordered = this.#host.order?.isOrdered(topic)
-      ? { ...given, headers: [...given.headers, orderHeader(this.#orderMsFor(topic))] }
+      ? { ...given, headers: [...given.headers, orderHeader(this.#orderMsFor(topic), this.#writer)] }
       : given;
     const record = this.#host.accept?.(topic, ordered) ?? ordered;
     if (!this.#state.journal.isOpen) return this.#host.send(topic, record);
@@ -599,6 +605,7 @@ export class Task implements TaskParts {
       isInLoop: this.#host.order?.of(topic).isInLoop ?? false,
       timed: readers.find(({ timeOf }) => timeOf !== undefined),
       placed: this.#internal.has(topic) ? [] : readers,
+      ties: new WriterTies(readers[0]!.habits!),
       last: { offset: -1, orderMs: this.#order.ms, timeMs: this.#formerTimeMs, keyHash: this.#formerKeyHash },
     };
     this.#inputs.set(topic, input);

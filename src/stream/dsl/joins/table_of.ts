@@ -2,6 +2,7 @@
 
 import { UsageError } from "../../../core/errors.ts";
 import type { MakeStep, TopicName } from "../../graph/node.ts";
+import type { Habits } from "../../graph/proof/habits.ts";
 import type { Role } from "../../graph/proof/rules.ts";
 import { jsonSerde, serdeAfter } from "../../serdes/serde.ts";
 import type { Joiner } from "../../steps/joins/stream_joins.ts";
@@ -31,13 +32,14 @@ interface KeyedAggregate {
   readonly isOfValues: boolean;
   readonly code: object;
   readonly role: Role;
+  readonly habits?: Habits;
   readonly make: (state: TableState) => MakeStep;
 }
 
 /** Builds the table that holds the aggregate of each key of a grouped stream or table. */
 export function aggregateOf(
   made: Parts,
-  { kind, options, isOfValues, code, role, make }: KeyedAggregate,
+  { kind, options, isOfValues, make, role, ...operator }: KeyedAggregate,
 ): TableParts {
   checked(kind, options, HISTORY_OPTIONS);
   const serdes = chosenSerdes(options, isOfValues ? made : { ...made, valueSerde: jsonSerde });
@@ -46,7 +48,13 @@ export function aggregateOf(
   return {
     ...made,
     ...serdes,
-    node: made.program.add([made.node], { kind, code, roles: [role], stores: [store], make: make(state) }),
+    node: made.program.add([made.node], {
+      ...operator,
+      kind,
+      roles: [role],
+      stores: [store],
+      make: make(state),
+    }),
     sendPrevious: () => state.sendsPrevious = true,
     view: () => storeView(store),
   };

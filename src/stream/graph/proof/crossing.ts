@@ -15,8 +15,8 @@ export interface Layout {
 const LOOP: Doubt = "records return to tasks that they have left, and cannot wait for each other there; " +
   "give the first part a program of its own";
 const AHEAD: Doubt =
-  "a topic that also leads into a foreign-key join goes ahead while a stream waits for that join; " +
-  "give that join a program of its own";
+  "a topic that also leads into a foreign-key join or a regrouping goes ahead while a stream waits for that step; " +
+  "give that step a program of its own";
 const TIED: Doubt =
   "the results of one record pass two repartition topics, and reach the second from different tasks; " +
   "set the last key before the first one";
@@ -63,7 +63,9 @@ function inTopic(topic: string, written: Proof, { flow, plan, internal, partitio
   const inputs = writers.flatMap(({ sources }) => sources);
   const isSpread = writers.length > 1 || inputs.some((one) => partitionsOf(one) > 1);
   const unsorted = `several tasks write topic "${topic}", and its reader cannot sort their records; ` +
-    "go on from the stream that you write to it, with toTable() for a table";
+    (internal.has(topic)
+      ? "go on with operators of tables"
+      : "go on from the stream that you write to it, with toTable() for a table");
   const isAwaited = upstream.length > 0 || flow.readerOf(topic).sources.length === 1;
   let proof = written;
   if (!isAwaited || (isSpread && !isOrdered)) {

@@ -9,6 +9,7 @@ export const FACTS = {
   place: "each record at its place in the order of the input",
   turn: "records with the same place in the order of their partition",
   timely: "each record before its time is over",
+  stamps: "the same timestamp for each record in each run",
   together: "the records of each key in one task",
   alone: "all records in one task",
   time: "the stream time of the whole input",

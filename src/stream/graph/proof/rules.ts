@@ -35,6 +35,8 @@ const BEHIND: Doubt = "the input has records that are older than earlier ones, s
 const UNTIMED: Doubt =
   'a tombstone has no value for the "timestamp" function, so its time depends on the records around it; ' +
   "use the timestamps of the records, or send deletions as values with a time and map them to null";
+const TIED: Doubt = "records with the same time in different partitions come in any order; give them " +
+  "different times, or put them into one partition";
 
 const same = (input: Proof) => input;
 const fannedOut = (input: Proof): Proof => ({ ...input, ties: Math.max(input.ties, Ties.TOGETHER) });
@@ -46,6 +48,11 @@ function rekeyed(input: Proof, { isRepartitioned }: Operator): Proof {
   // A test has one partition, but must warn of what more of them would do to an aggregate.
   const ordered = without(input, ["order"], isRepartitioned ? sortingDoubt(input) : input.sequence);
   return asEvents(without(ordered, ["together"], input.alone === null ? null : REKEYED));
+}
+
+/** Each key has the same counts in any order. But a count has the time of the records that happened to come first. */
+function counted(input: Proof): Proof {
+  return { ...without(input, ["stamps"], input.order && input.place), order: null, last: null };
 }
 
 /** Results that wait for stream time. Their sequence is certain unless `doubt` is set. */
@@ -63,6 +70,8 @@ export const RULES = {
   select: { needs: [], gives: asEvents },
   /** Makes any number of records of each. */
   expand: { needs: [], gives: (input) => asEvents(fannedOut(input)) },
+  /** Hands records with their timestamps to code of the program. */
+  stamped: { needs: ["stamps"], gives: same },
   /** Always counts as changing keys. */
   rekey: { needs: [], gives: rekeyed },
   /** May change keys, and reports as a habit when it does. */
@@ -84,7 +93,7 @@ export const RULES = {
 
   table: { needs: ["last", "together"], gives: same },
   versions: { needs: ["last", "together", "timely"], gives: same },
-  count: { needs: ["records", "together"], gives: (input) => ({ ...input, order: null, last: null }) },
+  count: { needs: ["records", "together"], gives: counted },
   /** Combines the records of a key with code of the program. */
   fold: {
     needs: ["records", "order", "together"],
@@ -97,7 +106,7 @@ export const RULES = {
   regroup: { needs: ["last"], gives: (input, operator) => rekeyed(fannedOut(input), operator) },
   subtract: { needs: [], gives: rows },
 
-  window: { needs: ["records", "together", "timely"], gives: (input) => rows(fannedOut(input)) },
+  window: { needs: ["records", "together", "timely", "stamps"], gives: (input) => rows(fannedOut(input)) },
   /** Emits the last row of each window, when it closes. */
   close: {
     needs: ["last", "timely"],
@@ -111,8 +120,15 @@ export const RULES = {
 
   lookUp: { needs: ["records", "place", "together"], gives: asEvents },
   /** Finds the row of a record's own time, so the record may come later than its place. The row may not. */
-  lookUpVersion: { needs: ["records", "timely", "together"], needsOfOthers: ["place"], gives: asEvents },
-  joinStreams: { needs: ["records", "timely", "together"], gives: (input) => asEvents(fannedOut(input)) },
+  lookUpVersion: {
+    needs: ["records", "timely", "together", "stamps"],
+    needsOfOthers: ["place"],
+    gives: asEvents,
+  },
+  joinStreams: {
+    needs: ["records", "timely", "together", "stamps"],
+    gives: (input) => asEvents(fannedOut(input)),
+  },
   /** Emits a record without a partner when its window closes. */
   unmatched: { needs: [], gives: (input) => held(input, input.sequence ?? input.time) },
   joinTables: { needs: ["last", "together"], gives: rows },
@@ -135,6 +151,13 @@ export const RULES = {
   // The rules of habits.
   behind: { needs: [], gives: (input) => without(input, ["place"], BEHIND) },
   untimed: { needs: [], gives: (input) => without(input, ["place", "timely"], UNTIMED) },
+  tied: { needs: [], gives: (input) => without(input, ["turn", "sequence"], TIED) },
+  tiedKey: { needs: [], gives: (input) => without(input, ["order", "last"], TIED) },
+  lists: {
+    needs: ["order", "records"],
+    gives: same,
+    unless: "its items are sorted, or their order is of no concern",
+  },
   otherRows: { needs: ["records", "place", "turn", "alone"], gives: same },
   streamTime: { needs: ["records", "place", "time"], gives: same },
 } as const satisfies Record<string, Rule>;

@@ -93,7 +93,9 @@ class Prover {
     const peers = this.#peersOf(node);
     const parents = proofsOf(peers.flatMap((one) => this.#parentsOf(one)));
     const met = proofsOf(node.meets ?? []);
-    const habits = (["streamTime", "otherRows"] as const).filter((habit) => node.habits?.seen.has(habit));
+    const habits = (["streamTime", "otherRows", "lists"] as const).filter((habit) =>
+      node.habits?.seen.has(habit)
+    );
     const rules = [...habits, ...node.roles].map((role): Rule => RULES[role]);
     const needsOfOthers = rules.flatMap((rule) => rule.needsOfOthers ?? []);
 
@@ -130,7 +132,9 @@ class Prover {
     const topics = subtopology.sources.filter((topic) =>
       readersOf(this.#topology, subtopology, topic).includes(node)
     );
-    const habits = (["behind", "untimed"] as const).filter((habit) => node.habits?.seen.has(habit));
+    const habits = (["behind", "untimed", "tied", "tiedKey"] as const).filter((habit) =>
+      node.habits?.seen.has(habit)
+    );
     const read = mixed(topics.map((topic) => {
       const written = proofsOf(this.#nodes.filter((one) => this.#sinkOf(one) === topic));
       const proof = afterTopic(topic, written.length === 0 ? null : common(written), this.#layout);

@@ -163,3 +163,58 @@ for (const [index, [declare, warning, exception]] of doubted.entries()) {
 Deno.test("a test of a program has these warnings, too", async () => {
   assert.match((await testStream(() => timer("wall"))).warnings.join(), /depend on when the program runs/);
 });
+
+/** The warnings of a test that sends two keys to topic "a", with these times. */
+async function warningsAfter(declare: () => unknown, timestamps: readonly number[]): Promise<string> {
+  const app = await testStream(declare);
+  for (const [at, timestamp] of timestamps.entries()) {
+    await app.send("a", { key: `k${at}`, value: 1, timestamp });
+  }
+  return app.warnings.join();
+}
+
+const members = () => table<number>("a").groupBy((_, key) => ["all", key]);
+const without = (list: string[], key: string) => list.filter((one) => one !== key);
+const counts = () => numbers().groupBy(() => "all").count().toStream();
+
+const needOrder: Record<string, [() => unknown, RegExp]> = {
+  "a list of rows": [
+    () => members().aggregate((): string[] => [], (list, key) => [...list, key], without),
+    /of aggregate .* unless its items are sorted/,
+  ],
+  "a list within an aggregate": [
+    () =>
+      members().aggregate(
+        () => ({ keys: [] as string[] }),
+        ({ keys }, key) => ({ keys: [...keys, key] }),
+        ({ keys }, key) => ({ keys: without(keys, key) }),
+      ),
+    /of aggregate .* older than earlier ones/,
+  ],
+  "a text of rows": [
+    () => members().reduce((all, key) => all + key, (all, key) => all.replace(key, "")),
+    /of reduce .* older than earlier ones/,
+  ],
+  "a sum of rows": [
+    () =>
+      members().aggregate(
+        () => ({ sum: 0 }),
+        ({ sum }) => ({ sum: sum + 1 }),
+        ({ sum }) => ({ sum: sum - 1 }),
+      ),
+    /^$/,
+  ],
+  "a processor of counts": [
+    () => counts().processValues(() => () => {}),
+    /of processValues .* same timestamp/,
+  ],
+  "windows of counts": [() => counts().groupByKey().window("1m").count(), /of count .* same timestamp/],
+  "counts": [() => counts().filter((count) => count > 1).to("out"), /^$/],
+};
+
+for (const [name, [declare, warning]] of Object.entries(needOrder)) {
+  Deno.test(`times that go back are told of if they matter: ${name}`, async () => {
+    assert.equal(await warningsAfter(declare, [1000, 2000]), "");
+    assert.match(await warningsAfter(declare, [2000, 1000]), warning);
+  });
+}

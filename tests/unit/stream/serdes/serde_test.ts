@@ -10,7 +10,9 @@ Deno.test("a number where a program promised text is refused, and what is writte
   const run = await tolerantRun(() => stream<string>("in").to("out", { value: "text" }));
   await run.give("in", "a", 5);
   await run.give("in", "b", "text");
-  assert.deepEqual(run.reasons(), ['"5" is not a valid text']);
+  assert.deepEqual(run.reasons(), [
+    '"5" is not a valid text; it has the type number, so convert it with String() or choose another serde',
+  ]);
   assert.deepEqual(run.written("out"), ["b text"]);
 });
 
