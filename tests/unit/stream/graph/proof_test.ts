@@ -209,7 +209,7 @@ const needOrder: Record<string, [() => unknown, RegExp]> = {
     /of processValues .* same timestamp/,
   ],
   "windows of counts": [() => counts().groupByKey().window("1m").count(), /of count .* same timestamp/],
-  "counts": [() => counts().filter((count) => count > 1).to("out"), /^$/],
+  "counts": [() => counts().filter((count) => count === 2).to("out"), /^$/],
 };
 
 for (const [name, [declare, warning]] of Object.entries(needOrder)) {
