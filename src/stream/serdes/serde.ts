@@ -1,12 +1,18 @@
 /** Serializes and deserializes keys and values. */
 
-import { decodeUtf8 } from "../../core/bytes/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
 import { SCHEMA_TYPES } from "../../schemas/schema.ts";
 import { checkArguments, checked } from "../dsl/options.ts";
 import type { KeyForm } from "./key_form.ts";
 import type { Header, SourceRecord } from "../records.ts";
-import { bytesInQuotes, bytesOfText, isTextInQuotes, roomFor, textOfBytes } from "./small_bytes.ts";
+import {
+  bytesInQuotes,
+  bytesOfNumber,
+  bytesOfText,
+  isTextInQuotes,
+  roomFor,
+  textOfBytes,
+} from "./small_bytes.ts";
 import { exactValueOf, jsonOf, storedText, valueOfStored } from "./values.ts";
 import { typeOf } from "../../schemas/typed.ts";
 
@@ -140,12 +146,16 @@ function wanted<T>(value: T, type: string, fits: boolean): T {
 export const isBytes = (value: unknown): value is Uint8Array =>
   ArrayBuffer.isView(value) && typeOf(value) === "Uint8Array";
 
-/** The JSON serde. It has a fast path for strings without escapes, because most keys are such strings. */
+/** The JSON of a string without escapes or of a positive number, as most keys and counts are; null for other values. */
+function simpleJson(value: unknown): Uint8Array | null {
+  if (typeof value === "string") return bytesInQuotes(value);
+  return typeof value === "number" && value > 0 && value < Infinity ? bytesOfNumber(value) : null;
+}
+
 export const jsonSerde: Serde<unknown> = {
-  serialize: (value, _, onLoss) =>
-    (typeof value === "string" ? bytesInQuotes(value) : null) ?? bytesOfText(jsonOf(value, onLoss)),
+  serialize: (value, _, onLoss) => simpleJson(value) ?? bytesOfText(jsonOf(value, onLoss)),
   deserialize: (bytes) =>
-    isTextInQuotes(bytes) ? decodeUtf8(bytes, 1, bytes.length - 1) : JSON.parse(textOfBytes(bytes)),
+    isTextInQuotes(bytes) ? textOfBytes(bytes, 1, bytes.length - 1) : JSON.parse(textOfBytes(bytes)),
 };
 
 const bigintJsonSerde: Serde<unknown> = {
@@ -156,10 +166,9 @@ const bigintJsonSerde: Serde<unknown> = {
 
 /** The JSON serde for stores and internal topics. It also preserves types that JSON lacks, such as Date and Map. */
 export const storedSerde: Serde<unknown> = {
-  serialize: (value) =>
-    (typeof value === "string" ? bytesInQuotes(value) : null) ?? bytesOfText(storedText(value)),
+  serialize: (value) => simpleJson(value) ?? bytesOfText(storedText(value)),
   deserialize: (bytes) =>
-    isTextInQuotes(bytes) ? decodeUtf8(bytes, 1, bytes.length - 1) : valueOfStored(textOfBytes(bytes)),
+    isTextInQuotes(bytes) ? textOfBytes(bytes, 1, bytes.length - 1) : valueOfStored(textOfBytes(bytes)),
 };
 
 /**
@@ -167,8 +176,7 @@ export const storedSerde: Serde<unknown> = {
  * being written to JSON sinks as Base64.
  */
 const storedValueSerde: Serde<unknown> = {
-  serialize: (value) =>
-    (typeof value === "string" ? bytesInQuotes(value) : null) ?? bytesOfText(storedText(value, true, false)),
+  serialize: (value) => simpleJson(value) ?? bytesOfText(storedText(value, true, false)),
   deserialize: storedSerde.deserialize,
 };
 

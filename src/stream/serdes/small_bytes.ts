@@ -3,12 +3,14 @@
  * allocating a buffer takes much longer than filling it. The shared buffer is never reused, so callers may keep the arrays.
  */
 
-import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 
 const SHARED_BYTES = 64 * 1024;
 const LARGEST_BYTES = 1024;
 /** Engines keep an array of this size on their own heap, which is faster than making a view. */
 const INLINE_BYTES = 64;
+/** Up to this length, a loop over the bytes is faster than a call into the engine. */
+const LOOPED_BYTES = 32;
 
 let shared = new Uint8Array(0);
 let usedBytes = 0;
@@ -31,6 +33,14 @@ export function smallCopyOf(bytes: Uint8Array, gap = 0): Uint8Array<ArrayBuffer>
   return copy;
 }
 
+/** The bytes from `from` up to `to`: a copy if they are few, and otherwise a view. */
+export function partOf(bytes: Uint8Array, from: number, to: number): Uint8Array {
+  if (to - from > LOOPED_BYTES) return bytes.subarray(from, to);
+  const part = new Uint8Array(to - from);
+  for (let at = from; at < to; at++) part[at - from] = bytes[at]!;
+  return part;
+}
+
 /** The UTF-8 bytes of `text`, behind `gap` zeros. */
 export function bytesOfText(text: string, gap = 0): Uint8Array<ArrayBuffer> {
   if (text.length > LARGEST_BYTES) return encodedText(text, gap);
@@ -46,6 +56,18 @@ export function bytesOfText(text: string, gap = 0): Uint8Array<ArrayBuffer> {
 const encodedText = (text: string, gap: number) =>
   gap === 0 ? encodeUtf8(text) : smallCopyOf(encodeUtf8(text), gap);
 
+/** The text of a number as bytes, behind `gap` zeros. Counts are written without making a string. */
+export function bytesOfNumber(value: number, gap = 0): Uint8Array<ArrayBuffer> {
+  const count = value | 0;
+  if (count !== value || count < 0) return bytesOfText(String(value), gap);
+  let end = gap + 1;
+  for (let rest = count; rest > 9; rest = rest / 10 | 0) end++;
+  const bytes = roomFor(end);
+  for (let rest = count; end > gap; rest = rest / 10 | 0) bytes[--end] = ZERO + rest % 10;
+  return bytes;
+}
+
+const ZERO = 0x30;
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 
@@ -74,13 +96,18 @@ export function isTextInQuotes(bytes: Uint8Array): boolean {
 }
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
-/** The minimum length at which `TextDecoder` is used. `decodeUtf8` is faster for shorter text. */
+/** The minimum length at which `TextDecoder` is faster than a list of character codes. */
 const DECODED_BYTES = 12;
+/** A list of character codes for each short length. One call makes a flat string of it, which is fast to compare. */
+const codeLists = Array.from({ length: DECODED_BYTES }, (_, length) => Array.from({ length }, () => 0));
 
-/**
- * Decodes a key or value from UTF-8. Longer text goes to `TextDecoder`, because `decodeUtf8` is optimized for strings
- * that repeat, such as names.
- */
-export function textOfBytes(bytes: Uint8Array): string {
-  return bytes.length < DECODED_BYTES ? decodeUtf8(bytes, 0, bytes.length) : decoder.decode(bytes);
+/** Decodes a key or value from UTF-8. `decodeUtf8` is slower here, because it is made for a few names that repeat. */
+export function textOfBytes(bytes: Uint8Array, from = 0, to: number = bytes.length): string {
+  if (to - from < DECODED_BYTES) {
+    const codes = codeLists[to - from]!;
+    let bits = 0;
+    for (let at = from; at < to; at++) bits |= codes[at - from] = bytes[at]!;
+    if (bits <= 127) return String.fromCharCode.apply(null, codes);
+  }
+  return decoder.decode(to - from === bytes.length ? bytes : partOf(bytes, from, to));
 }

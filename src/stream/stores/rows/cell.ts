@@ -4,7 +4,7 @@
  */
 
 import { type AnySerde, storedSerde, textSerde } from "../../serdes/serde.ts";
-import { bytesOfText, textOfBytes } from "../../serdes/small_bytes.ts";
+import { bytesOfNumber, bytesOfText, smallCopyOf, textOfBytes } from "../../serdes/small_bytes.ts";
 import { StateAudit } from "../../serdes/state_audit.ts";
 import { isJson, storedText, valueOfStored } from "../../serdes/values.ts";
 
@@ -34,8 +34,10 @@ export function heldBytes(held: Held | null): number {
   return held instanceof Uint8Array ? ARRAY_BYTES + held.length : 0;
 }
 
-export function bytesOfHeld(held: Held): Uint8Array {
-  return typeof held === "object" ? held : bytesOfText(String(held));
+/** The bytes of a value, behind `gap` zeros. */
+export function bytesOfHeld(held: Held, gap = 0): Uint8Array {
+  if (typeof held === "object") return gap === 0 ? held : smallCopyOf(held, gap);
+  return typeof held === "number" ? bytesOfNumber(held, gap) : bytesOfText(held, gap);
 }
 
 /** Serializes and deserializes the values of one state store. */

@@ -4,7 +4,6 @@
  */
 
 import type { Table } from "../../../platform/database.ts";
-import { bytesOfText, smallCopyOf } from "../../serdes/small_bytes.ts";
 import type { Journal } from "../../task/journal.ts";
 import { bytesOfHeld, type Cell, type Held, heldBytes } from "./cell.ts";
 import { bytesOfId, idOfBytes } from "./key_codec.ts";
@@ -55,7 +54,7 @@ const timestampBytes = new Uint8Array(8);
 const timestampView = new DataView(timestampBytes.buffer);
 
 function savedBytes(held: Held, timestamp: number): Uint8Array {
-  const bytes = typeof held === "object" ? smallCopyOf(held, 8) : bytesOfText(String(held), 8);
+  const bytes = bytesOfHeld(held, 8);
   timestampView.setFloat64(0, timestamp);
   for (let index = 0; index < 8; index++) bytes[index] = timestampBytes[index]!;
   return bytes;
