@@ -1,10 +1,26 @@
 /** A source partition of a task: its fetched records, and the task's position. */
 
-import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
+import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { Deque } from "../../core/collections/deque.ts";
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
+import { RecordCursor } from "../../records/record.ts";
 import type { SourceRecord } from "../records.ts";
+import { partOf } from "../serdes/small_bytes.ts";
+
+/** Like `FetchedRecords.records`, but each record is a plain object, because a task reads its fields several times. */
+function* recordsIn({ batches, fromOffset }: FetchedRecords): Generator<SourceRecord, void> {
+  for (const batch of batches) {
+    if (batch.lastOffset < fromOffset) continue;
+    for (const cursor = new RecordCursor(batch); cursor.next();) {
+      const { offset, timestamp, payload } = cursor;
+      if (offset < fromOffset) continue;
+      const key = cursor.hasKey ? partOf(payload, cursor.keyAt, cursor.keyEnd) : null;
+      const value = cursor.hasValue ? partOf(payload, cursor.valueAt, cursor.valueEnd) : null;
+      yield { offset, timestamp, key, value, headers: cursor.headers };
+    }
+  }
+}
 
 export class Input implements TopicPartition {
   readonly topic: string;
@@ -21,8 +37,8 @@ export class Input implements TopicPartition {
   /** The end offset of the partition, as of the last fetch. */
   endOffset: number;
   readonly #chunks = new Deque<FetchedRecords>();
-  #records: Iterator<FetchedRecord, void> | null = null;
-  #head: FetchedRecord | null = null;
+  #records: Iterator<SourceRecord, void> | null = null;
+  #head: SourceRecord | null = null;
   #offset: number;
   /** The offset at which the consumer goes on. */
   #fetchOffset: number;
@@ -37,7 +53,7 @@ export class Input implements TopicPartition {
         offset;
   }
 
-  /** The next record for the task; null if none is buffered. It is a reused view, which {@link advance} overwrites. */
+  /** The next record for the task; null if none is buffered. Its bytes may be views of the fetched records. */
   get head(): SourceRecord | null {
     return this.#head;
   }
@@ -110,7 +126,7 @@ export class Input implements TopicPartition {
   #open(): void {
     const next = this.#chunks.first();
     if (next === undefined) return;
-    this.#records = next.records();
+    this.#records = recordsIn(next);
     const { value } = this.#records.next();
     if (value) this.#head = value;
     else this.#finishChunk();

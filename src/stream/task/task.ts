@@ -422,7 +422,9 @@ export class Task implements TaskParts {
   }
 
   topic(name: TopicName): string {
-    return topicOf(this.#topology.applicationId, name);
+    const topic = topicOf(this.#topology.applicationId, name);
+    // All tasks use the same string, because a map finds the very string that it holds faster than an equal one.
+    return [...this.#internal].find((one) => one === topic) ?? topic;
   }
 
   store<S extends Store>({ name }: StoreSpec<S>): S {
@@ -467,8 +469,7 @@ export class Task implements TaskParts {
   /** Tells the proof if the current record has no place of its own in the order. `timeMs` is null if it has no time. */
   #notePlace(timeMs: number | null): void {
     const { placed, last } = this.#inputOf(this.sourceTopic);
-    // A view of the key is costly, and most records have the time of the one before.
-    const key = timeMs === last.timeMs ? null : this.source.key;
+    const { key } = this.source;
     const isTwin = this.#host.order !== undefined && this.#orderMs === last.orderMs &&
       this.source.offset !== last.offset;
     for (const { habits } of placed) {
