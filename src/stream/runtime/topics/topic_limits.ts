@@ -33,7 +33,23 @@ const CONFIGS = [
   "message.timestamp.after.max.ms",
 ] as const;
 
-type Values = ReadonlyMap<string, string>;
+/** The limits of one topic. */
+interface Limits {
+  readonly maxBatchBytes: number;
+  readonly isCompacted: boolean;
+  readonly tombstonesKeptMs: number;
+  /** How far the timestamps of the records may be from the brokers' clocks. */
+  readonly beforeMs: number;
+  readonly afterMs: number;
+}
+
+const UNKNOWN: Limits = {
+  maxBatchBytes: Infinity,
+  isCompacted: false,
+  tombstonesKeptMs: DEFAULT_DELETE_RETENTION_MS,
+  beforeMs: Infinity,
+  afterMs: Infinity,
+};
 
 export class TopicLimits {
   readonly #maxRequestBytes: number;
@@ -42,11 +58,7 @@ export class TopicLimits {
    * applies to the compressed batch.
    */
   readonly #isCompressed: boolean;
-  #messageBytes = new Map<string, number>();
-  #compacted = new Set<string>();
-  #deleteRetentions: Values = new Map();
-  /** How far the timestamps of a topic's records may be from the brokers' clocks. */
-  #timeLimits = new Map<string, { readonly beforeMs: number; readonly afterMs: number }>();
+  readonly #topics = new Map<string, Limits>();
   #nowMs = () => 0;
   #lastNowMs = -Infinity;
 
@@ -60,56 +72,55 @@ export class TopicLimits {
     const [sizes, policies, retentions, types, befores, afters] = await Promise.all(
       CONFIGS.map((config) => topicConfigValues(cluster, topics, config)),
     );
-    this.#messageBytes = new Map([...sizes!].map(([topic, bytes]) => [topic, Number(bytes)]));
     // For a topic that does not exist yet, the limit is the broker's `message.max.bytes`, which the new topic will
     // inherit.
     const missing = topics.filter((topic) => cluster.known(topic) === undefined);
     const usual = missing.length === 0 ? null : await anyBrokerConfigValue(cluster, "message.max.bytes");
-    if (usual !== null) { for (const topic of missing) this.#messageBytes.set(topic, Number(usual)); }
-    this.#compacted = new Set(
-      [...policies!].flatMap(([topic, policy]) => /compact/.test(policy) ? topic : []),
-    );
-    this.#deleteRetentions = retentions!;
-    this.#timeLimits = new Map(
-      [...types!].filter(([, type]) => type === "CreateTime").map(([topic]) => [topic, {
-        beforeMs: Number(befores!.get(topic) ?? Infinity),
-        afterMs: Number(afters!.get(topic) ?? Infinity),
-      }]),
-    );
+    for (const topic of topics) {
+      const bytes = (missing.includes(topic) ? usual : null) ?? sizes!.get(topic) ?? Infinity;
+      const isCreateTime = types!.get(topic) === "CreateTime";
+      this.#topics.set(topic, {
+        maxBatchBytes: this.#isCompressed ? Infinity : Number(bytes),
+        isCompacted: /compact/.test(policies!.get(topic) ?? ""),
+        tombstonesKeptMs: Number(retentions!.get(topic) ?? DEFAULT_DELETE_RETENTION_MS),
+        beforeMs: isCreateTime ? Number(befores!.get(topic) ?? Infinity) : Infinity,
+        afterMs: isCreateTime ? Number(afters!.get(topic) ?? Infinity) : Infinity,
+      });
+    }
     this.#nowMs = () => cluster.brokerWallMs();
   }
 
   maxRowBytes(topic: string): number {
-    return Math.min(this.#maxRequestBytes, this.#maxBatchBytes(topic)) - ROW_BYTES;
+    return Math.min(this.#maxRequestBytes, this.#of(topic).maxBatchBytes) - ROW_BYTES;
   }
 
   tombstonesKeptMs(topic: string): number {
-    return Number(this.#deleteRetentions.get(topic) ?? DEFAULT_DELETE_RETENTION_MS);
+    return this.#of(topic).tombstonesKeptMs;
   }
 
-  fits(topic: string, record: SinkRecord): boolean {
-    return recordBytes(record) <= Math.min(this.#maxRequestBytes, this.#maxBatchBytes(topic) - BATCH_BYTES);
+  fits(topic: string, record: SinkRecord, { maxBatchBytes } = this.#of(topic)): boolean {
+    return recordBytes(record) <= Math.min(this.#maxRequestBytes, maxBatchBytes - BATCH_BYTES);
   }
 
   /** Throws when the topic would refuse the record. */
   check(topic: string, record: SinkRecord): void {
-    if (record.key === null && this.#compacted.has(topic)) {
+    const limits = this.#of(topic);
+    if (record.key === null && limits.isCompacted) {
       throw new UsageError(`a record without a key cannot be written to the compacted topic "${topic}"`);
     }
-    const problem = this.timeProblem(topic, record.timestamp);
+    const problem = this.timeProblem(topic, record.timestamp, limits);
     if (problem !== null) throw new UsageError(problem);
-    if (this.fits(topic, record)) return;
+    if (this.fits(topic, record, limits)) return;
     const bytes = recordBytes(record);
     const limit = bytes > this.#maxRequestBytes
       ? `max.request.size is ${this.#maxRequestBytes}`
-      : `its max.message.bytes is ${this.#maxBatchBytes(topic)}`;
+      : `its max.message.bytes is ${limits.maxBatchBytes}`;
     throw new UsageError(`a record of about ${bytes} bytes is too large for topic "${topic}": ${limit}`);
   }
 
   /** Says why the topic would refuse a timestamp; null if it would not. */
-  timeProblem(topic: string, timestamp: number): string | null {
-    const limits = this.#timeLimits.get(topic);
-    if (limits === undefined) return null;
+  timeProblem(topic: string, timestamp: number, limits = this.#of(topic)): string | null {
+    if (limits.beforeMs === Infinity && limits.afterMs === Infinity) return null;
     // Reading the clock for each record is slow. An earlier reading is enough for a limit on the future alone.
     if (timestamp <= this.#lastNowMs + limits.afterMs && limits.beforeMs >= Number.MAX_SAFE_INTEGER) {
       return null;
@@ -122,7 +133,7 @@ export class TopicLimits {
       `message.timestamp.${side}.max.ms is ${limitMs}`;
   }
 
-  #maxBatchBytes(topic: string): number {
-    return this.#isCompressed ? Infinity : this.#messageBytes.get(topic) ?? Infinity;
+  #of(topic: string): Limits {
+    return this.#topics.get(topic) ?? UNKNOWN;
   }
 }
