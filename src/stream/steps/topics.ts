@@ -102,12 +102,14 @@ export interface WritingOptions extends Serdes {
   readonly partitioner?: Partitioner | undefined;
 }
 
-function checkedPartition(partition: number, count: number): number {
+/** Returns the function that chooses the partition of one record. */
+const placing = (partitioner: Partitioner, value: unknown, key: unknown) => (count: number): number => {
+  const partition = partitioner(value, key, count);
   if (Number.isInteger(partition) && partition >= 0 && partition < count) return partition;
   throw new UsageError(
     `the "partitioner" function returned ${partition}; expected a number from 0 to ${count - 1}`,
   );
-}
+};
 
 export const writing = (
   name: TopicName | ((value: unknown, key: unknown) => string),
@@ -157,7 +159,7 @@ export const writing = (
       timestamp,
       headers: headers.length === 0 ? headers : headers.filter(({ key }) => !outdated.includes(key)),
       partition: partitionOf?.(value),
-      partitioner: partitioner && ((count) => checkedPartition(partitioner(value, key, count), count)),
+      partitioner: partitioner && placing(partitioner, value, key),
       partitionKey: key === null || partitionOf || partitioner
         ? undefined
         : keySerde.partitionKey?.(key, topic),

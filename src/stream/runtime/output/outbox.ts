@@ -71,9 +71,10 @@ export class Outbox {
   }
 
   #placed(topic: string, record: SinkRecord): SinkRecord {
-    const { partitionKey, partitioner } = record;
+    const { key, value, timestamp, headers, partitionKey, partitioner } = record;
     if (partitionKey === undefined && partitioner === undefined) return record;
     const count = this.#cluster.known(topic)!.partitions.length;
-    return { ...record, partition: partitioner?.(count) ?? partitionOfKey(partitionKey!, count) };
+    const partition = partitioner?.(count) ?? partitionOfKey(partitionKey!, count);
+    return { key, value, timestamp, headers, partition };
   }
 }
