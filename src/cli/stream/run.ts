@@ -8,6 +8,7 @@ import { RecordFailure, StuckError } from "../../stream/runtime/output/failures.
 import { topologyOf } from "../../stream/graph/subtopologies.ts";
 import { endsTask } from "../../stream/task/task_error.ts";
 import { clientSettings } from "../shared/connection/access.ts";
+import { warningLogger } from "../shared/connection/connect.ts";
 import { type CliContext, complain, ExitCode, sayLine } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
@@ -60,7 +61,11 @@ async function runProgram(
     options,
     config,
     onTasks,
-    ...kept === null ? {} : { stateBytes: kept.stateBytes, deployment: kept.deployment },
+    ...kept === null ? {} : {
+      stateBytes: kept.stateBytes,
+      deployment: kept.deployment,
+      logger: warningLogger((warning) => kept.tell({ warning })),
+    },
   };
   return await withInstance(parts, context, async (instance) => {
     // A deployed program deletes the temporary files that its broker has written for it. If the broker deleted them

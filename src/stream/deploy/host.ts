@@ -119,7 +119,11 @@ export class ProgramHost {
     const { clock, timers, random } = this.#writing.options;
     const { name } = program;
     const headers = [{ key: "broker", value: encodeUtf8(String(this.#parts.brokerId)) }];
-    const lines = new PrintedLines();
+    const limited = (lines = new PrintedLines()) => (line: string) => {
+      for (const kept of lines.take(line, clock.monotonicMs())) {
+        this.#write(PROGRAM_LOGS_TOPIC, { key: encodeUtf8(name), value: encodeUtf8(kept), headers });
+      }
+    };
     return new Keeper(program, {
       platform: { clock, timers, random },
       start: this.#parts.start,
@@ -127,11 +131,9 @@ export class ProgramHost {
         this.#log(name, status);
         this.#report(name, status);
       },
-      onLine: (line) => {
-        for (const kept of lines.take(line, clock.monotonicMs())) {
-          this.#write(PROGRAM_LOGS_TOPIC, { key: encodeUtf8(name), value: encodeUtf8(kept), headers });
-        }
-      },
+      // Each has a limit of its own, so that a program that prints much loses no warning.
+      onLine: limited(),
+      onWarning: limited(),
     });
   }
 

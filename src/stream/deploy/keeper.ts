@@ -16,6 +16,7 @@ export const WORD_MARK = "\x1e";
 export type ProgramWord =
   /** The tasks that the program is currently running. */
   | { readonly tasks: readonly string[] }
+  | { readonly warning: string }
   /** The error that makes the program exit. */
   | { readonly failure: string };
 
@@ -26,6 +27,8 @@ export interface KeeperParts {
   onStatus(status: InstanceStatus): void;
   /** Called with each line that the program prints. */
   onLine(line: string): void;
+  /** Called with each warning of Sluice about the program, and with the reason why it has ended. */
+  onWarning(line: string): void;
 }
 
 export class Keeper {
@@ -64,7 +67,7 @@ export class Keeper {
     if (reason === null && attempt === 1) return "now";
     this.#lastError = reason ?? "it exited";
     this.#tell("failing", this.#lastError);
-    this.#parts.onLine(`${this.program.name}: ${this.#lastError}`);
+    this.#parts.onWarning(`${this.program.name}: ${this.#lastError}`);
     return "later";
   }
 
@@ -76,6 +79,7 @@ export class Keeper {
     const word = wordIn(line);
     if (word === null) return;
     if ("failure" in word) this.#failure = String(word.failure);
+    else if ("warning" in word) this.#parts.onWarning(word.warning);
     else {
       this.#tasks = word.tasks;
       this.#tell("running");
@@ -91,8 +95,11 @@ export class Keeper {
 /** Parses a status message from a program. Returns null if the line is not a valid message. */
 function wordIn(line: string): ProgramWord | null {
   try {
-    const word = JSON.parse(line.slice(WORD_MARK.length)) as Partial<Record<"tasks" | "failure", unknown>>;
+    const word = JSON.parse(line.slice(WORD_MARK.length)) as Partial<
+      Record<"tasks" | "failure" | "warning", unknown>
+    >;
     if (typeof word.failure === "string") return { failure: word.failure };
+    if (typeof word.warning === "string") return { warning: word.warning };
     return Array.isArray(word.tasks) ? { tasks: word.tasks.map(String) } : null;
   } catch {
     return null;

@@ -21,6 +21,7 @@ const program: Program = {
 class KeeperWorld {
   readonly statuses: InstanceStatus[] = [];
   readonly lines: string[] = [];
+  readonly warnings: string[] = [];
   readonly signals: ChildSignal[] = [];
   readonly pausesMs: number[] = [];
   starts = 0;
@@ -50,6 +51,7 @@ class KeeperWorld {
     },
     onStatus: (status) => this.statuses.push(status),
     onLine: (line) => this.lines.push(line),
+    onWarning: (line) => this.warnings.push(line),
   });
 
   say(word: ProgramWord): void {
@@ -69,7 +71,7 @@ Deno.test("it is reported as running with its tasks, then as failing with the re
     { state: "running", reason: null, lastError: null, tasks: ["0_1"], version: 7 },
     { state: "failing", reason: "no luck", lastError: "no luck", tasks: [], version: 7 },
   ]);
-  assert.deepEqual(world.lines, ["hello", "a: no luck"]);
+  assert.deepEqual([world.lines, world.warnings], [["hello"], ["a: no luck"]]);
   for (const code of [137, 137]) {
     world.endPause();
     const { starts, pausesMs } = world;
@@ -109,4 +111,14 @@ Deno.test("a program may print what looks like a word", async () => {
   world.end(1);
   await until(() => world.statuses.length === 2, "its end");
   await world.keeper.stop();
+});
+
+Deno.test("warnings are told apart from what the program prints", async () => {
+  const world = new KeeperWorld();
+  world.print("hello");
+  world.say({ warning: "a record is dropped" });
+  assert.deepEqual([world.lines, world.warnings], [["hello"], ["a record is dropped"]]);
+  const stopped = world.keeper.stop();
+  world.end(0);
+  await stopped;
 });
