@@ -308,3 +308,40 @@ Deno.test("a join warns of equal keys of one schema whose fields are in differen
   assert.match((await over(direct, one, other)).warnings, /different partitions of the joined topics/);
   assert.deepEqual(await over(direct, one, one), ALL);
 });
+
+Deno.test("a join with new keys warns if the table's producers write other bytes for them", async () => {
+  const texts = (textOf: (at: number) => string) =>
+    Array.from({ length: KEYS }, (_, at) => encodeUtf8(textOf(at)));
+  const narrow = schema({ reader: withFields("id") });
+  const cases = [
+    ["json", texts((at) => `{"id":${at},"z":1}`), { z: 1 }, false],
+    ["json", texts((at) => `{"id": ${at}, "z": 1}`), { z: 1 }, true],
+    ["json", texts((at) => `{"z":1,"id":${at}}`), { z: 1 }, true],
+    [narrow, await keysOf("wider"), {}, false],
+    [narrow, await keysOf("wider", { more: ',"region":1' }), {}, true],
+  ] as const;
+  for (const [key, keys, more, isApart] of cases) {
+    const rows = () => table<number, object>("b", { key } as never);
+    const keyOf = (id: number): object => ({ id, ...more });
+    const rekeyed = () => stream<number>("a").selectKey(keyOf).join(rows(), (one) => one).to("out", out);
+    const foreign = () => table<number>("a").join(rows(), keyOf, (one) => one).to("out");
+    for (const declare of [rekeyed, foreign]) {
+      const { count, warnings } = await over(declare, texts(String), [...keys], { newest: "wider" });
+      assert.equal(count < KEYS, isApart);
+      assert.match(
+        warnings,
+        isApart
+          ? /^equal keys are in different partitions of the joined topics[^,]*, so they are not joined$/
+          : /^$/,
+      );
+    }
+  }
+});
+
+Deno.test("a sink warns if a key that it keeps is in several partitions of the source", async () => {
+  const input = { keys: firstKeys, hashesOf: () => [partitionOfKey, crcPartitionOfKey] };
+  const copy = await restart({ ...input, declare: () => read("a").mapValues(Number).to("out", out) });
+  assert.match(copy.warnings, /equal keys are in different partitions of "a", so their results/);
+  const declare = () => read("a").repartition().to("out", out);
+  assert.doesNotMatch((await restart({ ...input, declare })).warnings, /equal keys/);
+});

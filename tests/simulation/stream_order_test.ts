@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import { alterConfigs, ResourceType, topicConfigValues } from "../../src/client/admin/configs.ts";
-import { deleteTopics } from "../../src/client/admin/topics.ts";
+import { deleteTopics, growTopic } from "../../src/client/admin/topics.ts";
 import { TransactionalProducer } from "../../src/client/transactions/transactional_producer.ts";
 import { encodeUtf8, textOf } from "../../src/core/bytes/bytes.ts";
 import { declared } from "../../src/stream/graph/program.ts";
@@ -689,4 +689,29 @@ for (
     await app.results();
     assert.match(app.lab.warnings.join(), warning);
   });
+}
+
+for (const [name, source] of [["a topic", "a"], ["a pattern", /^(a|later)$/]] as const) {
+  test(
+    `a program that began at the end reads what was created while it was stopped: ${name}`,
+    () => stream(source).to("out"),
+    async ({ lab, produce, start }) => {
+      const results = async () => {
+        await lab.sleep(10_000);
+        return (await lab.read("out")).map(({ value }) => JSON.parse(textOf(value!)!));
+      };
+      await produce("a", rows(9, (at) => [`k${at}`, "old", OLD_MS]));
+      const { instance } = start({ startAt: "end" });
+      assert.deepEqual(await results(), []);
+      await instance.stop();
+      await growTopic(lab.client, "a", 6);
+      await lab.createTopics(["later"], 2);
+      await lab.client.refresh(["a"]);
+      for (const topic of ["a", "later"]) {
+        await produce(topic, rows(30, (at) => [`${topic}${at}`, "new", OLD_MS]));
+      }
+      start({ startAt: "end" });
+      assert.deepEqual(await results(), Array(source === "a" ? 30 : 60).fill("new"));
+    },
+  );
 }

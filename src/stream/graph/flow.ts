@@ -55,14 +55,15 @@ export class Flow {
     return nodesFrom(readersOf(this.#topology, this.readerOf(topic), topic));
   }
 
-  /** Whether an operator keeps or looks up state by the keys that the records have in `topic`. */
-  hasStateByKey(topic: string): boolean {
+  /** The operators that get the keys which the records have in `topic`, and need those of a key in one task. */
+  needingKeysOf(topic: string): Node[] {
     const withSameKeys = reachable(
       readersOf(this.#topology, this.readerOf(topic), topic),
       ({ roles, children }) => roles.some((role) => NEW_KEYS.includes(role)) ? [] : children,
     );
-    return [...withSameKeys].some(({ stores, roles }) =>
-      stores.length > 0 && roles.some((role) => (RULES[role] as Rule).needs.includes("together"))
+    return [...withSameKeys].filter(({ stores, roles }) =>
+      (stores.length > 0 || roles.includes("sink")) &&
+      roles.some((role) => (RULES[role] as Rule).needs.includes("together"))
     );
   }
 

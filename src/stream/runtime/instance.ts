@@ -26,6 +26,7 @@ import { ProblemCounts } from "./problem_counts.ts";
 import { defaultStreamOptions, type StreamOptions } from "./options.ts";
 import { type PartitionCounts, taskCount } from "./topics/partition_counts.ts";
 import { watchTopics } from "./topics/topic_changes.ts";
+import { firstTopicsOf } from "./topics/first_topics.ts";
 import { withMatchingTopics } from "./topics/patterns.ts";
 import { prepareQueries, QueryServer } from "./state/query_server.ts";
 import { Session, type StreamClusters } from "./session.ts";
@@ -67,7 +68,7 @@ export class StreamInstance {
   readonly #options: StreamOptions;
   readonly #late: LateRecords;
   readonly #problems: ProblemCounts;
-  readonly #firstTopics: FirstTopics = new Map();
+  #firstTopics: FirstTopics | null = null;
   readonly #warned = new Set<string>();
   /** The partition counts of the topics that the last session read. */
   readonly #partitions = new Map<string, number>();
@@ -183,6 +184,9 @@ export class StreamInstance {
     this.#warnOfOrder(topology, counts);
     this.#warnOfGrowth(topology);
     await this.#startQueries();
+    this.#firstTopics ??= this.#options.startAt === "end"
+      ? await firstTopicsOf(cluster, topology, this.#options.topology)
+      : new Map();
     const session = this.#session = await Session.open(this.#clusters, { ...this.#options, topology }, {
       limits: await this.#readLimits(),
       late: this.#late,

@@ -104,3 +104,13 @@ export function twoForms({ read: one }: KeyExample, { read: other }: KeyExample)
   const isUnrelated = there === undefined && back === undefined;
   return isUnrelated && !isSameList(fieldsOf(one), fieldsOf(other)) ? [one.value, other.value] : null;
 }
+
+/** Returns `key` with its fields in the order that they have in `example`. */
+export function orderedLike(key: unknown, example: unknown): unknown {
+  if (!isRecord(key) || !isRecord(example)) return key;
+  const names = new Set([
+    ...Object.keys(example).filter((name) => Object.hasOwn(key, name)),
+    ...Object.keys(key),
+  ]);
+  return Object.fromEntries([...names].map((name) => [name, orderedLike(key[name], example[name])]));
+}

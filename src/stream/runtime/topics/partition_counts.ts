@@ -2,7 +2,7 @@
 
 import { assert } from "../../../core/assert.ts";
 import { UsageError } from "../../../core/errors.ts";
-import type { Subtopology, Topology } from "../../graph/topology.ts";
+import { repartitionOf, type Subtopology, type Topology } from "../../graph/topology.ts";
 
 /** The number of partitions by topic. */
 export type PartitionCounts = ReadonlyMap<string, number>;
@@ -58,8 +58,12 @@ export function checkJoined(topology: Topology, counts: PartitionCounts): void {
     const known = group.filter((topic) => counts.has(topic));
     if (new Set(known.map((topic) => counts.get(topic))).size <= 1) continue;
     const each = known.map((topic) => `"${topic}" has ${counts.get(topic)}`).join(", ");
+    const isPlanned = known.some((topic) => repartitionOf(topology, topic)?.repartition?.partitions === null);
+    const help = isPlanned
+      ? `; if a source has got more partitions, begin again with "sluice stream reset ${topology.applicationId}"`
+      : "";
     throw new UsageError(
-      `joined topics need the same number of partitions: ${each}; use repartition() on one of them`,
+      `joined topics need the same number of partitions: ${each}; use repartition() on one of them${help}`,
     );
   }
 }

@@ -53,10 +53,11 @@ interface Examined {
   keys: number;
 }
 
-/** What is known of a source by whose keys the program keeps state. */
+/** What is known of a source by whose keys the program keeps state, or writes results. */
 interface Keyed {
   readonly serde: AnySerde;
-  /** The partitions of recent keys, by the digests of the keys as a store has them. */
+  readonly hasState: boolean;
+  /** The partitions of recent keys, by the digests of the keys as a store or a sink has them. */
   readonly partitions: Map<string, number>;
   /** Whether each key so far is where one of the known hashes puts it. */
   isHashed: boolean;
@@ -81,8 +82,10 @@ export class Partitioners {
     const flow = new Flow(topology);
     for (const topic of subtopologies.flatMap(({ sources }) => sources)) {
       const serde = serdesOfSource(topology, topic)?.keySerde;
-      if (serde === undefined || repartitionOf(topology, topic) || !flow.hasStateByKey(topic)) continue;
-      this.#keyed.set(topic, { serde, partitions: new Map(), isHashed: true });
+      const needing = flow.needingKeysOf(topic);
+      if (serde === undefined || repartitionOf(topology, topic) || needing.length === 0) continue;
+      const hasState = needing.some(({ stores }) => stores.length > 0);
+      this.#keyed.set(topic, { serde, hasState, partitions: new Map(), isHashed: true });
     }
     for (const topic of [...this.#groups.flat(), ...this.#keyed.keys()]) {
       this.#topics.set(topic, { names: HASH_NAMES, keys: 0 });
@@ -118,7 +121,7 @@ export class Partitioners {
 
   /** Warns if a key was in another partition before, or if the topic's keys are placed by several hashes. */
   async #follow(
-    { serde, partitions, isHashed }: Keyed,
+    { serde, hasState, partitions, isHashed }: Keyed,
     { topic, partition }: FetchedRecords,
     { key: bytes, headers }: { readonly key: Uint8Array; readonly headers: readonly Header[] },
   ): Promise<void> {
@@ -127,7 +130,9 @@ export class Partitioners {
       await serde.beforeReading?.(bytes, topic, headers);
       key = serde.deserialize(bytes, topic, headers);
       const inner = innerOf(serde);
-      digest = murmur3(inner.serialize(keyInForm(this.#topology.keyForm, inner, key), topic));
+      digest = murmur3(
+        hasState ? inner.serialize(keyInForm(this.#topology.keyForm, inner, key), topic) : bytes,
+      );
     } catch (error) {
       if (error instanceof RegistryOutage) throw error;
       // A key that its serde refuses fails its record, which reports the error.
@@ -160,12 +165,17 @@ export class Partitioners {
   }
 
   #warnOfSplit(topic: string, evidence: string): void {
+    const { hasState = true } = this.#keyed.get(topic) ?? {};
     this.#keyed.delete(topic);
+    const harm = hasState
+      ? "each partition has its own state for them"
+      : "their results may be written in any order";
+    const reset = hasState ? `; then run "sluice stream reset ${this.#topology.applicationId}"` : "";
     this.#cluster.options.logger.warn(
-      `equal keys are in different partitions of "${topic}", so each partition has its own state for them`,
+      `equal keys are in different partitions of "${topic}", so ${harm}`,
       {
         reason: `${evidence}; let all producers use the same bytes and partitioner for a key, or call ` +
-          `repartition() first; then run "sluice stream reset ${this.#topology.applicationId}"`,
+          `repartition() first${reset}`,
       },
     );
   }
