@@ -1,11 +1,15 @@
 /** Changes that the brokers accept although they do less, or more, than their user means. */
 
 import assert from "node:assert/strict";
+import { main } from "../../src/cli/main.ts";
 import { connect } from "../../src/package/client/client.ts";
+import { currentPlatform } from "../../src/platform/adapters/current.ts";
 import { bootstrapOf, sharedBroker } from "../harness/broker.ts";
 import { startCluster } from "../harness/cluster.ts";
 import { runCommand } from "../harness/command.ts";
 import { until } from "../harness/eventually.ts";
+import { patient } from "../harness/sluice_command.ts";
+import { FakeProcess } from "../unit/cli/fake_process.ts";
 
 const shared = sharedBroker({ configs: { "offsets.topic.num.partitions": 1 } });
 
@@ -441,4 +445,25 @@ Deno.test("the dry run of a copy of offsets refuses what the run refuses", async
     }
   }
   await warns("group import", null, line({ group: "wordy", metadata: "é".repeat(4_096) }));
+});
+
+Deno.test({
+  name: "a command that waits for a move says that the partition has no leader",
+  sanitizeOps: false,
+  sanitizeResources: false,
+  async fn() {
+    await using nodes = await startCluster({ configs: { "rebalance.mode": "off" } });
+    const words = (line: string) => [...line.split(" "), "-b", nodes.bootstrap];
+    await runCommand(words("topic create alone -p 1 -r 1"));
+    await runCommand(words("cluster reassign -p alone:0=3 --execute --wait"));
+    await nodes.stop(3);
+    const process = new FakeProcess({
+      args: patient(words("cluster reassign -p alone:0=1 --execute --wait"), {}),
+    });
+    const ended = main(process, currentPlatform);
+    const warnings = () => process.stderr.text.match(/alone-0 cannot move while it has no leader/g)?.length;
+    await until(() => warnings() === 1, "the warning");
+    await nodes.start(3);
+    assert.deepEqual([await ended, warnings()], [0, 1]);
+  },
 });
