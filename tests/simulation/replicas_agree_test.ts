@@ -726,7 +726,7 @@ async function withLostSegment(configs?: Record<string, string>) {
     await staged.start();
     await staged.preferLeaders();
   }
-  return { staged, content, batches, keys, losses, put, putBack, renewFirst };
+  return { staged, name, content, batches, keys, losses, put, putBack, renewFirst };
 }
 
 for (const configs of [SMALL_SEGMENTS, COMPACTED]) {
@@ -756,6 +756,23 @@ for (const configs of [SMALL_SEGMENTS, COMPACTED]) {
     if (configs === COMPACTED) await mergeSegments(staged);
     await renewFirst();
     assert.equal(losses(1), 1);
+  });
+}
+
+for (const isPutBack of [true, false]) {
+  Deno.test(`after an accepted loss, a move ${isPutBack ? "keeps a segment that was put back" : "ends"}`, async () => {
+    const { staged, content, name, keys } = await withLostSegment();
+    for (const id of [1, 2]) staged.replica(id, "t")!.log.integrity.acceptLoss();
+    const before = await keys();
+    await staged.stop(1, 2);
+    if (isPutBack) place(logOf(staged.node(2).machine.medium.root), name, content);
+    await staged.start(2);
+    await staged.reach(() => staged.replica(2, "t")?.isLeader === true);
+    await reassign(staged, [1], 2);
+    await staged.start(1);
+    await staged.reach(() => !hasLog(staged, 2));
+    await staged.wait(1000);
+    assert.equal(await keys(), isPutBack ? KEYS.length : before);
   });
 }
 

@@ -7,7 +7,8 @@ import type { Logger } from "../../core/logger.ts";
 import type { Timers } from "../../platform/platform.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import type { Partition } from "../replica/partition.ts";
-import type { OtherReplicas } from "./other_replicas.ts";
+import { commonEnd, historyOf, type OtherReplicas, type ReplicaAnswer } from "./other_replicas.ts";
+import { findOwnRecords } from "./restored_records.ts";
 
 export interface MovedAwayParts {
   readonly others: Pick<OtherReplicas, "ask">;
@@ -52,7 +53,17 @@ async function isNeeded({ others, metadata }: MovedAwayParts, partition: Partiti
   for (const id of metadata.topicById(partition.topicId)?.partitions[partition.index]?.isr ?? []) {
     if (id === partition.localId) continue;
     const answer = await others.ask(partition, id, { offset: logStartOffset, maxBytes: 0 });
-    if (answer?.lacksRecords === false) return false;
+    if (answer?.lacksRecords === false && !await hasGivenUpRecords(partition, answer)) return false;
   }
   return true;
+}
+
+/** Whether this log has records whose loss another replica has accepted. That replica looks for them, and copies them. */
+async function hasGivenUpRecords(partition: Partition, other: ReplicaAnswer): Promise<boolean> {
+  const sameUpTo = commonEnd(historyOf(partition), other);
+  for (const { from, to } of other.acceptedLosses ?? []) {
+    const range = { from: Math.max(from, other.logStartOffset), to: Math.min(to, sameUpTo) };
+    if (await findOwnRecords(partition.log, range) !== null) return true;
+  }
+  return false;
 }

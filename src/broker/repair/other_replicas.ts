@@ -7,6 +7,7 @@ import { messageOf } from "../../core/errors.ts";
 import { NO_NODE, type NodeId } from "../../core/ids.ts";
 import type { Logger } from "../../core/logger.ts";
 import type { EpochEntry } from "../../log/files/leader_epoch_cache.ts";
+import type { OffsetRange } from "../../log/damage/integrity.ts";
 import { isPlaceholder } from "../../log/damage/placeholder.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { Timers } from "../../platform/platform.ts";
@@ -51,6 +52,8 @@ export interface ReplicaAnswer extends History {
   readonly isLossAccepted?: boolean;
   /** Whether the replica lacks records whose loss nobody has accepted; false by default. */
   readonly lacksRecords?: boolean;
+  /** For a replica that was moved away: the offsets whose loss was accepted; none by default. */
+  readonly acceptedLosses?: readonly OffsetRange[];
   /** Whole batches with valid checksums. */
   readonly batches: Uint8Array;
 }
@@ -123,6 +126,7 @@ export class OtherReplicas {
           deletionsEnd: response.deletionsEnd,
           isLossAccepted: response.isLossAccepted,
           lacksRecords: response.lacksRecords,
+          acceptedLosses: response.acceptedLosses ?? [],
         },
         // Kafka and older Sluice releases report neither the log end offset nor the epochs. The high watermark and an
         // empty list are used instead.

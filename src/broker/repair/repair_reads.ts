@@ -77,6 +77,9 @@ export async function answerRepair(
     deletionsEnd: log.mayLackDeletions ? log.deletionsEnd : 0,
     isLossAccepted: log.integrity.within({ from: fetchOffset, to: fetchOffset + 1 }, "accepted").length > 0,
     lacksRecords: log.isShort || log.integrity.ranges.some(isReported),
+    acceptedLosses: request.leavingId < 0
+      ? null
+      : log.integrity.within({ from: logStartOffset, to: logEndOffset }, "accepted"),
     epochs: epochs.entries.slice(),
   };
 }

@@ -86,7 +86,7 @@ export class RestoredRecords {
 }
 
 /** Returns the first offset of a lost range for which the log has a batch that is no placeholder, or null. */
-async function findOwnRecords(log: PartitionLog, { from, to }: OffsetRange): Promise<number | null> {
+export async function findOwnRecords(log: PartitionLog, { from, to }: OffsetRange): Promise<number | null> {
   for (let offset = Math.max(from, log.logStartOffset); offset < to;) {
     const batch = await batchAt(log, offset);
     if (batch === null || batch.baseOffset >= to) break;

@@ -129,6 +129,11 @@ export const fetchResponse = message("FetchResponse", {
     isLossAccepted: bool("12+", { default: false, tag: OWN_TAGS + 5 }),
     /** For a repair fetch: the responding replica lacks records, and nobody has accepted their loss. */
     lacksRecords: bool("12+", { default: false, tag: OWN_TAGS + 6 }),
+    /** For a repair fetch with `leavingId`: the offsets whose loss an operator has accepted. */
+    acceptedLosses: array("12+", {
+      from: int64("12+"),
+      to: int64("12+"),
+    }, { nullable: "12+", default: null, tag: OWN_TAGS + 7 }),
     /** For a repair fetch: the leader epochs in the responding replica's log. */
     epochs: array("12+", {
       epoch: int32("12+"),
