@@ -36,7 +36,7 @@ interface SealedSegment {
   readonly segment: Segment;
   readonly endOffset: number;
   /** The encoded producer snapshot; null if the log was damaged when the segment was rolled. */
-  readonly snapshot: Uint8Array | null;
+  snapshot: Uint8Array | null;
 }
 
 interface Waiter {
@@ -251,6 +251,11 @@ export class LogFlusher {
    */
   unsavedSnapshot(endOffset: number): Uint8Array | null {
     return this.#sealed.find((each) => each.endOffset === endOffset)?.snapshot ?? null;
+  }
+
+  /** Drops the producer snapshots that are not saved yet, because a repair may have outdated them. */
+  dropSnapshots(): void {
+    for (const each of this.#sealed) each.snapshot = null;
   }
 
   /**

@@ -1,68 +1,85 @@
 /**
- * Rebuilds the producer state and the aborted-transaction indexes, as the last step of a log repair. Both may be wrong
- * if they were computed while the log lacked some batches.
+ * Derives the state of producers and transactions again, as the last step of a log repair. All that was derived while
+ * the log lacked batches may be wrong, also in later segments: the aborted-transaction indexes, the producer snapshots,
+ * and the producer state with the last stable offset.
  *
- * The producer snapshots need no rebuild, because a log writes no snapshots while it lacks batches.
+ * The replay begins at each repaired segment, and ends at the first snapshot that it confirms, because the later notes
+ * follow from that snapshot. The inventory lists the ranges as repaired until all is durable, so a crash repeats the work.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
-import { LEADER_EPOCH_CHECKPOINT } from "../files/file_names.ts";
+import { LEADER_EPOCH_CHECKPOINT, offsetPath, SNAPSHOT_SUFFIX } from "../files/file_names.ts";
+import type { TxnIndexEntry } from "../inspect/index_entries.ts";
 import type { LogParts } from "../log_parts.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { join } from "../files/paths.ts";
-import { ProducerState } from "../producers/producer_state.ts";
-import { rebuildProducers, snapshotsIn } from "../recovery/producer_replay.ts";
+import type { ProducerState } from "../producers/producer_state.ts";
+import { snapshotsIn } from "../recovery/producer_replay.ts";
 import type { Segment } from "../segments/segment.ts";
 import { TxnIndex } from "../segments/txn_index.ts";
+import { StateReplay } from "./state_replay.ts";
 
-/**
- * Rebuilds the producer state and the aborted-transaction indexes of `log`. The caller must block appends until the
- * rebuild has finished. Throws DiskError.
- */
-export function* rebuildState(log: PartitionLog, { producers, epochs, state }: LogParts): Steps<void> {
-  const { context, directory, integrity, logEndOffset } = log;
+interface Corrections {
+  /** The state at the log end offset. */
+  readonly producers: ProducerState;
+  readonly indexes: ReadonlyMap<Segment, TxnIndex>;
+  /** The snapshots to replace, oldest first. */
+  readonly snapshots: readonly { readonly offset: number; readonly bytes: Uint8Array }[];
+}
+
+/** The caller must block appends until the rebuild has finished. Throws DiskError. */
+export function* rebuildState(log: PartitionLog, parts: LogParts): Steps<void> {
+  const { context: { disk }, directory, integrity } = log;
+  const { producers, epochs, state, flusher } = parts;
   const repaired = integrity.ranges.filter(({ kind }) => kind === "repaired");
-  const segments = log.segments.list;
-  const snapshots = snapshotsIn(context, directory).filter((offset) => offset <= logEndOffset);
-  const newest = snapshots.at(-1) ?? 0;
-  const onDamage = (reason: string, baseOffset: number) => log.noteDamage(reason, baseOffset);
-  /**
-   * Replays batches into the producer state `into`. Also rebuilds the aborted-transaction indexes of the segments that
-   * `unknown` lists. The replay starts at the last producer snapshot before those segments.
-   */
-  function* replay(into: ProducerState, unknown: readonly Segment[], to: number): Steps<void> {
-    const before = unknown.map(({ abortedTxns }) => abortedTxns);
-    for (const segment of unknown) segment.abortedTxns = null;
-    try {
-      yield* rebuildProducers(context, directory, { producers: into, snapshots, segments, to, onDamage });
-    } catch (error) {
-      for (const [index, segment] of unknown.entries()) segment.abortedTxns = before[index]!;
-      throw error;
-    }
-  }
-  const changed = segments.filter((segment) => log.endOf(segment) > newest);
-  // Rebuilds the aborted-transaction index of each repaired segment, and keeps the old index entries too. If the damage
-  // destroyed an abort marker, the old entry is needed to hide the aborted records from read_committed consumers.
-  for (const segment of segments) {
-    const span = { from: segment.baseOffset, to: log.endOf(segment) };
-    if (span.to > newest || integrity.within(span, "repaired").length === 0) continue;
-    const known = segment.abortedTxns?.entries ?? [];
-    yield* replay(new ProducerState(), [segment], span.to);
-    const markers = new Set(known.map(({ lastOffset }) => lastOffset));
-    const added = segment.abortedTxns!.entries.filter(({ lastOffset }) => !markers.has(lastOffset));
-    segment.abortedTxns = TxnIndex.of([...known, ...added].sort((a, b) => a.lastOffset - b.lastOffset));
-    if (added.length > 0 && !segment.deleted) yield segment.replaceAbortedTxns();
-  }
-  const rebuilt = new ProducerState();
-  yield* replay(rebuilt, changed, logEndOffset);
-  producers.succeed(rebuilt);
-  for (const segment of changed) if (segment.sealed && !segment.deleted) yield segment.replaceAbortedTxns();
+  flusher.dropSnapshots();
+  const corrections = yield* findCorrections(log);
+  // The replay has met more damage, and must not write what it derived from that. The next repair begins again.
+  if (integrity.unreadableFrom(0) !== undefined) return;
+  producers.succeed(corrections.producers);
   state.clean = false;
+  for (const [segment, index] of corrections.indexes) {
+    segment.abortedTxns = index;
+    if (segment.sealed && !segment.deleted) yield segment.replaceAbortedTxns();
+  }
+  yield disk.syncDirectory(directory);
+  yield log.saveInventory();
+  // The oldest snapshot goes last. After a crash, a snapshot that is right must still mean that all later notes are.
+  for (const { offset, bytes } of corrections.snapshots.toReversed()) {
+    yield disk.writeFileAtomic(offsetPath(directory, offset, SNAPSHOT_SUFFIX), bytes);
+  }
   state.firstDirtyOffset = Math.min(state.firstDirtyOffset, repaired[0]?.from ?? Infinity);
   if (epochs.isUnsaved()) {
     epochs.noteSaved();
-    yield context.disk.writeFileAtomic(join(directory, LEADER_EPOCH_CHECKPOINT), epochs.encode());
+    yield disk.writeFileAtomic(join(directory, LEADER_EPOCH_CHECKPOINT), epochs.encode());
   }
-  yield context.disk.syncDirectory(directory);
   for (const range of repaired) integrity.remove(range, "repaired");
+}
+
+function* findCorrections(log: PartitionLog): Steps<Corrections> {
+  const { context, directory, integrity, logEndOffset } = log;
+  const saved = snapshotsIn(context, directory).filter((offset) => offset <= logEndOffset);
+  const indexes = new Map<Segment, TxnIndex>();
+  const snapshots: Corrections["snapshots"][number][] = [];
+  let replay: StateReplay | null = null;
+  for (const segment of [...log.segments.list]) {
+    const span = { from: segment.baseOffset, to: log.endOf(segment) };
+    const isLast = segment === log.active;
+    const isDoubtful = span.to > (saved.at(-1) ?? 0) || integrity.within(span, "repaired").length > 0;
+    if (replay === null && !isDoubtful && !isLast) continue;
+    const current: StateReplay = replay ??
+      (yield* StateReplay.at(log, span.from, snapshotsIn(context, directory)));
+    let entries: TxnIndexEntry[] = [];
+    let confirmedAt = -1;
+    for (const offset of saved.filter((one) => span.from < one && one <= span.to)) {
+      entries = entries.concat(yield* current.advance(segment, offset));
+      const verdict = current.meetSnapshot();
+      if (verdict === "right") confirmedAt = offset;
+      if (verdict === "wrong") snapshots.push({ offset, bytes: current.producers.encode() });
+    }
+    const index = TxnIndex.of(entries.concat(yield* current.advance(segment, span.to)));
+    if (index.crc !== segment.abortedTxns?.crc) indexes.set(segment, index);
+    replay = confirmedAt === span.to && !isLast ? null : current;
+  }
+  return { producers: replay!.producers, indexes, snapshots };
 }

@@ -406,11 +406,22 @@ export class ProducerState {
     const saved = decodeProducerSnapshot(bytes);
     this.clear();
     for (const each of saved) this.#entryOf(each.producerId).restore(each);
+    this.#listOngoing();
+    this.expire(nowMs, expirationMs);
+  }
+
+  /** Takes these entries in place of those of the same producers. */
+  adopt(entries: Iterable<ProducerEntry>): void {
+    for (const entry of entries) this.#producers.set(entry.producerId, entry);
+    this.#listOngoing();
+  }
+
+  #listOngoing(): void {
+    this.#ongoing.clear();
     const open = [...this.#producers.values()].filter((entry) => entry.currentTxnFirstOffset >= 0);
     open.sort((a, b) => a.currentTxnFirstOffset - b.currentTxnFirstOffset);
     for (const entry of open) this.#ongoing.set(entry.producerId, entry.currentTxnFirstOffset);
     this.#firstUnstable = NOT_SEARCHED;
-    this.expire(nowMs, expirationMs);
   }
 }
 

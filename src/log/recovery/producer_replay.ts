@@ -10,8 +10,9 @@ import { InvariantError } from "../../core/assert.ts";
 import { partitionPoint } from "../../core/collections/lists.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Steps } from "../../core/work/steps.ts";
-import { verifyBatch } from "../../records/batch.ts";
+import { type BatchView, verifyBatch } from "../../records/batch.ts";
 import { offsetOfName, offsetPath, SNAPSHOT_SUFFIX } from "../files/file_names.ts";
+import type { TxnIndexEntry } from "../inspect/index_entries.ts";
 import type { LogContext } from "../log_context.ts";
 import { baseName } from "../files/paths.ts";
 import type { ProducerState } from "../producers/producer_state.ts";
@@ -48,7 +49,7 @@ export function removeSnapshots(context: LogContext, directory: string, offsets:
  * Loads the newest readable snapshot into `producers`, and returns its offset. If there is none, clears `producers` and
  * returns 0. Deletes unreadable snapshots.
  */
-function loadNewestSnapshot(
+export function loadNewestSnapshot(
   context: LogContext,
   directory: string,
   options: { readonly producers: ProducerState; readonly snapshots: readonly number[] },
@@ -119,14 +120,22 @@ export function* rebuildProducers(
   return snapshot;
 }
 
+interface ReplayOptions {
+  readonly from: number;
+  readonly to: number;
+  readonly onDamage: OnDamage;
+  /** Called after each batch, with the index entry of the transaction that it has aborted, if any. */
+  readonly onBatch?: (batch: BatchView, aborted: TxnIndexEntry | null) => void;
+}
+
 /**
  * Replays the batches of `segments` in the offset range [`from`, `to`), and updates `producers` with them. Throws
  * DiskError.
  */
-function* replayProducers(
+export function* replayProducers(
   producers: ProducerState,
   segments: readonly Segment[],
-  { from, to, onDamage }: { readonly from: number; readonly to: number; readonly onDamage: OnDamage },
+  { from, to, onDamage, onBatch }: ReplayOptions,
 ): Steps<void> {
   for (const [index, segment] of segments.entries()) {
     const end = segments[index + 1]?.baseOffset ?? Infinity;
@@ -140,15 +149,19 @@ function* replayProducers(
       onFault: skipDamage,
       onBatch: (batch, _position, wholeBatch) => {
         if (batch.baseOffset >= to) return false;
-        if (batch.lastOffset >= from && batch.producerId >= 0) {
+        if (batch.lastOffset < from) return true;
+        let aborted: TxnIndexEntry | null = null;
+        if (batch.producerId >= 0) {
           // Verifies the checksum of transactional batches. A corrupt producer id would open a transaction that never
           // ends, and that blocks read_committed consumers.
           if (batch.isTransactional && wholeBatch && verifyBatch(batch.bytes, batch.at) === "crc mismatch") {
             onDamage(`crc mismatch in a transaction at offset ${batch.baseOffset}`, segment.baseOffset);
           }
           const ended = producers.apply(batch, batch.baseOffset, batch.lastOffset);
-          if (ended?.aborted === true) lost?.append(producers.toIndexEntry(ended));
+          if (ended?.aborted === true) aborted = producers.toIndexEntry(ended);
         }
+        if (aborted !== null) lost?.append(aborted);
+        onBatch?.(batch, aborted);
         return true;
       },
     });

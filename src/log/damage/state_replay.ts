@@ -1,0 +1,158 @@
+/**
+ * Replays the batches of a repaired log, and corrects the notes that were derived from them: producer snapshots and
+ * aborted-transaction indexes. The caller saves the corrections.
+ *
+ * A note may be older than a loss, and then knows more than the batches. Or it was derived around a gap that is filled
+ * now, and knows less. So the batches decide, except where offsets that are still lost explain the difference.
+ */
+
+import type { Long } from "../../core/bytes/long.ts";
+import type { Steps } from "../../core/work/steps.ts";
+import type { TxnIndexEntry } from "../inspect/index_entries.ts";
+import type { LogContext } from "../log_context.ts";
+import type { ProducerEntry } from "../producers/producer_entry.ts";
+import { ProducerState } from "../producers/producer_state.ts";
+import { loadNewestSnapshot, rebuildProducers, replayProducers } from "../recovery/producer_replay.ts";
+import type { SegmentList } from "../segments/log_segments.ts";
+import type { Segment } from "../segments/segment.ts";
+import { type LogIntegrity, type OffsetRange, overlaps } from "./integrity.ts";
+import { isPlaceholder } from "./placeholder.ts";
+
+/** The members of a partition's log that a replay uses. */
+interface ReplayedLog {
+  readonly context: LogContext;
+  readonly directory: string;
+  readonly segments: SegmentList;
+  readonly integrity: LogIntegrity;
+  readonly logStartOffset: number;
+  readonly highWatermark: number;
+  noteDamage(what: string, offset: number): void;
+}
+
+/** The first offset of a producer's transaction, by a note and by the replay; -1 for no transaction. */
+interface Beginnings {
+  readonly noted: number;
+  readonly replayed: number;
+}
+
+export class StateReplay {
+  readonly producers = new ProducerState();
+  readonly #log: ReplayedLog;
+  /** The offsets whose batches are gone. */
+  readonly #holes: OffsetRange[];
+  /** The offset of each producer's last marker so far. */
+  readonly #markers = new Map<Long, number>();
+  /** The first offsets of the transactions that a snapshot has missed. The later notes have missed them too. */
+  readonly #missed = new Set<number>();
+  #offset: number;
+  readonly #onDamage = (reason: string, baseOffset: number) => this.#log.noteDamage(reason, baseOffset);
+
+  private constructor(log: ReplayedLog, offset: number) {
+    this.#log = log;
+    this.#offset = offset;
+    this.#holes = log.integrity.within({ from: 0, to: Infinity }, "lost", "accepted");
+  }
+
+  /** Begins at `offset`. The snapshots up to there must be right. Throws DiskError. */
+  static *at(log: ReplayedLog, offset: number, snapshots: readonly number[]): Steps<StateReplay> {
+    const replay = new StateReplay(log, offset);
+    const { context, directory, segments: { list: segments } } = log;
+    const from = { producers: replay.producers, snapshots, segments, onDamage: replay.#onDamage };
+    yield* rebuildProducers(context, directory, { ...from, to: offset });
+    return replay;
+  }
+
+  /** Goes on in `segment` up to the offset `to`. Returns the index entries of these offsets. Throws DiskError. */
+  *advance(segment: Segment, to: number): Steps<TxnIndexEntry[]> {
+    const from = this.#offset;
+    if (from >= to) return [];
+    const noted = new Map(
+      segment.abortedTxns?.entries.filter(({ lastOffset }) => from <= lastOffset && lastOffset < to)
+        .map((entry) => [entry.lastOffset, entry]),
+    );
+    const entries = [...noted.values()].filter(({ lastOffset }) => this.#hasHole(lastOffset, lastOffset + 1));
+    yield* replayProducers(this.producers, this.#log.segments.list, {
+      ...{ from, to, onDamage: this.#onDamage },
+      onBatch: (batch, aborted) => {
+        if (isPlaceholder(batch)) return;
+        this.#skipTo(batch.baseOffset);
+        this.#offset = batch.nextOffset;
+        if (!batch.isControl) return;
+        const entry = this.#abortedTxn(noted.get(batch.lastOffset), aborted);
+        if (entry !== null && !this.#hasHole(entry.lastOffset, entry.lastOffset + 1)) entries.push(entry);
+        this.#markers.set(batch.producerId, batch.lastOffset);
+      },
+    });
+    this.#skipTo(to);
+    this.producers.onHighWatermark(this.#log.highWatermark);
+    return entries.sort((a, b) => a.lastOffset - b.lastOffset);
+  }
+
+  /**
+   * Compares the state with the snapshot at the current offset, and takes over what only the snapshot can know. Removes
+   * a snapshot that is unreadable.
+   */
+  meetSnapshot(): "right" | "wrong" | "unreadable" {
+    const { context, directory } = this.#log;
+    const saved = new ProducerState();
+    const snapshots = [this.#offset];
+    if (loadNewestSnapshot(context, directory, { producers: saved, snapshots }) === 0) return "unreadable";
+    this.producers.expire(context.clock.wallMs(), context.producerIdExpirationMs);
+    let isRight = [...this.producers.entries()].every(({ producerId }) => saved.find(producerId));
+    const merged = [...saved.entries()].map((entry) => {
+      const own = this.producers.find(entry.producerId);
+      const [noted, replayed] = [entry.currentTxnFirstOffset, own?.currentTxnFirstOffset ?? -1];
+      const isBehind = own !== undefined && hasLaterBatch(own, entry);
+      const holds = !(isBehind && noted < 0) &&
+        this.#holds(entry.producerId, { noted, replayed }, this.#offset);
+      const next = isBehind ? own.copy() : entry;
+      next.currentTxnFirstOffset = holds ? noted : replayed;
+      if (isBehind || next.currentTxnFirstOffset !== noted) isRight = false;
+      return { next, noted };
+    });
+    const notedOf = new Map(merged.map(({ next, noted }) => [next.producerId, noted]));
+    this.producers.adopt(merged.map(({ next }) => next));
+    for (const { producerId, currentTxnFirstOffset: first } of this.producers.entries()) {
+      if (first >= 0 && first !== notedOf.get(producerId)) this.#missed.add(first);
+    }
+    return isRight ? "right" : "wrong";
+  }
+
+  /** Chooses the index entry for a marker that is in the log. */
+  #abortedTxn(noted: TxnIndexEntry | undefined, replayed: TxnIndexEntry | null): TxnIndexEntry | null {
+    if (noted === undefined) return replayed;
+    const beginnings = { noted: noted.firstOffset, replayed: replayed?.firstOffset ?? -1 };
+    const entry = this.#holds(noted.producerId, beginnings, noted.lastOffset) ? noted : replayed;
+    if (entry === null || replayed === null || !this.#hasHole(0, entry.lastOffset)) return entry;
+    // Either may lack an open transaction. A last stable offset that is too low only makes a search longer.
+    return { ...entry, lastStableOffset: Math.min(noted.lastStableOffset, replayed.lastStableOffset) };
+  }
+
+  /** Whether batches that are gone explain why a note at `offset` differs from the replay. */
+  #holds(producerId: Long, { noted, replayed }: Beginnings, offset: number): boolean {
+    if (noted >= 0 && (replayed < 0 || noted < replayed)) {
+      // The first records may be gone, unless a marker has ended their transaction since.
+      const isGone = noted < this.#log.logStartOffset || this.#hasHole(noted, noted + 1);
+      return isGone && noted > (this.#markers.get(producerId) ?? -1);
+    }
+    // The marker of the replayed transaction may be gone.
+    return replayed >= 0 && !this.#missed.has(replayed) &&
+      this.#hasHole(replayed, noted < 0 ? offset : noted);
+  }
+
+  #hasHole(from: number, to: number): boolean {
+    return from < to && this.#holes.some((hole) => overlaps(hole, { from, to }));
+  }
+
+  /** Passes offsets without records. Below the log start offset, a marker may be gone without a listed loss. */
+  #skipTo(offset: number): void {
+    const hole = { from: this.#offset, to: Math.min(offset, this.#log.logStartOffset) };
+    if (hole.from < hole.to && this.producers.ongoingTxns > 0) this.#holes.push(hole);
+    this.#offset = offset;
+  }
+}
+
+function hasLaterBatch(entry: ProducerEntry, other: ProducerEntry): boolean {
+  const lastOffsetOf = ({ batches }: ProducerEntry) => batches.at(-1)?.lastOffset ?? -1;
+  return (entry.producerEpoch - other.producerEpoch || lastOffsetOf(entry) - lastOffsetOf(other)) > 0;
+}
