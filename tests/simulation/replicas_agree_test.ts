@@ -1261,3 +1261,31 @@ for (const copied of ["disk", "folder"]) {
     });
   }
 }
+
+Deno.test("a segment that is put back after an accepted loss is served, although its name was not listed", async () => {
+  const staged = await twoReplicas();
+  await writeKeys(staged);
+  await staged.stop(2, 1);
+  const { name, content } = segmentFiles(logOf(staged.backUp(1)))[2]!;
+  for (const id of [1, 2]) for (const _ of [1, 2]) removeSegment(staged, id, 1);
+  await staged.start();
+  await staged.preferLeaders();
+  await staged.stop(1);
+  staged.node(1).wipe();
+  await staged.start();
+  await staged.preferLeaders();
+  const before = (await staged.read("t")).size;
+  for (const id of [1, 2]) staged.replica(id, "t")!.log.integrity.acceptLoss();
+  await staged.stop(2, 1);
+  const log = logOf(staged.node(1).machine.medium.root);
+  assert.equal(log.get(name), undefined);
+  place(log, name, content);
+  staged.node(1).machine.wasDamaged = true;
+  await staged.start();
+  await staged.wait(8000);
+  await staged.preferLeaders();
+  const after = await staged.read("t");
+  assert(after.size > before);
+  await staged.stop(1);
+  assert.deepEqual(await staged.read("t"), after);
+});
