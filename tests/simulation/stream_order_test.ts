@@ -715,3 +715,23 @@ for (const [name, source] of [["a topic", "a"], ["a pattern", /^(a|later)$/]] as
     },
   );
 }
+
+test(
+  "input in the order of time gets no warning after a restart, although a processor moves times ahead",
+  () =>
+    stream("a").processValues(({ forward }) => (one) =>
+      forward({ ...one, timestamp: one.timestamp + HOUR_MS })
+    )
+      .selectKey(() => "k").join(table("b"), () => 1).to("out", json),
+  async ({ lab, produce, start, results }) => {
+    for (const [round, row] of ["k", "other"].entries()) {
+      const atMs = OLD_MS + 100 * round;
+      await produce("b", [["k", 1, atMs], ...rows(9, (at) => [`${row}${at}`, 1, atMs + 1 + at])]);
+      await produce("a", [["x", 1, atMs + 50]]);
+      const { instance } = start();
+      assert.equal((await results()).length, round + 1);
+      await instance.stop();
+    }
+    assert.deepEqual(lab.warnings, []);
+  },
+);

@@ -81,6 +81,8 @@ interface ProcessorParts {
 class TaskContext {
   readonly stores: Readonly<Record<string, AnyStateStore>>;
   current: Omit<ProcessorRecord<unknown, unknown>, "value"> = { key: null, timestamp: 0, headers: [] };
+  /** False while the program's function for the whole task runs, which every start of the task repeats. */
+  isSetUp = false;
   readonly #task: TaskParts;
   readonly #next: Step;
   readonly #habits: Habits;
@@ -175,6 +177,7 @@ class TaskContext {
   }
 
   get offset(): number {
+    this.#habits.note("offset");
     return this.#task.source.offset;
   }
 
@@ -196,6 +199,7 @@ class TaskContext {
     if (clock !== "stream" && clock !== "wall") {
       throw new UsageError('schedule: invalid second argument; expected the clock type "stream" or "wall"');
     }
+    if (this.isSetUp) this.#habits.note("lateTimer");
     this.#habits.note(clock === "stream" ? "streamTime" : "wallClock");
     return this.#task.schedule(msOf(every, "schedule", 1), clock, (nowMs) => {
       this.current = { key: null, timestamp: nowMs, headers: [] };
@@ -227,6 +231,7 @@ export const stepOfProcessor = (
     next(context.current.key, value, timestamp, headers);
   const context = new TaskContext(task, keepsKeys ? withKey : next, parts);
   const process = context.call(() => processor(context as unknown as Context));
+  context.isSetUp = true;
   if (typeof process !== "function") {
     throw new UsageError(
       "the function passed to process() did not return a function; it runs once per task and must " +
@@ -256,6 +261,7 @@ export const transforming = (
   };
   const context = new TaskContext(task, refuse, parts);
   const transform = context.call(() => transformer(context as never));
+  context.isSetUp = true;
   return (value, key, timestamp, headers) => {
     const record = { key, value, timestamp, headers: copyOfHeaders(headers) };
     context.current = record;

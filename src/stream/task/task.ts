@@ -214,7 +214,8 @@ export class Task implements TaskParts {
     const hasLoop = this.subtopology.sources.some((topic) => order?.of(topic).isInLoop);
     this.#loopOrder = hasLoop ? this.mark("loopOrder") : { ms: -1 };
     this.#time = this.time("time");
-    this.#formerTimeMs = this.#time.ms;
+    // The times in a repartition topic may be ahead of the input, but its places in the order are not.
+    this.#formerTimeMs = order ? Math.min(this.#time.ms, this.#order.ms) : this.#time.ms;
     this.#newestKey = this.#state.marks.of("key");
     this.#formerKeyHash = this.#newestKey.ms;
     this.#time.onAdvance = () => this.#timers.stream.run(this.#time.ms);

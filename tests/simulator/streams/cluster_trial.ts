@@ -23,7 +23,7 @@ import {
 /** Longer than stream time takes to get through one subtopology of a program whose input has ended. */
 const QUIET_MS = 2_000;
 
-async function runTrial(lab: StreamLab, trial: Trial): Promise<Outcome> {
+async function runTrial(lab: StreamLab, trial: Trial, lingerMs: number): Promise<Outcome> {
   const { tree, schedule } = trial;
   const prng = new Prng(trial.seed);
   const topology = await topologyOfTrial(trial);
@@ -67,7 +67,7 @@ async function runTrial(lab: StreamLab, trial: Trial): Promise<Outcome> {
   await Promise.all([disturb(), feed()]);
   await lab.untilDone(
     topology,
-    topology.subtopologies.some(usesTime) ? QUIET_MS * topology.subtopologies.length : 200,
+    topology.subtopologies.some(usesTime) ? QUIET_MS * topology.subtopologies.length + lingerMs : 200,
   );
 
   const results = new Map<string, Written[]>();
@@ -75,9 +75,10 @@ async function runTrial(lab: StreamLab, trial: Trial): Promise<Outcome> {
   return { results, warnings: lab.warnings };
 }
 
-export function runInCluster(host: Host, trial: Trial): Promise<Outcome> {
+/** A program that uses time runs on for `lingerMs` after its last results are due. */
+export function runInCluster(host: Host, trial: Trial, { lingerMs = 0 } = {}): Promise<Outcome> {
   const lab = new StreamLab(host, trial.seed);
-  return lab.run(() => runTrial(lab, trial));
+  return lab.run(() => runTrial(lab, trial, lingerMs));
 }
 
 export const judgeInCluster = (host: Host): Judge => (trial) =>

@@ -23,6 +23,8 @@ import {
 
 /** The least distance between two times of the input. A unit above 1 gives some windows a long grace. */
 const UNIT_MS = 2;
+/** A program needs two looks, three seconds apart, to warn that a quiet partition holds results. */
+const QUIET_WARNING_MS = 7_000;
 
 export function generateDisorder(seed: number): Trial {
   const prng = new Prng(seed);
@@ -71,7 +73,8 @@ async function outcomesOf(trial: Trial, host: Host | null): Promise<Map<string, 
   const plain = { ...schedule, partitions: 1, instances: 1, backlog: 1, kills: 0 };
   outcomes.set("a backlog", await runInCluster(host, { ...trial, schedule: plain }));
   // A process that is killed may not have logged its warning yet.
-  outcomes.set("the schedule", await runInCluster(host, { ...trial, schedule: { ...schedule, kills: 0 } }));
+  const unkilled = { ...trial, schedule: { ...schedule, kills: 0 } };
+  outcomes.set("the schedule", await runInCluster(host, unkilled, { lingerMs: QUIET_WARNING_MS }));
   return outcomes;
 }
 

@@ -89,22 +89,23 @@ function read(salt: number): { readonly value: "text" | Serde<string> } {
 
 export const topicOf = ({ salt }: Pick<Tree, "salt">) => `in${salt}`;
 
-function windowed(
-  records: Any,
-  salt: number,
-  { unitMs }: Any,
-  emit: { readonly emit?: "onClose" } = {},
-): Any {
+type Emit = { readonly emit?: "onClose" };
+
+function windowsOf(salt: number, { unitMs }: Any, emit: Emit): Any {
   const size = (40 + salt) * unitMs;
   const options = { grace: extraGrace(salt, unitMs) * unitMs, ...emit };
-  const windows = [
+  return [
     tumbling(size, options),
     hopping(size, 25 * unitMs, { ...options, grace: options.grace + 10 * unitMs }),
     session(size, options),
     sliding(size, options),
   ][salt % 4];
-  return records.groupByKey().windowedBy(windows).aggregate(() => "", mix, ...salt % 4 === 2 ? [mix] : []);
 }
+
+const mergerOf = (salt: number) => salt % 4 === 2 ? [mix] : [];
+
+const windowed = (records: Any, salt: number, all: Any, emit: Emit = {}): Any =>
+  records.groupByKey().windowedBy(windowsOf(salt, all, emit)).aggregate(() => "", mix, ...mergerOf(salt));
 
 // The model has no asynchronous steps, because they must make no difference.
 const mappedLater = (records: Any, salt: number): Any =>
@@ -334,6 +335,18 @@ const operators: Readonly<Record<string, Operator>> = {
     "final",
     "stream",
     ([one], salt, all) => windowed(one, salt, all, { emit: "onClose" }).toStream(windowKey),
+    { groups },
+  ),
+  cogroupOnClose: of(
+    "final",
+    "stream stream",
+    ([one, other], salt, all) =>
+      one.groupByKey().cogroup(mix).cogroup(
+        other.groupByKey(),
+        (sum: string, value: string) => mix(value, sum),
+      )
+        .windowedBy(windowsOf(salt, all, { emit: "onClose" })).aggregate(() => "", ...mergerOf(salt))
+        .toStream(windowKey),
     { groups },
   ),
   ...Object.fromEntries(["leftJoin", "outerJoin"].map((join) => [

@@ -7,7 +7,8 @@
  * - "untimed" is a tombstone of a topic whose times are in its values.
  * - "tied" are records of a repartition topic with the same place from different tasks; "tiedKey" if they have one key.
  *
- * An aggregate of a table has the habit "lists" if its value can show the order of the rows.
+ * An aggregate of a table has the habit "lists" if its value can show the order of the rows. A processor has
+ * "lateTimer" if it schedules a timer after its setup, and a foreign-key join has "headers" if its results have some.
  */
 export type Habit =
   | "twins"
@@ -16,6 +17,9 @@ export type Habit =
   | "tied"
   | "tiedKey"
   | "lists"
+  | "lateTimer"
+  | "offset"
+  | "headers"
   | "newKeys"
   | "otherRows"
   | "streamTime"

@@ -21,10 +21,20 @@ import {
   TOLD,
   without,
 } from "./facts.ts";
+import type { Habit } from "./habits.ts";
 import { type Operator, type Rule, RULES } from "./rules.ts";
 
 const TWO_WRITERS: Doubt =
   "tasks that do not wait for each other write that topic; merge() the streams, and call to() once";
+const LATE_TIMER =
+  "a restart or a move forgets a timer that was scheduled for a record or by another timer; keep " +
+  "the due times in a store, and check them with one timer that the processor schedules at its start";
+const INTERNAL_OFFSET =
+  "it reads the offset of a repartition topic, which differs from run to run; read the offset " +
+  "before the keys change, and pass it on in the value";
+const EITHER_HEADERS =
+  "a result of a foreign-key join has the headers of whichever of its two rows came last; " +
+  "its key and value are certain";
 
 /**
  * Calls `warn` once with each warning: at once, or when the program shows the habit that causes it. The mistakes in its
@@ -73,7 +83,20 @@ class Prover {
       for (const node of this.#nodes) this.#proofOf(node, done);
       [former, size] = [size, [...this.#proofs.values()].reduce((sum, proof) => sum + sizeOf(proof), 0)];
     }
-    return [...this.#warnings.values()];
+    return [...this.#warnings.values(), ...this.#nodes.flatMap((node) => this.#remarksOn(node))];
+  }
+
+  /** Warnings of habits that are independent of the order of records, and leave the proof as it is. */
+  #remarksOn(node: Node): string[] {
+    const has = (habit: Habit) => node.habits?.seen.has(habit) === true;
+    const hasPassed = [...this.#proofs.get(node)!.topics].some((topic) => this.#layout.internal.has(topic));
+    return [
+      has("lateTimer") && LATE_TIMER,
+      has("offset") && hasPassed && INTERNAL_OFFSET,
+      has("headers") && EITHER_HEADERS,
+    ].flatMap((reason) =>
+      reason ? `the results of ${nameOf(node)} depend on when the program runs: ${reason}` : []
+    );
   }
 
   /** Returns what holds for the results of `node`. Within a circle, that is the proof of the last round, if any. */

@@ -9,6 +9,7 @@
 import { changeStep, type View } from "../../dsl/parts.ts";
 import { murmur3 } from "../../serdes/murmur3.ts";
 import type { MakeStep } from "../../graph/node.ts";
+import type { Habits } from "../../graph/proof/habits.ts";
 import { settled } from "../../promises.ts";
 import type { AnySerde } from "../../serdes/serde.ts";
 import type { StoreSpec } from "../../stores/store.ts";
@@ -91,6 +92,7 @@ interface AnswerOptions {
   readonly valueSerde: AnySerde;
   /** The step that writes a subscription to its topic. */
   readonly subscribe: MakeStep;
+  readonly habits: Habits;
 }
 
 /**
@@ -108,6 +110,7 @@ export const joiningAnswers =
     const look = view.open(task);
     const subscribe = options.subscribe(task, next, []);
     return (key, answer, timestamp, headers) => {
+      if (headers.length > 0) options.habits.note("headers");
       const { hash: askedHash, value } = answer as Answer;
       const row = look(key)?.value ?? null;
       const hash = hashOf(row, options.valueSerde);

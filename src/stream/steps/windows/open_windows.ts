@@ -6,7 +6,6 @@
 import type { Windowed } from "../../dsl/groups/windows.ts";
 import type { Step } from "../../graph/node.ts";
 import type { OperatorTime } from "../../task/operator_time.ts";
-import type { Header } from "../../records.ts";
 import type { StoreSpec } from "../../stores/store.ts";
 import type { TimeRow, TimeStore } from "../../stores/time_store.ts";
 import type { TaskParts } from "../../task/task_parts.ts";
@@ -16,7 +15,7 @@ export interface WindowState {
   readonly sendsPrevious: boolean;
   /**
    * The number of this input stream, if several streams are aggregated into the same windows. Each stream has its own
-   * stream time for deciding whether a record is late.
+   * stream time for deciding whether a record is late, unless the windows are emitted when they close, which is once.
    */
   readonly member?: number;
 }
@@ -43,8 +42,11 @@ interface OpenWindows {
   /** Reports the current record as late. */
   readonly late: () => void;
 
-  /** Emits the final result of each window that ends before `beforeMs` and has not been emitted yet. */
-  readonly close: (beforeMs: number, headers: readonly Header[]) => void;
+  /**
+   * Emits the final result of each window that ends before `beforeMs` and has not been emitted yet. It has no headers,
+   * because the record that closes a window may have any key.
+   */
+  readonly close: (beforeMs: number) => void;
 }
 
 /**
@@ -58,21 +60,21 @@ export function openWindows(
 ): OpenWindows {
   const rows = task.store(store);
   const each = task.separate(next, { isOfTable: true });
-  const suffix = member === 0 ? "" : member;
+  const suffix = member === 0 || emitsAfterMs !== null ? "" : member;
   const observed = task.time(`${store.name}.time${suffix}`);
   const closed = task.mark(`${store.name}.closed${suffix}`);
   const firstOpen = () => closed.ms < 0 ? 0 : Math.max(0, closed.ms - spanMs);
-  const close: OpenWindows["close"] = (beforeMs, headers) => {
+  const close: OpenWindows["close"] = (beforeMs) => {
     const [first, last] = [firstOpen(), beforeMs - 1 - spanMs];
     if (beforeMs <= closed.ms || last < 0) return;
     closed.ms = beforeMs;
     for (const [key, row] of rows.between(first, last)) {
       const timestamp = isTimedByEnd ? row.time : row.timestamp;
-      each(windowOf(key, row), { next: row.value, previous: null }, timestamp, headers);
+      each(windowOf(key, row), { next: row.value, previous: null }, timestamp, []);
     }
   };
   if (emitsAfterMs !== null) {
-    observed.onAdvance = () => close(observed.ms - emitsAfterMs, []);
+    observed.onAdvance = () => close(observed.ms - emitsAfterMs);
     observed.holdsAt = (ms) => rows.hasBetween(firstOpen(), ms - emitsAfterMs - 1 - spanMs);
   }
   return { rows, observed, late: () => task.late(store.name, observed.ms), close };

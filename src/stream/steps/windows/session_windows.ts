@@ -33,7 +33,7 @@ export const aggregatingSessions = (
     if (key === null) return task.warn(NULL_KEY);
     observed.see(timestamp);
     const closedMs = observed.ms - graceMs - gapMs;
-    if (onClose) close(closedMs, headers);
+    if (onClose) close(closedMs);
     let [start, end] = [timestamp, timestamp];
     let aggregate: unknown = first?.() ?? null;
     const merged: TimeRow<unknown>[] = [];

@@ -125,7 +125,7 @@ export const aggregatingSlidingWindows = (
     if (Math.max(timestamp, differenceMs) < closedMs) late();
     const record = { key, value, timestamp, headers };
     if (timestamp < differenceMs) return takeEarly(writer, record);
-    if (onClose) close(closedMs, headers);
+    if (onClose) close(closedMs);
     take(writer, record);
   };
 };

@@ -26,7 +26,7 @@ export const aggregatingWindows = (
     observed.see(recordTimestamp);
     const closedMs = observed.ms - graceMs;
     // Before any write, because that may expire the windows of a partition that was quiet.
-    if (onClose) close(closedMs, headers);
+    if (onClose) close(closedMs);
     const first = Math.max(0, recordTimestamp - startMs - sizeMs + advanceMs);
     for (let start = startMs + first - first % advanceMs; start <= recordTimestamp; start += advanceMs) {
       if (start + sizeMs <= closedMs) {

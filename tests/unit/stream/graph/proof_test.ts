@@ -218,3 +218,42 @@ for (const [name, [declare, warning]] of Object.entries(needOrder)) {
     assert.match(await warningsAfter(declare, [2000, 1000]), warning);
   });
 }
+
+const offsets = (records: KStream<string, number>) =>
+  records.processValues((context) => (record) => context.forward({ ...record, value: context.offset }));
+
+const remarks: Record<string, [() => unknown, RegExp]> = {
+  "a timer of the start": [() => timer("stream"), /^$/],
+  "a timer of a record": [
+    () => numbers().process(({ schedule }) => () => void schedule("1s", "stream", () => {})),
+    /of process .* forgets a timer/,
+  ],
+  "the offset of a source": [() => offsets(numbers()), /^$/],
+  "the offset of a repartition topic": [
+    () => offsets(numbers().repartition()),
+    /offset of a repartition topic/,
+  ],
+};
+
+for (const [name, [declare, warning]] of Object.entries(remarks)) {
+  Deno.test(`a processor is told what the next run may lack: ${name}`, async () => {
+    assert.match(await warningsAfter(declare, [1000]), warning);
+  });
+}
+
+Deno.test("results have no headers of another key, and a foreign-key join warns of its own", async () => {
+  const app = await testStream(() => {
+    numbers("c").groupByKey().window(10, { emit: "onClose" }).count().toStream((_, { key }) => key).to("out");
+    joined().to("joined");
+  });
+  const headers = [{ key: "trace", value: encodeUtf8("1") }];
+  for (const timestamp of [1, 50]) {
+    await app.send("c", { key: `k${timestamp}`, value: 1, timestamp, headers });
+  }
+  assert.deepEqual(app.read("out").map(({ key, headers }) => [key, headers]), [["k1", []]]);
+  await app.send("b", { key: "1", value: 1, timestamp: 60 });
+  await app.send("a", { key: "k", value: 1, timestamp: 61 });
+  assert.deepEqual(app.warnings, []);
+  await app.send("a", { key: "k", value: 1, timestamp: 62, headers });
+  assert.match(app.warnings.join(), /headers of whichever of its two rows/);
+});
