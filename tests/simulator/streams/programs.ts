@@ -425,7 +425,9 @@ export const hasOneAnswer = (tree: Tree): boolean => traitsOf(tree)?.isOpen === 
 
 /** Whether no record can be too late for the program. Each task decides that by its own stream time. */
 export const toleratesLateness = (tree: Tree): boolean =>
-  !nodesOf(tree).some(({ operator }) => /window|history|streamJoin|Streams$|timer|throttled/i.test(operator));
+  !nodesOf(tree).some(({ operator }) =>
+    /window|OnClose|history|streamJoin|Streams$|timer|throttled/i.test(operator)
+  );
 
 /** The operators whose salt names a topic or a store. */
 const NUMBERED = ["alsoWrite", "through", "transformRows"];
