@@ -142,8 +142,9 @@ export class OtherHistoryError extends UsageError {
   constructor(directory: string, difference: string) {
     super(
       `the active controller is missing metadata records that this node has: ${difference}. To keep them, stop all ` +
-        `nodes and run "sluice cluster recover" on this node's directory. To discard this node's metadata, delete ` +
-        `${directory} and the file ${COMMIT_MARK} beside it`,
+        `nodes, run "sluice cluster recover" on this node's directory, and discard the metadata of the other ` +
+        `controllers. To discard a node's metadata, as this one's, delete ${directory} and the file ${COMMIT_MARK} ` +
+        "beside it, and start it with --join unless it has --controllers",
     );
   }
 }
