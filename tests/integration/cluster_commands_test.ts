@@ -488,7 +488,8 @@ cluster("a node is removed with its data moved and its vote taken; a dead one is
 cluster("what only a dead broker has is not given up without being told", async () => {
   await using nodes = await startCluster({ configs: STILL });
   await done(nodes, "topic create orders -p 1 -r 1");
-  await done(nodes, "cluster reassign -p orders:0=3 --execute --wait");
+  await done(nodes, "topic create other -p 1 -r 2");
+  await done(nodes, "cluster reassign -p orders:0=3 -p other:0=1,3 --execute --wait");
   await fill(nodes, "orders");
   await nodes.kill(3);
   await eventually(async () => assert.equal((await overviewOf(nodes)).brokers[2]!.state, "fenced"));
@@ -498,7 +499,11 @@ cluster("what only a dead broker has is not given up without being told", async 
     refused.stderr,
     /broker 3 is down and has the only copy of orders-0: the records would be lost\n.*--yes/,
   );
-  await done(nodes, "cluster remove 3 --yes");
+  for (const flag of [" --dry-run", ""]) {
+    const { code, stderr } = await run(nodes, `cluster remove 3 --yes${flag}`);
+    assert.equal(code, 0, stderr);
+    assert.match(stderr, /node 3: it has the only copy of orders-0/);
+  }
   assert.deepEqual((await overviewOf(nodes)).brokers.map((one) => one.id), [1, 2]);
 });
 

@@ -70,8 +70,8 @@ export const removeNode = changeOperation({
     const moving = await moveSteps(cluster, moves, throttle);
     return {
       steps: isRemoved
-        ? [...voterSteps, ...cordon, removalStep(cluster, node, lost.size)]
-        : [...cordon, ...moving],
+        ? [...voterSteps, ...cordon, removalStep(cluster, node, [...lost])]
+        : [...cordon, ...moving, ...lost.size > 0 ? [laterLossStep(node, [...lost])] : []],
       facts: [...moves, ...running],
       output: () => ({ isRemoved, ...moveWarnings(moving) }),
     };
@@ -88,20 +88,35 @@ function onlyOn(node: number, topics: readonly TopicMetadata[]): Set<string> {
   );
 }
 
-function lossError(node: number, [first, ...others]: readonly string[]): OperationError {
-  const more = others.length === 0 ? "" : ` and ${counted(others.length, "other partition")}`;
+function namesOf([first, ...others]: readonly string[]): string {
+  return others.length === 0 ? first! : `${first} and ${counted(others.length, "other partition")}`;
+}
+
+function lossError(node: number, lost: readonly string[]): OperationError {
   return new OperationError(
     "conflict",
-    `broker ${node} is down and has the only copy of ${first}${more}: the records would be lost`,
+    `broker ${node} is down and has the only copy of ${namesOf(lost)}: the records would be lost`,
     "Start the broker and try again, or accept the loss with --yes.",
   );
 }
 
-function removalStep(cluster: Cluster, node: number, lostPartitions: number): Step {
+const lossOf = (lost: readonly string[]) =>
+  ({ risk: "data", warning: `it has the only copy of ${namesOf(lost)}` }) as const;
+
+/** Changes nothing. It shows the loss in a plan whose moves must end before the node is removed. */
+function laterLossStep(node: number, lost: readonly string[]): Step {
+  const details = ["remove it when the moves have ended"];
+  return step(
+    { action: "change", kind: "node", name: String(node), details, ...lossOf(lost) },
+    async () => {},
+  );
+}
+
+function removalStep(cluster: Cluster, node: number, lost: readonly string[]): Step {
   const change: Change = {
     ...{ action: "delete", kind: "node", name: String(node), details: [] },
-    ...lostPartitions > 0 &&
-      { details: [`with the only copy of ${counted(lostPartitions, "partition")}`], risk: "data" },
+    ...lost.length > 0 &&
+      { details: [`with the only copy of ${counted(lost.length, "partition")}`], ...lossOf(lost) },
   };
   const remove = async () => {
     const removed = await client.removeNode(cluster, node);

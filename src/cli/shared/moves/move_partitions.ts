@@ -11,6 +11,7 @@ import { humanBytes } from "../../../core/text/amounts.ts";
 import { complain, ExitCode, warn } from "../../context.ts";
 import { type Running, runPlan, sayObstacles } from "../change.ts";
 import { targetBytes } from "./overview_output.ts";
+import { Stalls } from "./stalls.ts";
 import { waitForEnd } from "./waiting.ts";
 import { type ThrottleEnding, throttleEnding } from "../../../admin/cluster/throttles.ts";
 import { endAllThrottles, endThrottle, laterAdvice } from "./throttles.ts";
@@ -75,34 +76,18 @@ export function waitForMoves(
   const { clock } = context.platform;
   const startMs = clock.monotonicMs();
   const wanted = own && new Set(own.places.map(keyOf));
-  const told = new Set<string>();
+  const stalls = new Stalls(cluster);
   return waitForEnd({
     what: "partition",
     async look() {
       const { reassignments } = await listReassignments.run(cluster, {});
       const open = reassignments.filter((one) => wanted?.has(keyOf(one)) ?? true);
-      const unsized = open.filter((one) => one.leaderBytes === null && !told.has(keyOf(one)));
-      for (const place of await withoutLeader(cluster, unsized)) {
-        told.add(keyOf(place));
-        await warn(context, [
-          `${place.topic}-${place.partition} cannot move while it has no leader; run "sluice doctor"`,
-        ]);
-      }
+      await warn(context, await stalls.warningsOf(open, clock.monotonicMs()));
       return { count: open.length, progress: progressOfAll(open, clock.monotonicMs() - startMs) };
     },
     finish: () => own ? endThrottle(own.ending, { cluster, context }) : endAllThrottles({ cluster, context }),
     hint: `${laterAdvice(own?.ending ?? { input: null })}\n`,
   }, context);
-}
-
-async function withoutLeader(
-  cluster: Moving["cluster"],
-  places: readonly TopicPartition[],
-): Promise<TopicPartition[]> {
-  if (places.length > 0) await cluster.refresh([...new Set(places.map(({ topic }) => topic))]);
-  return places.filter(({ topic, partition }) =>
-    (cluster.known(topic)?.partitions[partition]?.leaderId ?? 0) < 0
-  );
 }
 
 function progressOfAll(moves: readonly Reassignment[], elapsedMs: number): string {
