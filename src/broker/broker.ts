@@ -170,6 +170,7 @@ export class Broker {
       hasFailed: (directory) => this.#directories().offline.includes(directory),
       untilUnneeded: (partition, isLeaving) =>
         untilUnneeded({ others, metadata, timers, logger }, partition, isLeaving),
+      onAwaiting: (replica) => this.#assignments.tell(replica),
       events: this.#parts,
     });
     // WriteTxnMarkers requests wait for replication, so they use their own connections and do not block other requests.
@@ -205,6 +206,8 @@ export class Broker {
       broker: () => this.#self,
       image: () => metadata.image,
       find: (topic, index) => replicas.find(topic, index),
+      awaitedDirectory: (topic, index) => this.#idOf(replicas.awaitedDirectory(topic, index) ?? ""),
+      onKnown: ({ log }) => replicas.logs.futures.release(log.name),
       directoryOf: (partition) =>
         this.#damaged.isLost(partition) ? LOST_DIRECTORY : this.#idOf(replicas.directoryOf(partition)),
     });

@@ -44,8 +44,10 @@ interface Waiter {
   readonly settle: (durable: boolean) => void;
 }
 
-/** A read-only view of a flusher. Only the log itself controls the flusher. */
-export type FlushState = Readonly<Pick<LogFlusher, "idle" | "lastFlushMs" | "unsavedSnapshot">>;
+/** A view of a flusher that can wait for it or delay it. Only the log itself changes its offsets. */
+export type FlushState = Readonly<
+  Pick<LogFlusher, "idle" | "flushAfter" | "lastFlushMs" | "unsavedSnapshot">
+>;
 
 export class LogFlusher {
   /** Everything below this offset survives a crash. */
@@ -70,6 +72,8 @@ export class LogFlusher {
   #generation = 0;
   /** The directories that need a sync because files were created in them. */
   readonly #unsyncedDirectories = new Set<string>();
+  /** Work on another disk that must end before further records count as durable. */
+  #prerequisite: Promise<unknown> | null = null;
 
   constructor(
     context: LogContext,
@@ -92,6 +96,11 @@ export class LogFlusher {
   onFileCreated(options: { readonly newDirectory: boolean }): void {
     this.#unsyncedDirectories.add(this.#log.directory);
     if (options.newDirectory) this.#unsyncedDirectories.add(parentOf(this.#log.directory));
+  }
+
+  /** Lets flushes wait until `work` has ended. The caller handles its error. */
+  flushAfter(work: Promise<void>): void {
+    this.#prerequisite = Promise.allSettled([this.#prerequisite, work]);
   }
 
   /** Adds a rolled segment, and syncs it in the background. */
@@ -198,6 +207,7 @@ export class LogFlusher {
       const endOffset = active === null ? sealed.at(-1)?.endOffset ?? 0 : this.#log.logEndOffset;
       await this.#context.latency.time(this.#syncSegments(sealed, active));
       isSynced = true;
+      if (this.#prerequisite !== null) await this.#prerequisite;
       // If the log was truncated during the sync, new records may have replaced the synced ones at the same offsets.
       // The new records are not durable until the next sync.
       if (generation !== this.#generation) return;

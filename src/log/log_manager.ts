@@ -211,6 +211,15 @@ export class LogManager {
     return this.#logs.named(name);
   }
 
+  /**
+   * Returns the offline data directory to which a partition's log has moved, if only its old log was found. That log
+   * must not be used.
+   */
+  awaitedDirectory(topic: string, partition: number): string | undefined {
+    const log = this.get(topic, partition);
+    return log === undefined ? undefined : this.#logs.outdated.get(log)?.path;
+  }
+
   /** The data directory that holds a log. */
   directoryOf(log: PartitionLog): string {
     return this.#logs.directoryOf(log).path;

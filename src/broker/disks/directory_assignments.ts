@@ -3,11 +3,13 @@
  * this to avoid electing a replica in a failed directory.
  *
  * A request is sent only if the metadata names the wrong directory. This happens when:
- * - a broker with several directories has chosen the directory itself, or
+ * - a broker with several directories has chosen the directory itself,
+ * - a replica has moved to another directory, which may be offline by now, or
  * - a disk was replaced, so that its directory has a new id.
  */
 
 import { messageOf } from "../../core/errors.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import type { Uuid } from "../../core/ids.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import type { MetadataImage, TopicImage } from "../../metadata/image.ts";
@@ -27,6 +29,10 @@ export interface DirectoryAssignmentsParts {
   readonly find: (topic: string, index: number) => Partition | undefined;
   /** The id of the directory that a partition's log is in. */
   readonly directoryOf: (partition: Partition) => Uuid | undefined;
+  /** The id of the offline directory that a replica has moved to, if only its old log is here. */
+  readonly awaitedDirectory: (topic: string, index: number) => Uuid | undefined;
+  /** Called when the metadata names the directory of a replica, or has no directory ids. */
+  readonly onKnown: (partition: Partition) => void;
 }
 
 const RETRY_MS = 500;
@@ -78,7 +84,7 @@ export class DirectoryAssignments {
    * Queues a check of the partition's log directory. If the metadata lists a different directory, the broker reports
    * the actual directory to the controller.
    */
-  tell({ topicId, index }: Partition): void {
+  tell({ topicId, index }: Pick<Partition, "topicId" | "index">): void {
     this.#add(topicId, index);
     this.#sendPending();
   }
@@ -93,14 +99,18 @@ export class DirectoryAssignments {
 
   /**
    * Returns the directory assignment to report for a partition. Returns null if the metadata already has the right
-   * directory, or if this broker has no replica.
+   * directory, or if this broker has no replica. Calls `onKnown` if it is due.
    */
   #assignmentOf(topic: TopicImage | undefined, index: number): Assignment | null {
     const partition = topic?.partitions[index];
     const at = partition?.replicas.indexOf(this.#parts.broker().id as never) ?? -1;
     if (topic === undefined || partition === undefined || at < 0) return null;
     const here = this.#parts.find(topic.name, index);
-    const directory = here === undefined ? undefined : this.#parts.directoryOf(here);
+    const directory = here === undefined
+      ? this.#parts.awaitedDirectory(topic.name, index)
+      : this.#parts.directoryOf(here);
+    const named = partition.directories[at] ?? ZERO_UUID;
+    if (here !== undefined && (named === directory || named === ZERO_UUID)) this.#parts.onKnown(here);
     if (directory === undefined || directory === partition.directories[at]) return null;
     return { topicId: topic.id, index, directory };
   }

@@ -44,6 +44,8 @@ export interface ReplicaManagerParts extends Pick<Platform, "clock" | "timers"> 
   readonly hasFailed: (directory: Uuid) => boolean;
   /** Resolves when the log of a replica that was moved away may be deleted, or when `isLeaving` returns false. */
   readonly untilUnneeded: (partition: Partition, isLeaving: () => boolean) => Promise<void>;
+  /** Called when the late check of a log shows that the replica has moved to an offline directory. */
+  readonly onAwaiting: (replica: Pick<Partition, "topicId" | "index">) => void;
   readonly events: ReplicaEvents;
 }
 
@@ -174,6 +176,13 @@ export class ReplicaManager {
     return this.logs.directoryOf(partition.log);
   }
 
+  /** The offline log directory to which a replica of this broker has moved, if only its old log is here. */
+  awaitedDirectory(topic: string, index: number): string | undefined {
+    return this.#byName.get(topic)?.unopened.has(index)
+      ? this.logs.awaitedDirectory(topic, index)
+      : undefined;
+  }
+
   /** The clock that retention uses. */
   get retentionClock(): RetentionClock {
     return this.logs.retention.clock;
@@ -281,6 +290,7 @@ export class ReplicaManager {
   #setStrayAside(log: PartitionLog): void {
     const partition = this.using(log) === undefined ? parsePartitionDirectoryName(log.name) : null;
     if (partition === null || this.#byName.get(partition.topic)?.leaving.has(partition.partition)) return;
+    if (this.awaitedDirectory(partition.topic, partition.partition) !== undefined) return;
     try {
       this.#setAside(partition.topic, partition.partition);
     } catch (error) {
@@ -370,6 +380,7 @@ export class ReplicaManager {
     if (partition === undefined) {
       const isAwaited = hosted.unopened.has(index) &&
         this.logs.unchecked.has(partitionDirectoryName(hosted.name, index));
+      if (this.awaitedDirectory(hosted.name, index) !== undefined) this.#deleteLog(hosted.name, index);
       // A log that awaits its check leaves when it is open.
       if (isAwaited) hosted.unopened.set(index, { state, isPassing: false });
       else hosted.unopened.delete(index);
@@ -424,6 +435,11 @@ export class ReplicaManager {
         this.#setAside(name, index, { isReplaced: true });
       }
       const config = logConfigOf(hosted.config);
+      if (logs.awaitedDirectory(name, index) !== undefined) {
+        // Retention runs on the old log too, and its records count again if the new disk never returns.
+        existing!.config = config;
+        return;
+      }
       const log = logs.getOrCreate(name, index, { topicId: id, config });
       log.config = config;
       const start = { state, settings: this.#settingsOf(hosted, index) };
@@ -460,6 +476,9 @@ export class ReplicaManager {
     const partition = hosted.partitions[index];
     if (!state.replicas.includes(this.#parts.nodeId)) this.#moveAway(hosted, index, state);
     else if (partition !== undefined) this.events.onLate(partition);
+    else if (this.awaitedDirectory(hosted.name, index) !== undefined) {
+      this.#parts.onAwaiting({ topicId: hosted.id, index });
+    }
   }
 
   /** Called when a log has been checked and opened, or when a log has been deleted and its name is free again. */
@@ -504,6 +523,8 @@ export class ReplicaManager {
 
   #dropPartition(hosted: HostedTopic, index: number): void {
     const partition = hosted.partitions[index];
+    const isOutdated = hosted.unopened.has(index) &&
+      this.logs.awaitedDirectory(hosted.name, index) !== undefined;
     const isUnchecked = hosted.unopened.delete(index) &&
       this.logs.unchecked.has(partitionDirectoryName(hosted.name, index));
     if (partition !== undefined) {
@@ -511,7 +532,7 @@ export class ReplicaManager {
       partition.close();
       this.events.onGone(partition);
     }
-    if (partition !== undefined || isUnchecked) this.#deleteLog(hosted.name, index);
+    if (partition !== undefined || isUnchecked || isOutdated) this.#deleteLog(hosted.name, index);
   }
 
   #deleteLog(topic: string, partition: number): void {
@@ -529,6 +550,9 @@ export class ReplicaManager {
     hosted.config = this.#parts.config.topic(topicConfigs(image, name));
     hosted.admission = admissionOf(name, hosted.config);
     const logConfig = logConfigOf(hosted.config);
+    for (const index of hosted.unopened.keys()) {
+      if (this.awaitedDirectory(name, index) !== undefined) this.logs.get(name, index)!.config = logConfig;
+    }
     for (
       const partition of [
         ...hosted.partitions,

@@ -93,8 +93,8 @@ export function parsePartitionDirectoryName(name: string): TopicPartition | null
 }
 
 /**
- * A marker file in the old directory of a log that has moved to another data directory. A directory with this file can
- * be removed.
+ * A marker file in the old directory of a log that has moved to another data directory. The directory is removed when
+ * the metadata names the new data directory.
  */
 export const MOVED_MARKER = ".moved";
 

@@ -39,7 +39,7 @@ export class LogDisk implements Disk {
    */
   end(known: string, target: string): void {
     this.#isGone = true;
-    this.#disk.rename(this.#real(known), target);
+    this.#disk.rename(this.realPath(known), target);
   }
 
   /** True if no asynchronous operation is running, so that the log's directory can be renamed safely. */
@@ -61,7 +61,7 @@ export class LogDisk implements Disk {
    * Throws DiskError.
    */
   renameTo(known: string, real: string): void {
-    this.#disk.rename(this.#real(known), real);
+    this.#disk.rename(this.realPath(known), real);
     this.keepAt(known, real);
   }
 
@@ -71,7 +71,7 @@ export class LogDisk implements Disk {
   }
 
   /** Translates a path that the log uses into the actual path on disk. */
-  #real(path: string): string {
+  realPath(path: string): string {
     const alias = this.#alias;
     if (alias === null || !path.startsWith(alias.known)) return path;
     const rest = path.slice(alias.known.length);
@@ -81,7 +81,7 @@ export class LogDisk implements Disk {
   /** Returns the actual path on disk. Throws DiskError if the log was deleted. */
   #at(path: string): string {
     if (this.#isGone) throw new DiskError("not-found", path, `cannot access ${path}: the log was deleted`);
-    return this.#real(path);
+    return this.realPath(path);
   }
 
   open(path: string, options?: OpenOptions): DiskFile {
@@ -94,7 +94,7 @@ export class LogDisk implements Disk {
     await this.#run(this.#disk.writeFileAtomic(this.#at(path), bytes));
   }
   exists(path: string): boolean {
-    return !this.#isGone && this.#disk.exists(this.#real(path));
+    return !this.#isGone && this.#disk.exists(this.realPath(path));
   }
   list(path: string): DirectoryEntry[] {
     return this.#disk.list(this.#at(path));

@@ -7,14 +7,15 @@
 
 import type { Steps } from "../../core/work/steps.ts";
 import { DiskError } from "../../platform/disk.ts";
-import { MOVED_MARKER, PARTITION_METADATA } from "../files/file_names.ts";
+import { PARTITION_METADATA } from "../files/file_names.ts";
 import { areOtherTopics } from "../files/partition_metadata.ts";
 import type { LogConfig } from "../log_config.ts";
 import type { LogContext } from "../log_context.ts";
 import { LogDisk } from "../files/log_disk.ts";
 import type { FutureLogs } from "../moves/future_logs.ts";
+import { copyPathOf, isMoved, unmarkMoved } from "../moves/moved_marker.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { join } from "../files/paths.ts";
+import { join, parentOf } from "../files/paths.ts";
 import { loadLog, type OpenLogOptions } from "../recovery/log_loader.ts";
 import { type FoundLog, type FoundPartition, hadRecords, unfittingOffsets } from "./found_logs.ts";
 import type { OpenLogs } from "./open_logs.ts";
@@ -56,16 +57,27 @@ export class LogOpener {
     try {
       for (const one of found.logs) opened.push(yield* this.#open(found, one));
       const current = opened.sort(compareLogs).at(-1);
-      for (const one of opened.slice(0, -1)) {
+      const others = opened.slice(0, -1);
+      const left = others.filter((one) =>
+        hasMoved(one) && !areOtherTopics(one.log.topicId, current!.log.topicId)
+      );
+      if (current !== undefined && hasMoved(current)) yield* this.#judgeMarked(found, current, others);
+      for (const one of others) {
         yield* this.#inherit(current!, one);
+        if (left.includes(one)) continue;
         this.#giveUp(one, current!.log);
         found.logs.splice(found.logs.indexOf(one.found), 1);
+      }
+      for (const { log, disk, found: { directory } } of left) {
+        this.#parts.logs.attach(log, directory, disk);
+        directory.logs.delete(log.name);
       }
       for (const copy of found.copies) yield* this.#resumeMove(found, copy, current);
       return () => {
         if (current === undefined) return;
         this.#adopt(current);
-        for (const one of opened.slice(0, -1)) this.#noteOtherTopic(one.found, current.log);
+        for (const { log } of left) this.#parts.futures.keep(log, current.log);
+        for (const one of others) this.#noteOtherTopic(one.found, current.log);
       };
     } catch (error) {
       for (const { log } of opened) log.abandon();
@@ -83,7 +95,9 @@ export class LogOpener {
     // An old log is recognized by its `.moved` marker file. A power cut can lose that file, so an unfinished copy in
     // the same data directory also counts as proof.
     const hasCopy = found.copies.some((copy) => copy.directory === directory);
-    const isLeft = found.logs.length > 1 && (hasCopy || disk.exists(join(path, MOVED_MARKER)));
+    const isLeft = found.logs.length > 1
+      ? hasCopy || isMoved(disk, path)
+      : isMoved(disk, path) && !this.#isInterrupted(found, path);
     const saved = isLeft ? { ...one.saved, highWatermark: 0, recoveryPoint: 0 } : one.saved;
     // After a data loss, removes the "running" marker file. At the next start, that file would mean that no data was
     // lost, and this replica could wrongly count as in sync.
@@ -131,6 +145,53 @@ export class LogOpener {
       isAllWritten: lastEnd === "killed",
       isRepairable: true,
       ...options,
+    });
+  }
+
+  /** Whether the marked log at `path` is still the current one, because its copy was not renamed. Throws DiskError. */
+  #isInterrupted({ copies }: FoundPartition, path: string): boolean {
+    const copyPath = copyPathOf(this.#context.disk, path);
+    if (copyPath !== null) return copies.some(({ name }) => copyPath.endsWith(name));
+    return this.#parts.logs.failed.size === 0 &&
+      copies.some(({ directory }) => directory.path !== parentOf(path));
+  }
+
+  /**
+   * Decides about a log that is the best of its partition, although it is marked as moved. If its successor is missing,
+   * the log waits for the offline directories. If there are none, it goes on as a log that has lost its end. Throws
+   * DiskError.
+   */
+  *#judgeMarked(
+    found: FoundPartition,
+    { log, disk, found: { directory } }: Opened,
+    others: readonly Opened[],
+  ): Steps<void> {
+    const { logs, onLoss } = this.#parts;
+    const hasSuccessor = others.some((one) =>
+      !hasMoved(one) && !areOtherTopics(one.log.topicId, log.topicId)
+    );
+    if (hasSuccessor || this.#isInterrupted(found, log.directory)) {
+      yield unmarkMoved(disk, log.directory);
+      return;
+    }
+    const target = parentOf(copyPathOf(disk, log.directory) ?? log.directory);
+    const offline = [...logs.failed];
+    const awaited = offline.find(({ path }) => path === target) ?? offline[0];
+    if (awaited !== undefined) {
+      logs.outdated.set(log, awaited);
+      const message = `${log.directory} is the old log of a move; the partition waits for ${awaited.path}`;
+      return this.#context.report({ kind: "offline", log: log.name, message });
+    }
+    log.reportDamage(
+      `it had moved to a disk that is gone; any records from offset ${log.logEndOffset} on were there`,
+    );
+    // Nothing here shows how many records followed. One missing offset makes the replica ask the others for all.
+    log.expectEnd(log.logEndOffset + 1);
+    onLoss();
+    directory.removeRunningMarker();
+    yield log.saveInventory().then(() => unmarkMoved(disk, log.directory)).catch((error) => {
+      // A full disk must not prevent the start. The marker stays, so the next start finds the loss again.
+      if (!(error instanceof DiskError && error.isPassing)) throw error;
     });
   }
 
@@ -190,7 +251,10 @@ export class LogOpener {
     const { directory, name } = copy;
     const path = join(directory.path, name);
     const isTaken = current?.found.directory === directory;
-    if (current === undefined || isTaken || futures.of(current.log) !== undefined) {
+    if (
+      current === undefined || logs.outdated.has(current.log) || isTaken ||
+      futures.of(current.log) !== undefined
+    ) {
       if (!isTaken) directory.unopened.delete(found.name);
       const message = `ignoring ${path}: it is not a copy of a log in another directory`;
       return this.#context.report({ kind: "unused", log: name, message });
@@ -226,5 +290,5 @@ function topicSavedMs({ log, disk }: Opened): number {
 
 /** Returns true if the log's directory has the marker of a finished move to another data directory. */
 function hasMoved({ log, disk }: Pick<Opened, "log" | "disk">): boolean {
-  return disk.exists(join(log.directory, MOVED_MARKER));
+  return isMoved(disk, log.directory);
 }

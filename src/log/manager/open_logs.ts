@@ -37,6 +37,8 @@ export class OpenLogs {
   readonly failed = new Set<LogDirectory>();
   /** The saved offsets without a topic id that a log did not reach at startup. It may have replaced their log. */
   readonly unfitting = new WeakMap<PartitionLog, SavedOffsets>();
+  /** The old logs of moves whose new log was not found, each with the offline directory that probably has it. */
+  readonly outdated = new WeakMap<PartitionLog, LogDirectory>();
   readonly #context: LogContext;
   readonly #scheduler: LogScheduler;
   readonly #byName = new Map<string, PartitionLog>();

@@ -3,6 +3,9 @@
  *
  * A log is first copied into a directory named `TOPIC-PARTITION.ID-future`. The finished copy is renamed to
  * `TOPIC-PARTITION`. A crash during the copy is safe, because the original log is still complete.
+ *
+ * The old log is marked, and stays until the metadata names the new directory. Until then, nothing else shows a broker
+ * that starts without the new disk that the log has moved there.
  */
 
 import { DiskError } from "../../platform/disk.ts";
@@ -20,6 +23,7 @@ import type { OpenLogs } from "../manager/open_logs.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { join } from "../files/paths.ts";
 import { createLog } from "../recovery/log_loader.ts";
+import { markMoved } from "./moved_marker.ts";
 
 const LONGEST_NAME = 255;
 
@@ -44,8 +48,8 @@ export class FutureLogs {
    * log.
    */
   readonly #copies = new Map<string, PartitionLog>();
-  /** The old logs of finished moves. They stay open until running reads have ended. */
-  readonly #left = new Set<PartitionLog>();
+  /** The old logs of finished moves. Each has a function that allows its removal. */
+  readonly #left = new Map<PartitionLog, () => void>();
 
   /** `isClosed` is true once the log manager is closed. */
   constructor(
@@ -106,7 +110,6 @@ export class FutureLogs {
   async resume(copy: PartitionLog, current: PartitionLog): Promise<void> {
     copy.isFuture = true;
     this.#copies.set(copy.name, copy);
-    this.#context.disk.remove(join(current.directory, MOVED_MARKER));
     await beginAnew(copy, current);
     if (current.topicId !== null) await copy.saveTopicId(current.topicId);
   }
@@ -126,7 +129,7 @@ export class FutureLogs {
    */
   forget(name: string): void {
     this.drop(name);
-    for (const log of this.#left) {
+    for (const log of this.#left.keys()) {
       if (log.name !== name) continue;
       this.#left.delete(log);
       this.#remove(log);
@@ -152,7 +155,7 @@ export class FutureLogs {
   isReady(current: PartitionLog): boolean {
     const copy = this.#copies.get(current.name);
     return copy !== undefined && this.#logs.diskOf(copy).isQuiet &&
-      ![...this.#left].some(({ directory }) => directory === copy.directory);
+      ![...this.#left.keys()].some(({ directory }) => directory === copy.directory);
   }
 
   /**
@@ -162,42 +165,61 @@ export class FutureLogs {
   finish(current: PartitionLog): PartitionLog {
     const logs = this.#logs;
     const next = this.#copies.get(current.name)!;
-    const [from, disk] = [logs.directoryOf(current), logs.diskOf(current)];
-    // After the rename below, two data directories briefly hold a log with the same name. If the broker crashes in that
-    // time, this marker file shows which log is the old one.
-    const marker = join(current.directory, MOVED_MARKER);
-    disk.open(marker, { create: true }).close();
+    const disk = logs.diskOf(current);
+    // After the rename below, two data directories hold a log with the same name. The marker shows the old one.
+    markMoved(disk, current.directory, logs.diskOf(next).realPath(next.directory));
     try {
       logs.diskOf(next).renameTo(next.directory, next.directory);
     } catch (error) {
-      disk.remove(marker);
+      disk.remove(join(current.directory, MOVED_MARKER));
       throw error;
     }
     next.succeed(current);
     this.#copies.delete(current.name);
-    this.#left.add(current);
     logs.replace(current, next);
-    void this.#leave(current, next, { from, to: logs.directoryOf(next) });
+    this.keep(current, next);
     return next;
+  }
+
+  /** Keeps the marked log `old`, which `next` has replaced, until {@link release}. */
+  keep(old: PartitionLog, next: PartitionLog): void {
+    const [from, to] = [this.#logs.directoryOf(old), this.#logs.directoryOf(next)];
+    const released = new Promise<void>((resolve) => this.#left.set(old, resolve));
+    void this.#leave(old, next, { from, to, released });
+  }
+
+  /** Allows the removal of the old logs of `name`. Call it when the metadata names the directory of the current log. */
+  release(name: string): void {
+    for (const [log, allow] of this.#left) if (log.name === name) allow();
   }
 
   /**
    * Removes the old log after a move. First waits until the new log is flushed, so that no durable record is lost. Then
-   * waits briefly, so that running reads of the old log can finish.
+   * waits briefly, so that running reads of the old log can finish, and until the log is released.
    */
   async #leave(
     current: PartitionLog,
     next: PartitionLog,
-    { from, to }: { readonly from: LogDirectory; readonly to: LogDirectory },
+    { from, to, released }: {
+      readonly from: LogDirectory;
+      readonly to: LogDirectory;
+      readonly released: Promise<void>;
+    },
   ): Promise<void> {
     try {
-      if (!await next.flushWithNames()) return;
+      // A power cut must not keep records of the new log and lose the marker.
+      const disk = this.#logs.diskOf(current);
+      const marked = disk.syncDirectory(current.directory).then(() => disk.syncDirectory(from.path));
+      next.flusher.flushAfter(marked);
+      const [, isFlushed] = await Promise.all([marked, next.flushWithNames()]);
+      if (!isFlushed) return;
       // Saves the log start offset, so that deleted records stay deleted. A full disk is not an error here, because a
       // later checkpoint saves the offset too.
       await to.writeCheckpoint("logStartOffsets").catch((error) => {
         if (!(error instanceof DiskError && error.isPassing)) throw error;
       });
       await next.context.timers.sleep(OPEN_READS_MS);
+      await released;
       if (this.#isClosed() || !this.#left.delete(current)) return;
       this.#logs.remove(current);
       await from.writeCheckpoints();
@@ -212,7 +234,7 @@ export class FutureLogs {
    * Closes the old logs of finished moves. Unfinished copies are closed with the other logs of their data directory.
    */
   close(): void {
-    for (const log of this.#left) log.abandon();
+    for (const log of this.#left.keys()) log.abandon();
     this.#left.clear();
   }
 }

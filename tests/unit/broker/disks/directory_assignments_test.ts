@@ -23,6 +23,8 @@ Deno.test("an upgrade that brings directories has all replicas reported, althoug
     },
   };
   const assignments = new DirectoryAssignments({
+    awaitedDirectory: () => undefined,
+    onKnown: () => {},
     channel: channel as unknown as ControllerChannel,
     logger: silentLogger,
     timers: new ManualTime(),

@@ -69,11 +69,17 @@ async function topicToOpen(
   };
   const unchecked = { has: () => false, want: () => false };
   const replicas = new ReplicaManager({
+    onAwaiting: () => {},
     nodeId: nodeId(1),
     config: BrokerConfig.of({}),
     logger: silentLogger,
     metadata,
-    logs: { get: () => undefined, getOrCreate, unchecked } as unknown as LogManager,
+    logs: {
+      get: () => undefined,
+      awaitedDirectory: () => undefined,
+      getOrCreate,
+      unchecked,
+    } as unknown as LogManager,
     clock: time.clock,
     timers: time,
     hasFailed: () => false,
@@ -152,6 +158,7 @@ async function uncheckedTopic() {
   const late: string[] = [];
   const unneeded = Promise.withResolvers<void>();
   const replicas = new ReplicaManager({
+    onAwaiting: () => {},
     nodeId: nodeId(1),
     config: BrokerConfig.of({}),
     logger: silentLogger,

@@ -44,7 +44,7 @@ async function start(
     quota: { waitMs: 0, record() {} },
     roomBytes: () => Infinity,
     isReady: (log) => !log.isBusy,
-    onMoved: () => {},
+    onMoved: ({ name }) => logs.futures.release(name),
     onGivenUp: (_, reason) => gone.push(reason),
     ...settings,
   });
@@ -126,6 +126,7 @@ Deno.test("a process that is killed during a move finds one whole log, and finis
     if (taken === 0) continue;
     assert.equal(next.log().logEndOffset, taken, `killed at operation ${last}`);
     assert.equal((await texts(next.log())).length, taken);
+    assert.ok(!next.log().isShort && !disk.exists(`${next.log().directory}/.moved`), `killed at ${last}`);
     const isUnderWay = next.logs.futures.all().length > 0;
     next.mover.start();
     await until(() => next.logs.futures.all().length === 0);
@@ -147,8 +148,30 @@ Deno.test("a power cut during a move costs nothing that was flushed", async () =
     const offsets = await texts(next.log());
     assert.ok(offsets.length >= durable, `round ${round}: ${offsets.length} of ${durable} are left`);
     assert.deepEqual(offsets, offsets.map((_, index) => index));
+    assert.ok(!next.log().isShort, `round ${round}`);
     next.logs.abandon();
   }
+});
+
+Deno.test("no record of a moved log is durable before the marker of the old log", async () => {
+  const disk = new CrashDisk();
+  const { logs, mover, log } = await start(disk);
+  logs.getOrCreate("t", 0, { topicId, config: tinyConfig });
+  const slow = Promise.withResolvers<void>();
+  const syncDirectory = disk.syncDirectory.bind(disk);
+  disk.syncDirectory = async (path) => {
+    if (path === "/a/t-0" && disk.exists("/a/t-0/.moved")) await slow.promise;
+    await syncDirectory(path);
+  };
+  await mover.move(log(), logs.directories[1]!);
+  await until(() => logs.directoryOf(log()) === "/b");
+  write(log(), 0);
+  const flushed = log().flush();
+  assert.equal(await Promise.race([flushed, pass(1000)]), undefined);
+  slow.resolve();
+  assert.ok(await flushed);
+  assert.ok(disk.crash(() => 0).exists("/a/t-0/.moved"));
+  logs.abandon();
 });
 
 Deno.test("a move can be redirected and taken back", async () => {
