@@ -735,3 +735,24 @@ test(
     assert.deepEqual(lab.warnings, []);
   },
 );
+
+test(
+  "the last result of a foreign-key join has the time of its rows, although outdated responses came before it",
+  () =>
+    table<string>("a").join(table<string>("b"), (team) => team, (_, city) => city)
+      .transformValues(() => ({ value, timestamp }) => value && `${value} ${timestamp - OLD_MS}`).to(
+        "out",
+        json,
+      ),
+  async ({ lab, produce, start, results }) => {
+    await produce("b", [["sales", "Rome", OLD_MS], ["dev", "Oslo", OLD_MS + 1]]);
+    await produce("a", [["ann", "sales", OLD_MS + 2_000]]);
+    const { instance } = start();
+    await results();
+    await instance.stop();
+    await produce("a", [["ann", null, OLD_MS + 3_000], ["ann", "dev", OLD_MS + 9_000]]);
+    start();
+    await results();
+    assert.equal(textOf((await lab.read("out")).at(-1)!.value!), '"Oslo 9000"');
+  },
+);

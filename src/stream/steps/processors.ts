@@ -263,8 +263,16 @@ export const transforming = (
   const transform = context.call(() => transformer(context as never));
   context.isSetUp = true;
   return (value, key, timestamp, headers) => {
-    const record = { key, value, timestamp, headers: copyOfHeaders(headers) };
-    context.current = record;
+    context.current = { key, timestamp, headers };
+    const record = {
+      key,
+      value,
+      get timestamp() {
+        parts.habits.note("stamped");
+        return timestamp;
+      },
+      headers: copyOfHeaders(headers),
+    };
     const made = context.call(() => transform(record));
     refusePromise(made, "the result of transformValues");
     return made;

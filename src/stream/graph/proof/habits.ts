@@ -1,5 +1,7 @@
 /** What the program's functions and sources turn out to do. A declaration cannot show it, so a run reports it. */
 
+import { isFields } from "../../serdes/values.ts";
+
 /**
  * The habits of a source:
  * - "twins" are records of one partition that have the same place in the order, because their times do not increase.
@@ -9,6 +11,7 @@
  *
  * An aggregate of a table has the habit "lists" if its value can show the order of the rows. A processor has
  * "lateTimer" if it schedules a timer after its setup, and a foreign-key join has "headers" if its results have some.
+ * `transformValues` has "stamped" if it reads the timestamp.
  */
 export type Habit =
   | "twins"
@@ -17,6 +20,7 @@ export type Habit =
   | "tied"
   | "tiedKey"
   | "lists"
+  | "stamped"
   | "lateTimer"
   | "offset"
   | "headers"
@@ -34,6 +38,7 @@ export interface HabitWatch {
 export class Habits {
   readonly seen = new Set<Habit>();
   readonly #watch: HabitWatch;
+  #integers: number | undefined;
 
   constructor(watch: HabitWatch) {
     this.#watch = watch;
@@ -50,27 +55,26 @@ export class Habits {
     if (made !== own && !this.seen.has(habit) && !contains(made, own)) this.note(habit);
   }
 
-  /** Notes "lists" if `aggregate` is a text, or has a list of several items. */
+  /** Notes "lists" unless all aggregates so far are the same number of integers, such as a count and a sum. */
   noteLists(aggregate: unknown): void {
-    if (!this.seen.has("lists") && (typeof aggregate === "string" || hasList(aggregate, 0))) {
-      this.note("lists");
-    }
+    if (aggregate === null || this.seen.has("lists")) return;
+    const count = integersIn(aggregate, 0);
+    if (count !== (this.#integers ??= count)) this.note("lists");
   }
 }
 
-/** How far the search for a list goes into an aggregate, which is done for each change of it. */
-const LIST_SEARCH = { depth: 3, members: 16 };
+/** An aggregate may contain itself. */
+const MAX_DEPTH = 16;
 
-function hasList(value: unknown, depth: number): boolean {
-  if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return false;
-  if (Array.isArray(value) ? value.length > 1 : value instanceof Set && value.size > 1) return true;
-  if (depth === LIST_SEARCH.depth) return false;
-  let left = LIST_SEARCH.members;
-  for (const member of value instanceof Map ? value.values() : Object.values(value)) {
-    if (hasList(member, depth + 1)) return true;
-    if (--left === 0) break;
-  }
-  return false;
+/** Counts the members of an aggregate. Returns NaN if it has a list, a text or a fraction, which is rounded. */
+function integersIn(value: unknown, depth: number): number {
+  if (typeof value === "string" || typeof value === "number" && !Number.isSafeInteger(value)) return NaN;
+  if (typeof value !== "object" || value === null) return 1;
+  if (depth === MAX_DEPTH || Symbol.iterator in value) return NaN;
+  if (!isFields(value)) return 1;
+  let count = 0;
+  for (const name in value) count += integersIn(value[name], depth + 1);
+  return count;
 }
 
 function contains(made: unknown, own: unknown): boolean {

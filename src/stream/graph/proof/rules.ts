@@ -142,6 +142,7 @@ export const RULES = {
       sequence: FOREIGN,
       place: FOREIGN,
       timely: FOREIGN,
+      stamps: FOREIGN,
       time: FOREIGN,
       last: null,
       together: null,
@@ -156,7 +157,7 @@ export const RULES = {
   lists: {
     needs: ["order", "records"],
     gives: same,
-    unless: "its items are sorted, or their order is of no concern",
+    unless: "neither the order of its items nor the rounding of its fractions matters",
   },
   otherRows: { needs: ["records", "place", "turn", "alone"], gives: same },
   streamTime: { needs: ["records", "place", "time"], gives: same },

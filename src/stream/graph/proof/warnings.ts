@@ -116,7 +116,7 @@ class Prover {
     const peers = this.#peersOf(node);
     const parents = proofsOf(peers.flatMap((one) => this.#parentsOf(one)));
     const met = proofsOf(node.meets ?? []);
-    const habits = (["streamTime", "otherRows", "lists"] as const).filter((habit) =>
+    const habits = (["streamTime", "otherRows", "lists", "stamped"] as const).filter((habit) =>
       node.habits?.seen.has(habit)
     );
     const rules = [...habits, ...node.roles].map((role): Rule => RULES[role]);

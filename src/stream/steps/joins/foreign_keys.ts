@@ -112,7 +112,7 @@ export const joiningAnswers =
     return (key, answer, timestamp, headers) => {
       if (headers.length > 0) options.habits.note("headers");
       const { hash: askedHash, value } = answer as Answer;
-      const row = look(key)?.value ?? null;
+      const { value: row = null, timestamp: rowMs = timestamp } = look(key) ?? {};
       const hash = hashOf(row, options.valueSerde);
       const isRemoval = value === null && !isLeft;
       if (hash !== askedHash && (!isRemoval || row === null)) return;
@@ -126,6 +126,7 @@ export const joiningAnswers =
       if (!hasResult) next(key, null, timestamp, headers);
       if (foreignKey === null) return;
       const again: Subscription = { key, partition: task.partition, hash, isMade: true, needsAnswer: false };
-      subscribe(foreignKey, again, timestamp, headers);
+      // The time of the response may be that of a row which is gone.
+      subscribe(foreignKey, again, rowMs, headers);
     };
   };

@@ -180,7 +180,7 @@ const counts = () => numbers().groupBy(() => "all").count().toStream();
 const needOrder: Record<string, [() => unknown, RegExp]> = {
   "a list of rows": [
     () => members().aggregate((): string[] => [], (list, key) => [...list, key], without),
-    /of aggregate .* unless its items are sorted/,
+    /of aggregate .* unless neither the order of its items/,
   ],
   "a list within an aggregate": [
     () =>
@@ -195,6 +195,18 @@ const needOrder: Record<string, [() => unknown, RegExp]> = {
     () => members().reduce((all, key) => all + key, (all, key) => all.replace(key, "")),
     /of reduce .* older than earlier ones/,
   ],
+  ...Object.fromEntries(
+    Object.entries({
+      "a text within an aggregate": (key: string) => ({ names: key }),
+      "a deep list": (key: string) => ({ a: { b: { c: { d: [key] } } } }),
+      "a Map": (key: string) => new Map([[key, 1]]),
+      "an object that gains members": (key: string) => key === "k0" ? { k0: 1 } : { k0: 1, k1: 1 },
+      "a fraction": () => 0.1,
+    }).map(([name, make]) => [name, [
+      () => members().aggregate((): unknown => 0, (_, key) => make(key), (all) => all),
+      /of aggregate .* older than earlier ones/,
+    ]]),
+  ),
   "a sum of rows": [
     () =>
       members().aggregate(
@@ -227,6 +239,14 @@ const remarks: Record<string, [() => unknown, RegExp]> = {
   "a timer of a record": [
     () => numbers().process(({ schedule }) => () => void schedule("1s", "stream", () => {})),
     /of process .* forgets a timer/,
+  ],
+  "the timestamp of a foreign-key join": [
+    () => table("a").leftJoin(table("b"), String, () => 1).transformValues(() => (row) => row.timestamp),
+    /of transformValues .* same timestamp/,
+  ],
+  "the value of a foreign-key join": [
+    () => table("a").leftJoin(table("b"), String, () => 1).transformValues(() => (row) => row.value),
+    /^$/,
   ],
   "the offset of a source": [() => offsets(numbers()), /^$/],
   "the offset of a repartition topic": [
