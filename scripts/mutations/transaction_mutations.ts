@@ -30,7 +30,7 @@ const log: readonly Mutation[] = [
   {
     name: "transactions: forget at a restart which are open",
     in: "ProducerState.load",
-    find: "for (const entry of open) this.#ongoing.set(entry.producerId, entry.currentTxnFirstOffset);",
+    find: "this.#listOngoing();",
     replace: "",
   },
   {
