@@ -160,6 +160,8 @@ interface Writer {
   readonly prefix: KeyPrefix;
   /** Whether it writes the first Protobuf message only because no other is known. */
   readonly isGuess: boolean;
+  /** The normalized text of its schema. */
+  readonly shape: string;
   readonly ofValue: (value: unknown, onLoss?: OnLoss) => Uint8Array;
   readonly ofJson: Encode;
 }
@@ -170,6 +172,8 @@ class SchemaSerde {
   readonly #readers = new Map<SchemaName, (data: Uint8Array) => unknown>();
   /** By {@link #writerName}. A test has null for a subject without a schema. */
   readonly #writers = new Map<string, Writer | null>();
+  /** The normalized texts of the schemas in whose shape the program has got values. */
+  readonly #shapes = new Set<string>();
   readonly #warned = new Set<string>();
 
   constructor(place: Place, choice: SchemaChoice) {
@@ -199,6 +203,7 @@ class SchemaSerde {
         const subject = this.#subjectFor(to);
         const write = this.#writers.get(this.#writerName(to));
         if (write === null) return jsonSerde.serialize(value, to, onLoss);
+        if (write && this.#shapes.size > Number(this.#shapes.has(write.shape))) this.#warnOfShape(to);
         try {
           return write!.ofValue(value, onLoss);
         } catch (error) {
@@ -211,6 +216,20 @@ class SchemaSerde {
         }
       },
     };
+  }
+
+  /** A sink without a serde of its own writes with the source's subject. `SinkKeys` and `KeySchemas` watch the keys. */
+  #warnOfShape(to: string): void {
+    if (this.#place.part === "key" || to === this.#place.topic || this.#warned.has(`${to} shape`)) return;
+    this.#warnOnce(
+      "shape",
+      to,
+      `they are written with the schema that was the newest of "${
+        this.#subjectFor(to)
+      }" at the program's start, but ` +
+        "some were read with another one, so fields may get defaults or change their type; give to() a serde " +
+        'such as { value: "schema" }, and the source the same schema as its "reader"',
+    );
   }
 
   #subjectFor(other: string): string {
@@ -283,6 +302,7 @@ class SchemaSerde {
         `schema ${name} is ${writer.type}, but that of the option "reader" is ${schema.type}`,
       );
     }
+    this.#shapes.add(schema.normalized);
     const converter = wanted?.converterFrom(writer);
     const onRounding = this.#onRounding(topic, 'give the field the writer\'s type in the option "reader"');
     const convert = (data: Uint8Array) => converter?.(data, onRounding) ?? data;
@@ -323,6 +343,7 @@ class SchemaSerde {
       const encode = valueEncoderOf(parsed, { ...this.#choice, message }, onRounding);
       this.#writers.set(this.#writerName(to), {
         prefix: prefixOf(id, parsed, message),
+        shape: parsed.normalized,
         isGuess: parsed.type === "PROTOBUF" && message === undefined,
         ofValue: (value, onLoss) => withId(id, encode(value, onLoss)),
         ofJson: encoderOf(id, parsed, message),

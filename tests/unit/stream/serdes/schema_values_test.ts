@@ -264,3 +264,19 @@ Deno.test("a sink with a schema warns of a value that loses its content", async 
     }
   }
 });
+
+Deno.test("a sink that writes with the source's newest schema warns of values in another shape", async () => {
+  const total = { name: "total", type: "int" };
+  const [old, newest] = [avro(total), avro(total, { name: "currency", type: "string", default: "EUR" })];
+  const warningsOf = async (reader: SchemaText, sink: { value?: "schema" }) => {
+    const app = await testStream(
+      () => stream("in", { value: schema({ reader }) }).peek(() => {}).to("out", sink),
+      { schemas: { "in-value": newest, "out-value": reader } },
+    );
+    await app.send("in", { value: { total: 2, currency: "USD" } });
+    return app.warnings.join();
+  };
+  assert.match(await warningsOf(old, {}), /the values of "out": .* newest of "in-value" .* get defaults/);
+  assert.equal(await warningsOf(old, { value: "schema" }), "");
+  assert.equal(await warningsOf(newest, {}), "");
+});
