@@ -151,7 +151,20 @@ export async function openMetas(
     else if (directoryId !== undefined) others.push({ ...first, directoryId });
     else others.push(await openMetaProperties(platform, directory, { ...expected, clusterId }));
   }
+  checkDistinct([[metadata, first], ...logs.map((path, at) => [path, others[at]!] as const)]);
   return { metadata: first, logs: others };
+}
+
+/** Refuses a copy of a directory beside its original, before either's logs could give way to the other's. */
+function checkDistinct(metas: readonly (readonly [path: string, meta: MetaProperties])[]): void {
+  for (const [path, { directoryId }] of metas) {
+    const [first] = metas.find(([, meta]) => meta.directoryId === directoryId)!;
+    if (first === path) continue;
+    throw new UsageError(
+      `log.dirs: ${first} and ${path} have the same directory.id ${directoryId}, so one is a copy of the other; ` +
+        "list only one of them",
+    );
+  }
 }
 
 /**

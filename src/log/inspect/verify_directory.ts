@@ -2,7 +2,7 @@
 
 import type { DirectoryEntry, Disk } from "../../platform/disk.ts";
 import { type OffsetsByPartition, readOffsetCheckpoint } from "../files/checkpoint_file.ts";
-import { isMarked, partitionIn } from "../files/directory_entries.ts";
+import { isMarked, namesMarkedAs, partitionIn } from "../files/directory_entries.ts";
 import {
   CLEAN_SHUTDOWN_MARKER,
   CLEANER_CHECKPOINT,
@@ -78,6 +78,23 @@ export async function verifyDirectory(plan: VerifyPlan, options: VerifyOptions):
   const factsOf = partitionFacts(plan.dataDirectory, options);
   for (const directory of plan.partitions) {
     await verifyPartition({ ...options, ...factsOf(baseName(directory)), directory });
+  }
+  if (plan.isWhole) reportMissingLogs(plan.dataDirectory, options);
+}
+
+/** Reports the logs without any segment that had records at a clean stop. After a crash, the entries may be outdated. */
+function reportMissingLogs(directory: string, { disk, report }: VerifyOptions): void {
+  if (!disk.exists(join(directory, CLEAN_SHUTDOWN_MARKER))) return;
+  const ends = soundCheckpoint(disk, join(directory, RECOVERY_POINT_CHECKPOINT));
+  const names = new Set(ends.keys());
+  const retired = new Set(disk.list(directory).flatMap(({ name }) => namesMarkedAs(name, names)));
+  for (const [name, end] of ends) {
+    const path = join(directory, name);
+    if (end === 0 || name === METADATA_DIRECTORY || retired.has(name)) continue;
+    report.attempt(path, () => {
+      if (disk.exists(path) && hasSegments(disk.list(path))) return;
+      report.damage(path, `has no segment, but its recovery point is ${end}`);
+    });
   }
 }
 

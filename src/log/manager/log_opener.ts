@@ -16,6 +16,7 @@ import type { FutureLogs } from "../moves/future_logs.ts";
 import { copyPathOf, isMoved, unmarkMoved } from "../moves/moved_marker.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { join, parentOf } from "../files/paths.ts";
+import { releaseName } from "../files/retired_folders.ts";
 import { loadLog, type OpenLogOptions } from "../recovery/log_loader.ts";
 import { type FoundLog, type FoundPartition, hadRecords, unfittingOffsets } from "./found_logs.ts";
 import type { OpenLogs } from "./open_logs.ts";
@@ -238,6 +239,11 @@ export class LogOpener {
     logs.attach(log, found.directory, disk);
     if (hasMoved({ log, disk })) return logs.remove(log);
     const target = logs.setAside(log);
+    // Its offsets stay until the metadata arrives, in case the next start lacks the directory of the better log.
+    if (hadRecords(found.saved)) {
+      found.directory.vanished.set(log.name, found.saved);
+      releaseName(this.#context.disk, target);
+    }
     const message = `using ${better.directory}; renamed ${log.directory} to ${target}`;
     this.#context.report({ kind: "unused", log: better.name, message });
   }

@@ -5,6 +5,7 @@ import { markedName, uniqueId } from "../files/directory_entries.ts";
 import { parsePartitionDirectoryName, STRAY_DIRECTORY_SUFFIX } from "../files/file_names.ts";
 import { otherOwnerOf, type Owner, readOwner } from "../files/owner_file.ts";
 import { baseName, join, parentOf } from "../files/paths.ts";
+import { releaseName } from "../files/retired_folders.ts";
 import type { LogContext } from "../log_context.ts";
 
 /**
@@ -21,6 +22,8 @@ export function* setForeignAside(
   if (partition === null) return saved;
   const target = join(parentOf(directory), markedName(partition, uniqueId(random), STRAY_DIRECTORY_SUFFIX));
   disk.rename(directory, target);
+  // The folder must not explain why its own log is missing, or the next start would forget that log's offsets.
+  releaseName(disk, target);
   disk.makeDirectory(directory);
   yield disk.syncDirectory(parentOf(directory));
   const message = `${directory} holds the records of ${owner}, so it was renamed to ${target}`;

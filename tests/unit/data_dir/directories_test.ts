@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { BrokerConfig } from "../../../src/config/broker_config.ts";
+import { nodeId } from "../../../src/core/ids.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
-import { lockDirectories, nodeDirectories } from "../../../src/data_dir/directories.ts";
+import { lockDirectories, nodeDirectories, openMetas } from "../../../src/data_dir/directories.ts";
 import { writeNotes } from "../../../src/data_dir/node_notes.ts";
 import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
 import { FsDisk } from "../../../src/platform/adapters/disk/fs_disk.ts";
@@ -38,4 +39,20 @@ Deno.test("a node starts without a log directory whose disk is read-only by now,
   };
   assert.deepEqual(missingWith("denied"), new Map([[second, id]]));
   assert.deepEqual(missingWith("locked"), new Map());
+});
+
+Deno.test("a copy of a log directory beside its original is refused", async () => {
+  const [first, second, copy] = [temporaryDirectory(), temporaryDirectory(), temporaryDirectory()];
+  const open = (...logs: string[]) =>
+    openMetas({ logs, metadata: first, missing: new Map() }, platform, {
+      nodeId: nodeId(1),
+      clusterId: undefined,
+    });
+  await open(first, second);
+  Deno.copyFileSync(`${second}/meta.properties`, `${copy}/meta.properties`);
+  await assert.rejects(
+    open(first, second, copy),
+    new RegExp(`${second} and ${copy} have the same directory.id`),
+  );
+  await open(first, copy);
 });

@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import type { Uuid } from "../../../../src/core/ids.ts";
 import { offsetPath } from "../../../../src/log/files/file_names.ts";
+import { VerifyReport } from "../../../../src/log/inspect/finding.ts";
+import { planVerification, verifyDirectory } from "../../../../src/log/inspect/verify_directory.ts";
 import { LogManager } from "../../../../src/log/log_manager.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { appendValues, manualPlatform, readAll, tinyConfig } from "../../../harness/log_world.ts";
@@ -147,3 +149,42 @@ for (const [from, to] of [[0, 500], [3, 500], [4, 500], [0, 7], [4, 5]] as const
     logs.abandon();
   });
 }
+
+const misplacements: Record<string, (disk: CrashDisk) => Promise<void> | void> = {
+  "had another partition's name": (disk) => disk.rename("/a/t-0", "/a/t-1"),
+  "gave way to a copy that is gone since": async (disk) => {
+    await copyDirectory(disk, "/a/t-0", "/b/t-0");
+    const segment = disk.open(offsetPath("/a/t-0", 0, ".log"));
+    segment.truncate(0);
+    segment.close();
+  },
+};
+
+for (const [name, misplace] of Object.entries(misplacements)) {
+  Deno.test(`a start that gets no metadata keeps the end of a log that ${name}`, async () => {
+    const disk = new CrashDisk();
+    await use(disk, [3]);
+    await misplace(disk);
+    await (await start(disk)).logs.close();
+    assert(disk.list("/a").some(({ name }) => name.endsWith("-stray")));
+    if (disk.exists("/b/t-0")) disk.remove("/b/t-0");
+    await disk.writeFileAtomic("/b/replication-offset-checkpoint", new TextEncoder().encode("0\n0\n"));
+    const { logs } = await start(disk);
+    assert.equal(logs.getOrCreate("t", 0, { topicId, config: tinyConfig }).integrity.expectedEnd, 3);
+    logs.abandon();
+  });
+}
+
+Deno.test("the check of a stopped node's directory finds a log that has no segment left", async () => {
+  const disk = new CrashDisk();
+  for (const partition of [0, 1, 2]) await use(disk, [3], { partition });
+  disk.remove("/a/t-0");
+  disk.remove(offsetPath("/a/t-1", 0, ".log"));
+  const found: string[] = [];
+  const report = new VerifyReport(({ path, message }) =>
+    void (/has no segment,/.test(message) && found.push(path))
+  );
+  const options = { disk, report, isLive: false, deep: false, sleep: () => Promise.resolve() };
+  await verifyDirectory(planVerification(disk, "/a")!, options);
+  assert.deepEqual(found, ["/a/t-0", "/a/t-1"]);
+});
