@@ -2,12 +2,13 @@
 
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
-import { deleteTopics, growTopic } from "../../src/client/admin/topics.ts";
+import { deleteTopics, growTopic, trimPartitions } from "../../src/client/admin/topics.ts";
 import { GroupAdmin } from "../../src/client/group/group_admin.ts";
 import { encodeUtf8, textOf } from "../../src/core/bytes/bytes.ts";
 import { declared } from "../../src/stream/graph/program.ts";
 import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
 import { globalTable, stream } from "../../src/stream/index.ts";
+import { fewerReplicasIn } from "../../src/stream/runtime/topics/internal_topics.ts";
 import { type LabInstance, StreamLab } from "../simulator/streams/stream_lab.ts";
 
 const KEYS = [..."abcdefgh"];
@@ -96,7 +97,7 @@ Deno.test("new partitions are read before a repartition topic and for a global t
 
 Deno.test("a global table has the newest row of a key that is in several partitions", async () => {
   const joined = () => stream("in").join(globalTable("rows"), (_, key) => key, (_, row) => row).to("out");
-  const { values } = await run(joined, async (lab, first, start) => {
+  const { values, warnings } = await run(joined, async (lab, first, start) => {
     await first.instance.stop();
     await grow(lab, "rows");
     const rows = KEYS.flatMap((key, at) =>
@@ -112,6 +113,39 @@ Deno.test("a global table has the newest row of a key that is in several partiti
     start();
   });
   assert.deepEqual(values, ["3"]);
+  assert.match(String(warnings), /a key of a global table is in several partitions/);
+});
+
+for (
+  const [change, warning] of [["trimmed", /lost its first records/], ["replaced", /created again/]] as const
+) {
+  Deno.test(`a program warns of a global table whose topic was ${change} while it was stopped`, async () => {
+    const joined = () => stream("in").leftJoin(globalTable("rows"), (_, key) => key, () => 1).to("out");
+    const { warnings } = await run(joined, async (lab, first, start) => {
+      await first.instance.stop();
+      await lab.produce("rows", [{
+        key: encodeUtf8("x"),
+        value: encodeUtf8("1"),
+        timestamp: 1,
+        headers: [],
+      }]);
+      if (change === "replaced") await replace(lab, "rows");
+      else await trimPartitions(lab.client, [{ topic: "rows", partition: 0, offset: 1 }]);
+      start();
+    });
+    assert.match(String(warnings), warning);
+  });
+}
+
+Deno.test("internal topics with fewer replicas than all sources get a warning", async () => {
+  const topology = topologyOf(await declared(counts), "app");
+  const warningFor = (ofSource: number, ofOthers: number) =>
+    fewerReplicasIn({
+      known: (topic) =>
+        ({ partitions: [{ replicas: Array(topic === "in" ? ofSource : ofOthers) }] }) as never,
+    }, topology);
+  assert.match(warningFor(3, 1)!, /"app-.*" has a replication factor of 1, but the sources have 3/);
+  assert.deepEqual([warningFor(3, 3), warningFor(1, 3)], [null, null]);
 });
 
 Deno.test("a changelog that was created again is refused until its loss is accepted", async () => {

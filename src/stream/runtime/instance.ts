@@ -19,12 +19,12 @@ import { dependsOnOrder } from "../graph/order_plan.ts";
 import { changelogsOf, hasStores, internalTopics, topicsRead, type Topology } from "../graph/topology.ts";
 import { Application } from "./state/application.ts";
 import { StuckError } from "./output/failures.ts";
-import { endRetention, prepareTopics } from "./topics/internal_topics.ts";
+import { endRetention, fewerReplicasIn, prepareTopics } from "./topics/internal_topics.ts";
 import { LateRecords } from "./late_records.ts";
 import { watchResults } from "../graph/proof/warnings.ts";
 import { ProblemCounts } from "./problem_counts.ts";
 import { defaultStreamOptions, type StreamOptions } from "./options.ts";
-import { type PartitionCounts, taskCount } from "./topics/partition_counts.ts";
+import { taskCount } from "./topics/partition_counts.ts";
 import { watchTopics } from "./topics/topic_changes.ts";
 import { firstTopicsOf } from "./topics/first_topics.ts";
 import { withMatchingTopics } from "./topics/patterns.ts";
@@ -181,7 +181,9 @@ export class StreamInstance {
     const haveTopicsChanged = watchTopics(cluster, topology);
     await application.checkBeforeSession();
     this.#taskCounts = topology.subtopologies.map((one) => taskCount(one, counts));
-    this.#warnOfOrder(topology, counts);
+    // A later session may have more warnings, because topics have grown or match a pattern.
+    watchResults(topology, (warning) => this.#warnOnce(warning), (topic) => counts.get(topic) ?? 1);
+    this.#warnOnce(fewerReplicasIn(cluster, topology));
     this.#warnOfGrowth(topology);
     await this.#startQueries();
     this.#firstTopics ??= this.#options.startAt === "end"
@@ -216,12 +218,10 @@ export class StreamInstance {
     return application;
   }
 
-  /** Logs each warning once. A later session may have more of them, because topics have grown or match a pattern. */
-  #warnOfOrder(topology: Topology, counts: PartitionCounts): void {
-    watchResults(topology, (warning) => {
-      if (!this.#warned.has(warning)) this.#clusters.writes.options.logger.warn(warning);
-      this.#warned.add(warning);
-    }, (topic) => counts.get(topic) ?? 1);
+  #warnOnce(warning: string | null): void {
+    if (warning === null || this.#warned.has(warning)) return;
+    this.#warned.add(warning);
+    this.#clusters.writes.options.logger.warn(warning);
   }
 
   /** Until new partitions are found, tasks go on as if these had no records. */

@@ -21,6 +21,9 @@ const MAX_MARKS = 64;
 const UNCHECKED = "a global table has changed while a task did not run, and has too many partitions to " +
   "check whether the new rows are older than records that were joined; if they are, the results may differ " +
   "from those of a run that finds all input at its start";
+const REPLACED =
+  "the topic of a global table was created again since records were joined with it, so the results " +
+  "may differ from those of a run that finds all input at its start";
 
 interface GlobalTopic {
   readonly topic: string;
@@ -42,7 +45,7 @@ export class GlobalProgress {
     this.#cluster = cluster;
     this.#problems = problems;
     for (const [topic, own] of Map.groupBy(tables, ({ topic }) => topic)) {
-      const id = partitionOfKey(encodeUtf8(topic), 2 ** 31).toString(36);
+      const id = hashOf(topic).toString(36);
       this.#topics.set(topic, { topic, tables: own, id, offsets: [] });
     }
     this.#shared = Math.ceil(MAX_MARKS / this.#topics.size);
@@ -61,8 +64,15 @@ export class GlobalProgress {
       for (const topic of this.#topics.values()) {
         if (lookedUpMs(topic, marks) < 0) continue;
         this.#offsetsOf(topic).forEach((offset, index) => marks.of(`${topic.id}:${index}`).ms = offset);
+        marks.of(`${topic.id}:id`).ms = this.#topicIdOf(topic);
       }
     };
+  }
+
+  /** A number that stands for the topic's id; -1 while that is unknown. */
+  #topicIdOf({ topic }: GlobalTopic): number {
+    const known = this.#cluster.known(topic);
+    return known === undefined ? -1 : hashOf(known.topicId);
   }
 
   /** The values of a topic's marks; at least one. */
@@ -76,6 +86,11 @@ export class GlobalProgress {
     const { topic, id } = global;
     // The task has joined nothing yet, or an earlier release has committed it.
     if (marks.msOf(`${id}:0`) < 0) return;
+    const formerId = marks.msOf(`${id}:id`);
+    await this.#cluster.topic(topic);
+    if (formerId >= 0 && formerId !== this.#topicIdOf(global)) {
+      return this.#cluster.options.logger.warn(REPLACED, { topic, reason: `topic "${topic}"` });
+    }
     const from = (index: number) => Math.max(0, marks.msOf(`${id}:${index}`));
     const ends = this.#offsetsOf(global);
     const grown = [...ends.keys()].filter((index) => ends[index]! > from(index));
@@ -95,6 +110,8 @@ export class GlobalProgress {
     });
   }
 }
+
+const hashOf = (text: string): number => partitionOfKey(encodeUtf8(text), 2 ** 31);
 
 const lookedUpMs = ({ tables }: GlobalTopic, marks: Marks): number =>
   Math.max(...tables.map(({ spec }) => marks.msOf(lookUpMark(spec.name))));

@@ -14,7 +14,15 @@ import type { GlobalTables } from "../../task/global_tables.ts";
 import type { Failure, RecordProblem } from "../../task/task.ts";
 import { endsTask } from "../../task/task_error.ts";
 import type { GlobalTable } from "../../graph/topology.ts";
+import { GlobalKeys } from "./global_keys.ts";
 import { readMerged } from "./merged_partitions.ts";
+
+const SPLIT_KEY =
+  "a key of a global table is in several partitions, so its row depends on the order in which they are " +
+  "read; let all producers use the same partitioner, or give the topic one partition";
+const DELETED_ROWS =
+  "the topic of a global table has lost its first records to retention or a trim, so an instance " +
+  "that read them earlier may have rows that this one lacks; use cleanup.policy=compact";
 
 interface GlobalReaderOptions {
   readonly tables: GlobalTables;
@@ -33,6 +41,7 @@ export class GlobalReader {
   readonly #options: GlobalReaderOptions;
   /** How many partitions of each topic are read. */
   readonly #counts = new Map<string, number>();
+  readonly #keys = new GlobalKeys();
   #timer: Timer | null = null;
   #isClosed = false;
 
@@ -48,7 +57,7 @@ export class GlobalReader {
         throw new BrokerError(
           `cannot read ${keyOf(place)}`,
           ErrorCode.OFFSET_OUT_OF_RANGE,
-          `offset ${from} no longer exists`,
+          `offset ${from} no longer exists, because the topic was trimmed or created again; the global table is read anew`,
         );
       },
     });
@@ -62,6 +71,9 @@ export class GlobalReader {
     try {
       for (const topic of new Set(globalTables.map(({ topic }) => topic))) {
         const points = await this.#newPartitions(topic, await this.#cluster.topic(topic));
+        if (points.some(({ offset }) => offset > 0)) {
+          this.#cluster.options.logger.warn(DELETED_ROWS, { topic, reason: `topic "${topic}"` });
+        }
         // A key is in two partitions after its topic has grown, and its newer row must come last.
         await readMerged(
           this.#cluster,
@@ -136,6 +148,8 @@ export class GlobalReader {
       this.#options.failed({ topic, record, error }, partition);
     };
     const warn = (problem: string) => this.#options.warn({ topic, record, problem }, partition);
+    const isSpread = this.#counts.get(topic)! > 1 && record.key !== null;
+    if (isSpread && this.#keys.isSplit({ topic, partition }, record.key!)) warn(SPLIT_KEY);
     try {
       return this.#options.tables.update(topic, record, warn)?.catch(onError);
     } catch (error) {

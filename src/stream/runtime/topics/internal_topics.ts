@@ -106,6 +106,22 @@ export async function prepareTopics(
   return counts;
 }
 
+/** Returns a warning if an internal topic has fewer replicas than every source, or else null. */
+export function fewerReplicasIn(cluster: Pick<Cluster, "known">, topology: Topology): string | null {
+  const internal = internalTopics(topology);
+  const replicasOf = (topic: string) => cluster.known(topic)?.partitions[0]?.replicas.length ?? Infinity;
+  const wanted = Math.min(
+    ...[...topicsRead(topology)].filter((topic) => !internal.has(topic)).map(replicasOf),
+  );
+  const weak = [...internal].find((topic) => replicasOf(topic) < wanted);
+  if (weak === undefined || wanted === Infinity) return null;
+  return `internal topic "${weak}" has a replication factor of ${
+    replicasOf(weak)
+  }, but the sources have ${wanted}, so ` +
+    "the program may stop or lose its state with a node that they survive. New internal topics get the brokers' " +
+    'default.replication.factor; add replicas to the others with "sluice cluster reassign"';
+}
+
 /**
  * Raises `max.message.bytes` of new internal topics to the largest value among the program's sources and sinks. The
  * internal topics then accept any record that those topics accept.
