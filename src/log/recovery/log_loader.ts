@@ -126,7 +126,9 @@ function* openFound(
   given: OpenLogOptions,
   owner: Owner | null,
 ): Steps<PartitionLog> {
-  const topicId = found.readSmallFile(PARTITION_METADATA, decodePartitionMetadata);
+  const storedId = found.readSmallFile(PARTITION_METADATA, decodePartitionMetadata);
+  // A log without an id would pass for that of any later topic with its name, so two notes that agree stand in.
+  const topicId = storedId ?? (owner !== null && owner.topicId === given.topicId ? given.topicId : null);
   const saved = areOtherTopics(given.topicId ?? null, topicId) ? { ...given, ...NOTHING_SAVED } : given;
   const { directory, isRepairable = false, recoveryPoint } = saved;
   const isAllWritten = saved.cleanShutdown || saved.isAllWritten === true;
@@ -149,6 +151,12 @@ function* openFound(
     recoveryPoint: Math.max(recoveryPoint, findings.settledOffset),
     ...compactionOffsets(saved, holdings, sparseTo),
   });
+  if (topicId !== storedId) {
+    yield log.saveTopicId(topicId!).catch((error) => {
+      // A full disk leaves that to the next start.
+      if (!(error instanceof DiskError && error.isPassing)) throw error;
+    });
+  }
   if (isRepairable) markDamage(log, { opened, findings }, { ...options, isAllWritten });
   else if (opened.suspects.length > 0) {
     log.reportDamage(opened.suspects[0]!.reason);

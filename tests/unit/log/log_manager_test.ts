@@ -669,6 +669,7 @@ Deno.test("a log that lost its topic's id in a crash gets it again, so that no l
   await settle();
   await first.manager.close();
   first.disk.remove("/data/a-0/partition.metadata");
+  first.disk.remove("/data/a-0/.sluice_owner");
   const second = await open({ disk: first.disk });
   assert.equal(second.manager.get("a", 0)!.topicId, null);
   second.create("a");

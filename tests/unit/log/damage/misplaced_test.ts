@@ -188,3 +188,17 @@ Deno.test("the check of a stopped node's directory finds a log that has no segme
   await verifyDirectory(planVerification(disk, "/a")!, options);
   assert.deepEqual(found, ["/a/t-0", "/a/t-1"]);
 });
+
+for (const content of [null, "", "version: 0\ntopic_i"]) {
+  Deno.test(`a log keeps its topic id if partition.metadata becomes ${JSON.stringify(content)}`, async () => {
+    const disk = new CrashDisk();
+    await use(disk, [3]);
+    const path = "/a/t-0/partition.metadata";
+    const whole = disk.readFile(path).slice();
+    if (content === null) disk.remove(path);
+    else await disk.writeFileAtomic(path, new TextEncoder().encode(content));
+    const { logs, log } = await start(disk);
+    assert.deepEqual([log.topicId, log.logEndOffset, disk.readFile(path)], [topicId, 3, whole]);
+    logs.abandon();
+  });
+}
