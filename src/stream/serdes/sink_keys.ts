@@ -2,16 +2,19 @@
  * Notices keys that are two rows in a store and one key in a sink topic, or the reverse. Making them equal would lose
  * the rows and change the partitions of applications that already run, so this only warns.
  *
- * It remembers one key of each shape, not the keys themselves, so the number of keys does not matter.
+ * It remembers one key of each shape, not the keys themselves, so the number of keys does not matter. Only a schema's
+ * defaults depend on the values, so it also remembers some of the keys that a schema has written.
  */
 
 import { isSameList } from "../../core/collections/lists.ts";
 import { isRecord, typeOf } from "../../schemas/typed.ts";
+import { murmur3 } from "./murmur3.ts";
 import { type AnySerde, jsonSerde, plainSerde } from "./serde.ts";
 import { jsonOf, shownValue, sortedKey, storedText, valueOfStored } from "./values.ts";
 
 /** How many shapes of keys are watched. */
 const MAX_SHAPES = 1_000;
+const MAX_WRITTEN = 10_000;
 const QUOTE = 0x22;
 
 /** The kinds of text as which other types are written. */
@@ -60,6 +63,8 @@ export class SinkKeys {
   readonly #warn: (text: string) => void;
   /** The first key of each shape. Null after the warning. */
   #examples: Map<string, Example> | null = new Map();
+  /** The shapes of recent keys that a schema has written, by their bytes. */
+  readonly #written = new Map<string, string>();
 
   constructor(serde: AnySerde, warn: (text: string) => void) {
     this.#serde = serde;
@@ -73,19 +78,47 @@ export class SinkKeys {
     const examples = this.#examples;
     if (examples === null || examples.size >= MAX_SHAPES) return;
     const shape = shapeOf(key);
-    if (examples.has(shape)) return;
-    const storedShape = sortedShapeOf(attempt(() => stored(key)) ?? key);
-    const writtenShape = shapeOf(this.#plainest(key, bytes, topic));
-    const other = [...examples.values()]
-      .find((one) => (one.storedShape === storedShape) !== (one.writtenShape === writtenShape));
-    examples.set(shape, { text: shownValue(key), storedShape, writtenShape });
-    if (other === undefined) return;
+    const known = examples.get(shape);
+    const own = known ?? this.#exampleOf(key, bytes, topic);
+    const other = known ? undefined : [...examples.values()]
+      .find((one) => (one.storedShape === own.storedShape) !== (one.writtenShape === own.writtenShape));
+    if (!known) examples.set(shape, own);
+    if (other !== undefined) {
+      return this.#warnOf(other, key, { topic, isOneRow: other.storedShape === own.storedShape });
+    }
+    if (this.#serde.writerId === undefined) return;
+    const twin = examples.get(this.#formerShapeOf(bytes, shape))!;
+    if (twin.storedShape !== own.storedShape) this.#warnOf(twin, key, { topic, isOneRow: false });
+  }
+
+  #exampleOf(key: unknown, bytes: Uint8Array, topic: string): Example {
+    return {
+      text: shownValue(key),
+      storedShape: sortedShapeOf(attempt(() => stored(key)) ?? key),
+      writtenShape: shapeOf(this.#plainest(key, bytes, topic)),
+    };
+  }
+
+  /** Returns the shape of the last key that was written as `bytes`, or else `shape`. */
+  #formerShapeOf(bytes: Uint8Array, shape: string): string {
+    const id = murmur3(bytes);
+    const former = this.#written.get(id) ?? shape;
+    if (this.#written.size === MAX_WRITTEN) this.#written.clear();
+    this.#written.set(id, shape);
+    return former;
+  }
+
+  #warnOf(
+    other: Example,
+    key: unknown,
+    { topic, isOneRow }: { readonly topic: string; readonly isOneRow: boolean },
+  ): void {
     this.#examples = null;
     this.#warn(
       `the keys ${other.text} and ${
         shownValue(key)
       } of "${topic}" have two forms; with equal content they are ` +
-        (other.storedShape === storedShape
+        (isOneRow
           ? "one row in a store and two keys in the topic"
           : "two rows in a store and one key in the topic, where they replace each other") +
         "; give them one form in groupBy or selectKey",

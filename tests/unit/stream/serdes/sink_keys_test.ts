@@ -6,7 +6,11 @@ import { schema, stream, testStream, tumbling } from "../../../../src/stream/ind
 const AVRO = JSON.stringify({
   type: "record",
   name: "K",
-  fields: [{ name: "a", type: "string" }, { name: "b", type: ["null", "string"], default: null }],
+  fields: [{ name: "a", type: "string" }, { name: "b", type: ["null", "string"], default: null }, {
+    name: "n",
+    type: "int",
+    default: 0,
+  }],
 });
 const SINKS = { plain: {}, json: { key: "json" }, schema: { key: schema() }, windows: {} } as const;
 
@@ -34,6 +38,7 @@ Deno.test("keys that differ in a store and are the same bytes in the sink are to
       ["json", new Set([1]), [1]],
       ["json", new Map([["a", 1]]), { a: 1 }],
       ["schema", { a: "x" }, { a: "x", b: null }],
+      ["schema", { a: "x", n: 5 }, { a: "x" }, { a: "x", n: 0 }],
       ["windows", ["de", undefined], ["de", null]],
     ] as const
   ) assert.match(await warningsOf(sink, keys), /^the keys .* of "out" .* two rows in a store and one key.*$/);
