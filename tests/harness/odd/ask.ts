@@ -168,7 +168,12 @@ const untold =
   /^(errorMessage|throttleTimeMs|host|port|rack|clusterId|logDir|documentation|clientHost|batchIndexErrorMessage|usableBytes|totalBytes)$/;
 
 /** Our own tagged fields of a Fetch response. With these values they are not sent. */
-const REPAIR_DEFAULTS: Readonly<Record<string, unknown>> = { logEndOffset: -1, missingTo: -1, epochs: null };
+const REPAIR_DEFAULTS: Readonly<Record<string, unknown>> = {
+  logEndOffset: -1,
+  missingTo: -1,
+  epochs: null,
+  acceptedLosses: null,
+};
 
 /** What is told of an answer: no texts for people, nothing that another run would have otherwise. */
 function told(value: unknown, key: string): unknown {
