@@ -35,6 +35,10 @@ export type PartitionerName = keyof typeof PARTITIONERS;
 
 export const PARTITIONER_NAMES = Object.keys(PARTITIONERS) as readonly PartitionerName[];
 
+/** The values of a tool's option `partitioner`. With "keep", records stay in the partitions that they name. */
+export const PARTITIONER_CHOICES = [...PARTITIONER_NAMES, "keep"] as const;
+export type PartitionerChoice = typeof PARTITIONER_CHOICES[number];
+
 /** Chooses partitions for the records of one topic that have no key. */
 export class StickyPartitioner {
   readonly #random: Random;

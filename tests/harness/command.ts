@@ -7,8 +7,8 @@ import { patient } from "./sluice_command.ts";
 
 export interface CommandOptions {
   readonly env?: Readonly<Record<string, string>>;
-  /** What standard input holds; nothing unless told. */
-  readonly input?: string;
+  /** What standard input holds, at once or in parts; nothing unless told. */
+  readonly input?: string | AsyncIterator<string, void>;
   /** Output goes to a terminal of 80 columns; to a pipe unless told. */
   readonly isTerminal?: boolean;
   /** Whoever reads the output goes away when there are so many characters. */

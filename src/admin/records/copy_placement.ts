@@ -7,10 +7,14 @@
 
 import type { Cluster } from "../../client/cluster.ts";
 import { type TopicKeys, topicKeysOf } from "../../client/key_placement.ts";
-import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../client/partitioner.ts";
+import {
+  PARTITIONER_NAMES,
+  type PartitionerChoice,
+  type PartitionerName,
+  PARTITIONERS,
+} from "../../client/partitioner.ts";
 import { type CopySource, sourceOf, uneditedKeys } from "./copy_sources.ts";
 import type { Copy } from "./originals.ts";
-import type { PartitionerChoice } from "./partitioner.ts";
 
 export interface CopyTarget {
   /** The cluster must have the metadata of `topic`. */
@@ -29,6 +33,9 @@ export interface PlacedCopies<T> {
   readonly unexplained: ReadonlySet<T>;
 }
 
+/** Whose keys have shown the hash of copies. It is "unknown" if none have, and the target is compacted. */
+export type HashReason = "target" | "source" | "unknown";
+
 export class CopyPlacement {
   readonly #target: CopyTarget;
   /** Read when the first copy needs them. */
@@ -38,6 +45,8 @@ export class CopyPlacement {
   #hash: PartitionerName | undefined;
   /** Whether the target is compacted and has its keys by {@link #hash}, so that a key elsewhere would replace nothing. */
   #isBinding = false;
+  /** Whether the target is compacted, and copies have left their partitions although nobody chose that. */
+  #isTableMoved = false;
 
   constructor(target: CopyTarget) {
     this.#target = target;
@@ -52,9 +61,18 @@ export class CopyPlacement {
       } to place records by key, or ${flag}keep`;
   }
 
-  /** Whether the hash of the moved copies is that of the target's keys, and not only that of the source's. */
-  get isHashOfTarget(): boolean {
-    return this.#shown?.hashes.some((one) => one === this.#hash) ?? false;
+  get reason(): HashReason {
+    if (this.#hash === undefined && this.#isTableMoved) return "unknown";
+    return this.#shown?.hashes.some((one) => one === this.#hash) ? "target" : "source";
+  }
+
+  /** Whether more copies than these first ones may put the keys of a compacted topic elsewhere. */
+  async isInDoubt(first: readonly Copy[]): Promise<boolean> {
+    const { cluster, topic, isCompacted } = this.#target;
+    if (!isCompacted || first.length === 0 || this.#count === 1) return false;
+    if ((this.#shown ??= await topicKeysOf(cluster, topic)).isPlain) return false;
+    const { isPresent, isPlain } = await sourceOf(cluster, first, this.#count);
+    return !isPresent && !isPlain;
   }
 
   async place<T extends Copy>(records: readonly T[]): Promise<PlacedCopies<T>> {
@@ -67,6 +85,7 @@ export class CopyPlacement {
       for (const all of Map.groupBy(keyed, ({ origin }) => origin?.topic).values()) {
         await this.#decide(all, moved, unexplained);
       }
+      this.#isTableMoved ||= this.#target.isCompacted && moved.size > 0;
     }
     const placed = records.map((one) => {
       if (!moved.has(one) && (one.partition ?? 0) < this.#count) return one;

@@ -2,12 +2,12 @@
 
 import type { Cluster } from "../../client/cluster.ts";
 import { topicKeysOf } from "../../client/key_placement.ts";
-import { PARTITIONER_NAMES, type PartitionerName } from "../../client/partitioner.ts";
+import {
+  PARTITIONER_CHOICES,
+  type PartitionerChoice,
+  type PartitionerName,
+} from "../../client/partitioner.ts";
 import { oneOf, optional } from "../schema.ts";
-
-/** With "keep", records stay in the partitions that they name. */
-const PARTITIONER_CHOICES = [...PARTITIONER_NAMES, "keep"] as const;
-export type PartitionerChoice = typeof PARTITIONER_CHOICES[number];
 
 export const partitionerChoice = optional(oneOf(PARTITIONER_CHOICES, {
   description: "The client whose hash places the keys. By default `java`, or the hash that the keys of a " +

@@ -1,7 +1,7 @@
 /** The flags of `sluice produce`. */
 
 import { parseDuration } from "../../config/units.ts";
-import { PARTITIONER_NAMES } from "../../client/partitioner.ts";
+import { PARTITIONER_CHOICES } from "../../client/partitioner.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { connectionFlags, type ConnectionOptions } from "../shared/connection/connect.ts";
@@ -84,7 +84,7 @@ const flags = {
     description: message`Send all records to this partition. By default the key selects the partition.`,
   })),
   partitioner: optional(
-    option("--partitioner", choice([...PARTITIONER_NAMES, "keep"], { metavar: "CLIENT" }), {
+    option("--partitioner", choice(PARTITIONER_CHOICES, { metavar: "CLIENT" }), {
       description:
         message`Place keys with the hash of java, librdkafka (kcat, Confluent's Python and .NET clients) or sarama. The default is java, or the hash that the keys of a compacted topic have. With keep, JSON records stay in the partitions that they name.`,
     }),

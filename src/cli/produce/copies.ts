@@ -9,7 +9,7 @@ import { textOf } from "../../core/bytes/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
 import type { CliContext } from "../context.ts";
 import { CommandError } from "../exit.ts";
-import type { Draft } from "../shared/records/draft.ts";
+import { type Draft, placeOf } from "../shared/records/draft.ts";
 import { schemaFlag, unusedDecoded } from "../shared/records/json_record.ts";
 import { openSchemasLater } from "../shared/schemas/later_sources.ts";
 import { readableRecordsOf } from "../shared/schemas/readable.ts";
@@ -59,61 +59,45 @@ export class CopyCheck {
   }
 
   /**
-   * Throws {@link CommandError} if the input is a file with such a record. The cure is a flag, and a second run would store
-   * all other lines twice. A pipe cannot be read twice.
+   * Reads the input if it is a file. Returns keys and places from all its parts, as its beginning may have only one
+   * partition. Throws {@link CommandError} for a record that must not be stored: the cure is a flag, and a second run
+   * would store all other lines twice. A pipe cannot be read twice.
    */
-  async checkFile(make: RecordMaker, maxLineBytes: number): Promise<void> {
-    // A transaction is aborted, and needs no help.
-    if (this.#options.transaction) return;
-    const places = new Map<Draft, string>();
-    const check = async () => {
-      for (const [draft, reason] of await this.refusals([...places.keys()], () => {})) {
-        throw new CommandError(`${places.get(draft)}: ${reason}. Nothing was stored`);
-      }
-      places.clear();
-    };
-    await this.#eachLine(maxLineBytes, (line, number, unit) => {
-      const draft = draftWith("decoded", line, make);
-      if (draft !== null) places.set(draft, `${unit} ${number}`);
-    }, check);
-  }
-
-  /** The keys and places of records from all parts of a file. Its beginning may have only one partition. */
-  async sampleFile(make: RecordMaker, maxLineBytes: number): Promise<Copy[]> {
-    let [step, sample] = [1, [] as { readonly number: number; readonly copy: Copy }[]];
-    await this.#eachLine(maxLineBytes, (line, number) => {
-      const { key, partition, origin } = (number % step === 0 ? draftWith("key", line, make) : null) ?? {};
-      if (!(key instanceof Uint8Array)) return;
-      sample.push({ number, copy: { key, value: null, partition, ...origin && { origin } } });
-      if (sample.length < MAX_SAMPLE) return;
-      step *= 2;
-      sample = sample.filter((one) => one.number % step === 0);
-    });
-    return sample.map(({ copy }) => copy);
-  }
-
-  /** Reads the input if it is a file. `onPause` is called after some lines, and after the last. */
-  async #eachLine(
-    maxLineBytes: number,
-    onLine: (line: Uint8Array, number: number, unit: string) => void,
-    onPause?: () => Promise<void>,
-  ): Promise<void> {
+  async examineFile(make: RecordMaker, maxLineBytes: number): Promise<Copy[]> {
     const source = openSource(this.#options.file, this.#context);
     try {
-      if (source.part() === null) return;
+      if (source.part() === null) return [];
       const lines = await readLines(source, this.#options, maxLineBytes);
-      let number = 0;
+      const places = new Map<Draft, string>();
+      let [number, step, sample] = [0, 1, [] as { readonly number: number; readonly copy: Copy }[]];
       while (await lines.fill()) {
         for (let line = lines.next(); line !== undefined; line = lines.next()) {
           number++;
-          if (line instanceof Uint8Array) onLine(line, number, lines.unit);
-          if (number % MAX_TOGETHER === 0) await onPause?.();
+          if (!(line instanceof Uint8Array)) continue;
+          // A transaction is aborted, and needs no check.
+          const decoded = this.#options.transaction ? null : draftWith("decoded", line, make);
+          if (decoded !== null) places.set(decoded, `${lines.unit} ${number}`);
+          if (places.size === MAX_TOGETHER) await this.#check(places);
+          const keyed = number % step === 0 ? decoded ?? draftWith("key", line, make) : null;
+          const copy = keyed && placeOf(keyed);
+          if (copy === null || sample.push({ number, copy }) < MAX_SAMPLE) continue;
+          step *= 2;
+          sample = sample.filter((one) => one.number % step === 0);
         }
-        await onPause?.();
+        await this.#check(places);
       }
+      return sample.map(({ copy }) => copy);
     } finally {
       source.close();
     }
+  }
+
+  /** Throws for the first of these drafts that must not be stored, and otherwise forgets them. */
+  async #check(places: Map<Draft, string>): Promise<void> {
+    for (const [draft, reason] of await this.refusals([...places.keys()], () => {})) {
+      throw new CommandError(`${places.get(draft)}: ${reason}. Nothing was stored`);
+    }
+    places.clear();
   }
 
   close(): void {

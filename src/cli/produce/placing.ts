@@ -1,6 +1,6 @@
 /** Chooses the partitions of the records of `sluice produce`. */
 
-import { CopyPlacement } from "../../admin/records/copy_placement.ts";
+import { CopyPlacement, type HashReason } from "../../admin/records/copy_placement.ts";
 import { type Copy, keptKeys } from "../../admin/records/originals.ts";
 import { followedPartitioner, hashIn, isCompacted } from "../../admin/records/partitioner.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -8,12 +8,17 @@ import { newestKeys } from "../../client/key_placement.ts";
 import { type PartitionerName, PARTITIONERS } from "../../client/partitioner.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
 import { UsageError } from "../../core/errors.ts";
+import { within } from "../../platform/time/within.ts";
 import { type CliContext, sayLine } from "../context.ts";
-import type { Draft } from "../shared/records/draft.ts";
+import { type Draft, placeOf } from "../shared/records/draft.ts";
 import type { ProduceOptions } from "./command.ts";
 
 /** How many records of an export are looked up in their topic. Compaction may have removed some. */
 const MAX_LOOKED_UP = 20;
+/** How long the first copies of a pipe wait for more, in milliseconds. They decide how all are placed. */
+const HELD_MS = 500;
+/** The same for copies that begin a compacted topic and do not show their hash yet. */
+const HELD_IN_DOUBT_MS = 10_000;
 
 interface Target {
   readonly cluster: Cluster;
@@ -31,6 +36,8 @@ export class Placing {
   /** Whether the input was exported from this very topic; undefined until a record names it. */
   #isOwnExport: boolean | undefined;
   #isHashTold = false;
+  #hasPlaced = false;
+  #heldSinceMs: number | undefined;
 
   private constructor(target: Target, isCompacted: boolean) {
     const { cluster, options: { topic, partitioner: chosen } } = target;
@@ -45,7 +52,7 @@ export class Placing {
     const placing = new Placing(target, isCompacted(configs));
     if ((hashIn(partitioner) ?? partition) !== undefined) return placing;
     placing.#hash = await followedPartitioner(cluster, topic, configs) ?? "java";
-    await placing.#tell(placing.#hash, `that "${topic}" has`);
+    await placing.#tell(placing.#hash, "target");
     const keys = tombstone && isCompacted(configs) ? await newestKeys(cluster, topic) : [];
     placing.#hasBinaryKeys = keys.length > 0 && keys.every(({ key }) => key[0] === 0);
     return placing;
@@ -55,11 +62,18 @@ export class Placing {
   readonly partitionOf = ({ key, hash }: ProducerRecord, _: string, count: number): number | null =>
     key === null ? null : PARTITIONERS[hash ?? this.#hash](key, count);
 
-  /** Says once that keys go by another hash than Java's. */
-  async #tell(hash: PartitionerName, whose: string): Promise<void> {
-    if (hash === "java" || this.#isHashTold) return;
+  /** Says once that keys go by another hash than Java's, or that the keys of a copy may have had another. */
+  async #tell(hash: PartitionerName, reason: HashReason): Promise<void> {
+    if (this.#isHashTold || (hash === "java" && reason !== "unknown")) return;
     this.#isHashTold = true;
-    await sayLine(this.#target.context, `keys are placed by ${hash}'s hash, like those ${whose}`);
+    const { context, options: { topic } } = this.#target;
+    const text = {
+      target: `${hash}'s hash, like those that "${topic}" has`,
+      source: `${hash}'s hash, like those of the input`,
+      unknown:
+        `Java's hash, because the input shows none; pass --partitioner if other clients will write "${topic}"`,
+    }[reason];
+    await sayLine(context, `keys are placed by ${text}`);
   }
 
   /** Throws {@link UsageError} for a tombstone whose key is the text that `consume` shows in place of the bytes. */
@@ -72,20 +86,32 @@ export class Placing {
     );
   }
 
-  /** Whether the first copies decide how all are placed. */
-  get learns(): boolean {
+  /** Whether the next copies are the first, and decide how all are placed. */
+  get isLearning(): boolean {
     const { partition, partitioner } = this.#target.options;
-    return (partition ?? partitioner) === undefined;
+    return !this.#hasPlaced && (partition ?? partitioner) === undefined;
   }
 
   /** Lets `sample` decide in place of the first copies. */
   async learn(sample: readonly Copy[]): Promise<void> {
-    await this.#copies.place(sample);
+    if (this.isLearning) await this.#copies.place(sample);
+  }
+
+  /** Waits for `more` input while the first copies are `held`. Resolves with false when they have waited long enough. */
+  async waitForMore(held: Iterable<Draft>, more: Promise<boolean>): Promise<boolean> {
+    const { clock, timers } = this.#target.context.platform;
+    const sinceMs = this.#heldSinceMs ??= clock.monotonicMs();
+    const comesWithin = (ms: number) => within(timers, Math.max(0, sinceMs + ms - clock.monotonicMs()), more);
+    const soon = await comesWithin(HELD_MS);
+    if (soon !== null) return soon;
+    const isInDoubt = await this.#copies.isInDoubt([...held].flatMap((one) => placeOf(one) ?? []));
+    return isInDoubt && await comesWithin(HELD_IN_DOUBT_MS) === true;
   }
 
   /** The records as they are sent. `onWarning` is called for each record that deserves one. */
   async placed(given: readonly Copy[], onWarning: (text: string) => void): Promise<readonly Copy[]> {
     const { cluster, options: { topic, partition } } = this.#target;
+    this.#hasPlaced = true;
     if (this.#isOwnExport === undefined) {
       const own = given.filter(({ origin }) => origin?.topic === topic).slice(-MAX_LOOKED_UP);
       if (own.length > 0) this.#isOwnExport = (await keptKeys(cluster, topic, own)).size > 0;
@@ -94,7 +120,7 @@ export class Placing {
     const { records, unexplained } = await this.#copies.place(given);
     unexplained.forEach(() => onWarning(this.#copies.warning));
     const hash = records.find(({ key, hash }) => key !== null && hash !== undefined)?.hash ?? "java";
-    await this.#tell(hash, this.#copies.isHashOfTarget ? `that "${topic}" has` : "of the input");
+    await this.#tell(hash, this.#copies.reason);
     return records;
   }
 

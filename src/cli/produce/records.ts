@@ -6,7 +6,7 @@ import { UsageError } from "../../core/errors.ts";
 import { indexOfBytes, isSameList } from "../../core/collections/lists.ts";
 import { type Draft, JsonPart, NO_SCHEMAS } from "../shared/records/draft.ts";
 import { jsonRecord } from "../shared/records/json_record.ts";
-import { type TransactionState } from "../../admin/records/fetch_with_states.ts";
+import { countWarning, noOddities } from "./oddities.ts";
 
 /**
  * Describes how input lines become records: the format of a line, and the key, headers and partition that all records
@@ -33,28 +33,6 @@ type Headers = NonNullable<ProducerRecord["headers"]>;
  * bytes may be views of the line.
  */
 export type RecordMaker = (line: Uint8Array) => Draft | null;
-
-/** The numbers of records to warn of. Those of aborted transactions are not sent, because a copy would count. */
-export type Oddities = Record<TransactionState, number> & {
-  /** The number of records for each warning about a field. */
-  readonly warnings: Map<string, number>;
-  /** The number of exported records that were stored at another place than their originals. */
-  moved: number;
-  /** The number of records that retention may delete at once, and the limit that they are older than. */
-  readonly expired: { count: number; limit: string };
-};
-
-export const noOddities = (): Oddities => ({
-  aborted: 0,
-  pending: 0,
-  warnings: new Map(),
-  moved: 0,
-  expired: { count: 0, limit: "" },
-});
-
-export function countWarning({ warnings }: Oddities, text: string): void {
-  warnings.set(text, (warnings.get(text) ?? 0) + 1);
-}
 
 export function recordMaker(
   format: LineFormat,

@@ -1,17 +1,18 @@
 /** Commands and REST tell by which hash the keys of a topic are placed, and write keys where they belong. */
 
 import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../src/client/partitioner.ts";
 import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { Partitioners } from "../../../src/http/rest/records/write/partitioners.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
-import { runCommand } from "../../harness/command.ts";
+import { type CommandOptions, runCommand } from "../../harness/command.ts";
 import { Rest } from "../../harness/rest.ts";
 
 const shared = sharedBroker({ http: "127.0.0.1:0" });
 const rest = () => new Rest(shared.broker.httpUrl);
-async function sluice(line: string, input = "", isTerminal = false) {
+async function sluice(line: string, input: CommandOptions["input"] = "", isTerminal = false) {
   const ran = await runCommand([...line.split(" "), "-b", bootstrapOf(shared.address)], {
     input,
     isTerminal,
@@ -272,4 +273,47 @@ Deno.test("a copy whose partition was edited goes there", async () => {
   await createWith("spread", 3, rowsBy(3));
   await createWith("gathered", 3, (await linesOf("spread")).map((one) => ({ ...one, partition: 2 })));
   await assertPlaced("gathered", () => 2, KEYS.length);
+});
+
+const asLines = (records: readonly object[]) => records.map((one) => JSON.stringify(one) + "\n").join("");
+
+Deno.test("copies that never pause are stored while their pipe is open", async () => {
+  await sluice("topic create live -p 3");
+  async function* trickle() {
+    for (const record of exportOf(1_000, (key) => home("java", key, 3))) {
+      yield asLines([record]);
+      if (await exported("live") !== "") return;
+      await sleep(20);
+    }
+    assert.fail("nothing was stored");
+  }
+  await sluice("produce live --format json", trickle());
+});
+
+Deno.test("a pause after its first lines does not change where a table is restored", async () => {
+  await sluice(`topic create paused -p 8 ${COMPACTED}`);
+  const records = exportOf(60, (key) => home("librdkafka", key, 6));
+  async function* pausing() {
+    yield asLines(records.slice(0, 3));
+    await sleep(1_000);
+    yield asLines(records.slice(3));
+  }
+  assert.equal((await sluice("produce paused --format json", pausing())).stderr, FOLLOWS_INPUT);
+  await assertPlaced("paused", (key) => home("librdkafka", key, 8), records.length);
+});
+
+Deno.test("the first copy into a table says so if nothing shows the hash of its keys", async () => {
+  await fill("single", () => 0, "-p 1");
+  const renamed = exportOf(30, (key) => home("librdkafka", key, 6))
+    .map((one) => ({ ...one, key: `new-${one.key}` }));
+  for (const [at, input] of [await exported("single"), asLines(renamed)].entries()) {
+    const line = `produce table-${at} --format json`;
+    await sluice(`topic create table-${at} -p 4 ${COMPACTED}`);
+    assert.match(
+      (await sluice(line, input)).stderr,
+      /^keys are placed by Java's hash, .* --partitioner .*\n$/,
+    );
+    assert.equal((await sluice(line, input)).stderr, "");
+    await assertPlaced(`table-${at}`, (key) => home("java", key, 4), 60);
+  }
 });

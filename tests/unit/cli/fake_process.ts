@@ -53,8 +53,8 @@ class MemoryOutput implements OutputStream {
 
 export interface FakeProcessOptions {
   readonly args: readonly string[];
-  /** What standard input holds; left out, it never ends and gives nothing. */
-  readonly input?: string | Uint8Array;
+  /** What standard input holds, at once or in parts; left out, it never ends and gives nothing. */
+  readonly input?: string | Uint8Array | AsyncIterator<string, void>;
   readonly isTerminal?: boolean;
   readonly environment?: Readonly<Record<string, string>>;
   readonly outlivesTerminal?: boolean;
@@ -80,17 +80,19 @@ export class FakeProcess implements Process {
     this.stderr = new MemoryOutput(isTerminal);
     this.#environment = options.environment ?? {};
     const { input } = options;
-    const bytes = typeof input === "string" ? new TextEncoder().encode(input) : input;
-    let at = 0;
+    const encoder = new TextEncoder();
+    const given = typeof input === "string" ? encoder.encode(input) : input;
+    let unread: Uint8Array = given instanceof Uint8Array ? given : new Uint8Array();
     this.stdin = {
       isTerminal,
       isLost: () => options.isLost ?? false,
-      read(target) {
-        if (bytes === undefined) return new Promise(() => {});
-        const part = bytes.subarray(at, at + target.length);
+      async read(target) {
+        if (given === undefined) return await new Promise(() => {});
+        if (unread.length === 0 && "next" in given) unread = encoder.encode((await given.next()).value ?? "");
+        const part = unread.subarray(0, target.length);
         target.set(part);
-        at += part.length;
-        return Promise.resolve(part.length);
+        unread = unread.subarray(part.length);
+        return part.length;
       },
     };
   }

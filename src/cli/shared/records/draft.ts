@@ -1,6 +1,6 @@
 /** A record of a command's input, before its key and value are encoded. */
 
-import type { Origin } from "../../../admin/records/originals.ts";
+import type { Copy, Origin } from "../../../admin/records/originals.ts";
 import type { SchemaChoice } from "../../../admin/records/schema_choice.ts";
 import type { CopiedBytes } from "../../../admin/records/schema_ids.ts";
 import type { ProducerRecord } from "../../../client/producer/options.ts";
@@ -36,6 +36,11 @@ export type Draft =
     /** The key and value that are stored as exported bytes with a schema id, and must agree with their JSON. */
     readonly copies?: readonly CopiedBytes[];
   };
+
+/** The key of a draft with the places that it names; null if it has no key, or one that is not encoded yet. */
+export function placeOf({ key, partition, origin }: Draft): Copy | null {
+  return key instanceof Uint8Array ? { key, value: null, partition, ...origin && { origin } } : null;
+}
 
 /** Whether keys and values are written with a schema. */
 export type WithSchemas = Readonly<Record<RecordPart, boolean>>;

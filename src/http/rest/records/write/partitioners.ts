@@ -3,14 +3,9 @@
 import { readableTopicConfigs } from "../../../../admin/configs/operations.ts";
 import { CopyPlacement } from "../../../../admin/records/copy_placement.ts";
 import type { Copy } from "../../../../admin/records/originals.ts";
-import {
-  followedPartitioner,
-  hashIn,
-  isCompacted,
-  type PartitionerChoice,
-} from "../../../../admin/records/partitioner.ts";
+import { followedPartitioner, hashIn, isCompacted } from "../../../../admin/records/partitioner.ts";
 import type { Cluster } from "../../../../client/cluster.ts";
-import type { PartitionerName } from "../../../../client/partitioner.ts";
+import type { PartitionerChoice, PartitionerName } from "../../../../client/partitioner.ts";
 import { TopicRight } from "../../../../security/acl/rights.ts";
 import type { Sender } from "../../../sender.ts";
 

@@ -22,7 +22,8 @@ import {
 import { acksNames, type ProduceTarget } from "./producers.ts";
 import { newRecords, recordsOf, recordsOfLines } from "../read_records.ts";
 import { newRecord } from "../../../../admin/records/new_record.ts";
-import { type PartitionerChoice, partitionerChoice } from "../../../../admin/records/partitioner.ts";
+import { partitionerChoice } from "../../../../admin/records/partitioner.ts";
+import type { PartitionerChoice } from "../../../../client/partitioner.ts";
 import type { SentRecord } from "../record_json.ts";
 import { produceRecords } from "../../../../admin/records/operations.ts";
 import type { RestContext } from "../../context.ts";

@@ -23,7 +23,8 @@ import {
 import { readValue } from "../../serve.ts";
 import { MAX_RECORD_BYTES } from "./producers.ts";
 import { newRecord } from "../../../../admin/records/new_record.ts";
-import { type PartitionerChoice, partitionerChoice } from "../../../../admin/records/partitioner.ts";
+import { partitionerChoice } from "../../../../admin/records/partitioner.ts";
+import type { PartitionerChoice } from "../../../../client/partitioner.ts";
 import { recordOf, type SentRecord } from "../record_json.ts";
 import { withExpiryWarnings } from "./expired_records.ts";
 import { writerFor } from "./schema_writer.ts";

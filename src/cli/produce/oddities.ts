@@ -1,0 +1,76 @@
+/** Counts the records that deserve a warning, and gives each warning once. */
+
+import type { TransactionState } from "../../admin/records/fetch_with_states.ts";
+import type { Origin } from "../../admin/records/originals.ts";
+import type { RecordCallback } from "../../client/producer/options.ts";
+import { counted } from "../../core/text/amounts.ts";
+import { type CliContext, sayLine } from "../context.ts";
+
+/** The numbers of records to warn of. Those of aborted transactions are not sent, because a copy would count. */
+export type Oddities = Record<TransactionState, number> & {
+  /** The number of records for each warning about a field. */
+  readonly warnings: Map<string, number>;
+  /** The number of exported records that were stored at another place than their originals. */
+  moved: number;
+  /** The number of records that retention may delete at once, and the limit that they are older than. */
+  readonly expired: { count: number; limit: string };
+};
+
+export const noOddities = (): Oddities => ({
+  aborted: 0,
+  pending: 0,
+  warnings: new Map(),
+  moved: 0,
+  expired: { count: 0, limit: "" },
+});
+
+export function countWarning({ warnings }: Oddities, text: string): void {
+  warnings.set(text, (warnings.get(text) ?? 0) + 1);
+}
+
+/**
+ * Counts a copy that is stored at another place than its original. The input cannot tell this: a gap may be a marker, an
+ * aborted or a deleted record, and the topic may have other records.
+ */
+export function countIfMoved(origin: Origin, oddities: Oddities): RecordCallback {
+  return ({ partition, offset, error }) => {
+    if (error !== null) return;
+    const isMoved = (origin.partition ?? partition) !== partition ||
+      (offset >= 0 && offset !== origin.offset);
+    if (isMoved) oddities.moved++;
+  };
+}
+
+export async function warnOfOddities(
+  { aborted, pending, warnings, moved, expired }: Oddities,
+  context: CliContext,
+): Promise<void> {
+  for (const [text, count] of warnings) {
+    await sayLine(context, `warning: in ${counted(count, "record")}, ${text}`);
+  }
+  if (moved > 0) {
+    await sayLine(
+      context,
+      `warning: the offsets differ from the input in ${counted(moved, "record")}, ` +
+        'so the positions of groups do not fit this copy; see "sluice help backup"',
+    );
+  }
+  if (expired.count > 0) {
+    await sayLine(
+      context,
+      `warning: ${
+        counted(expired.count, "record")
+      } may be deleted at once, because the field "timestamp" is ` +
+        `older than ${expired.limit}; raise the retention, or remove the field`,
+    );
+  }
+  if (aborted > 0) {
+    await sayLine(context, `warning: left out ${counted(aborted, "record")} of aborted transactions`);
+  }
+  if (pending === 0) return;
+  await sayLine(
+    context,
+    `warning: the input has ${counted(pending, "record")} of transactions that were still open; ` +
+      '"sluice consume --committed" leaves such records out',
+  );
+}
