@@ -2,7 +2,7 @@
 
 import type { Cluster } from "../../client/cluster.ts";
 import { boundsOf, type PartitionLag } from "../../client/group/lag.ts";
-import { nextTimestamp } from "../../client/group/next_timestamp.ts";
+import { nextTimestamp } from "./next_timestamp.ts";
 
 /** Each partition costs a fetch, so only those with the largest lags are measured. */
 const MAX_MEASURED = 200;
@@ -21,7 +21,7 @@ export async function lagTimes(
     const bounds = boundsAt(one);
     if (bounds === undefined) continue;
     const offset = Math.max(bounds.start, Number(one.committedOffset ?? 0));
-    const timestamp = await nextTimestamp(cluster, one, { offset, endOffset: bounds.end });
+    const { timestamp } = await nextTimestamp(cluster, one, { offset, endOffset: bounds.end });
     if (timestamp !== null) {
       times.set(one, Math.max(0, Math.round(cluster.options.clock.wallMs() - timestamp)));
     }

@@ -3,7 +3,7 @@
  * do. A scrape must not wait for a disk, so it gets what an earlier one has asked for.
  */
 
-import { nextTimestamp } from "../../client/group/next_timestamp.ts";
+import { type NextTimestamp, nextTimestamp } from "../../admin/groups/next_timestamp.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { RemoteEndsParts } from "./remote_ends.ts";
 
@@ -18,10 +18,21 @@ interface Place {
   readonly endOffset: number;
 }
 
+interface Entry {
+  place: Place;
+  askedMs: number;
+  /** The last answer, with the end that the partition had when it was asked for. */
+  read?: NextTimestamp & { readonly endOffset: number };
+}
+
+/** Both a new record and the marker of a transaction move the end. */
+function isDue({ place, read }: Entry): boolean {
+  return read === undefined || (!read.isFinal && place.endOffset > read.endOffset);
+}
+
 export class NextTimestamps {
   readonly #parts: RemoteEndsParts;
-  /** `timestamp` is undefined until the record is read. */
-  readonly #entries = new Map<string, { place: Place; askedMs: number; timestamp?: number | null }>();
+  readonly #entries = new Map<string, Entry>();
   #isReading = false;
 
   constructor(parts: RemoteEndsParts) {
@@ -32,10 +43,9 @@ export class NextTimestamps {
   find(place: Place): number | null {
     const key = `${place.topic}/${place.partition}/${place.offset}`;
     const entry = this.#entries.get(key) ?? { place, askedMs: 0 };
-    // Only markers were found, but a record may have followed.
-    if (entry.timestamp === Infinity && place.endOffset > entry.place.endOffset) delete entry.timestamp;
     this.#entries.set(key, Object.assign(entry, { place, askedMs: this.#parts.clock.monotonicMs() }));
-    return entry.timestamp ?? null;
+    const timestamp = entry.read?.timestamp ?? null;
+    return timestamp === Infinity && isDue(entry) ? null : timestamp;
   }
 
   /** Reads some of the missing timestamps. Call this method about once a second. */
@@ -52,10 +62,12 @@ export class NextTimestamps {
     for (const [key, { askedMs }] of this.#entries) {
       if (nowMs - askedMs > UNUSED_MS) this.#entries.delete(key);
     }
-    const missing = [...this.#entries.values()].filter(({ timestamp }) => timestamp === undefined);
+    const missing = [...this.#entries.values()].filter(isDue);
     for (const entry of missing.sort((a, b) => b.askedMs - a.askedMs).slice(0, READS_PER_LOOK)) {
-      entry.timestamp = null;
-      entry.timestamp = await nextTimestamp(this.#parts.cluster(), entry.place, entry.place);
+      const { place } = entry;
+      const { endOffset } = place;
+      entry.read = { timestamp: null, isFinal: false, endOffset };
+      entry.read = { ...await nextTimestamp(this.#parts.cluster(), place, place), endOffset };
     }
   }
 }
