@@ -8,8 +8,8 @@ import { listConnections } from "../../protocol/own/list_connections.ts";
 import { AclOperation } from "../../security/acl/names.ts";
 
 /**
- * Returns the members whose client id and host have a connection that was throttled lately. Returns none if the user
- * may not describe the cluster.
+ * Returns the members whose client id and host have a connection that fetches and was throttled lately. Producers do
+ * not count, since all clients of a library share its default id. Returns none if the user may not describe the cluster.
  */
 export async function throttledMembers(
   cluster: Cluster,
@@ -24,7 +24,9 @@ export async function throttledMembers(
       throw error;
     }
   }));
-  const throttled = listed.flat().filter(({ isThrottled }) => isThrottled);
+  const throttled = listed.flat().filter(({ isThrottled, lastApi }) =>
+    isThrottled && lastApi?.endsWith("Fetch")
+  );
   return members.filter(({ clientId, host }) =>
     throttled.some((one) => (one.clientId ?? "") === clientId && one.host === host)
   );

@@ -1,14 +1,19 @@
 /** Commands, REST, metrics and the dashboard give one lag, also for a member that commits nothing. */
 
 import assert from "node:assert/strict";
+import { batch } from "../../harness/batches.ts";
 import { bootstrapOf, startBroker } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
 import { eventsOf } from "../../harness/events.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { GroupMember } from "../../harness/group_member.ts";
 import { Scrape } from "../../harness/metrics.ts";
+import { openTransaction } from "../../harness/open_transaction.ts";
+import { createTopic, tryProduce } from "../../harness/requests.ts";
 import { Rest } from "../../harness/rest.ts";
+import { WireClient } from "../../harness/wire.ts";
 import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
+import { endTxn } from "../../../src/protocol/messages/26_end_txn.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -68,6 +73,18 @@ Deno.test("the lag of a partition without a commit", async (t) => {
       }),
   );
 
+  await t.step("names no quota that holds back a producer with the same client id", async () => {
+    const [{ clientId }] = (await json("group describe g")).members;
+    await rest.done("PATCH", "/quotas", { clientId, limits: { producer_byte_rate: 10 } });
+    await eventually(async () => {
+      using producer = await WireClient.connect(broker.address);
+      await tryProduce(producer, { topic: "t" }, batch(["v".repeat(10_000)]));
+      const connections = JSON.parse((await sluice("cluster connections -o json")).stdout);
+      assert.ok(connections.some((one: { isThrottled: boolean }) => one.isThrottled));
+      assert.equal((await sluice("group describe g")).stderr, "");
+    });
+  });
+
   await t.step("names a quota that holds the member back", async () => {
     assert.equal((await sluice("group describe g")).stderr, "");
     const [{ clientId }] = (await json("group describe g")).members;
@@ -83,4 +100,27 @@ Deno.test("the lag of a partition without a commit", async (t) => {
     assert.match((await sluice("group describe g")).stderr, /a quota holds back group "g"/);
     assert.deepEqual((await rest.done("GET", "/consumer-groups/g")).throttledMembers, [member.memberId]);
   });
+});
+
+Deno.test("the lag in time counts the records of a transaction until it is aborted", async () => {
+  await using broker = await startBroker({ http: "127.0.0.1:0" });
+  const rest = new Rest(broker.httpUrl);
+  using wire = await WireClient.connect(broker.address);
+  await createTopic(wire, "t");
+  await rest.done("POST", "/consumer-groups/g/reset", { topics: [{ topic: "t" }], to: "earliest" });
+  const isBehindBy = (hours: number) =>
+    eventually(async () => {
+      const [metric] = (await Scrape.of(broker.httpUrl)).find("sluice_group_max_lag_seconds", { group: "g" });
+      const { lagMs } = (await rest.done("GET", "/consumer-groups/g?times=true")).partitions[0];
+      assert.notEqual(lagMs, null);
+      assert.deepEqual([metric!.value * 1_000, lagMs].map((ms) => Math.round(ms / HOUR_MS)), [hours, hours]);
+    });
+
+  const transactionalId = "killed";
+  const open = await openTransaction(wire, "t", { transactionalId, timestamp: Date.now() - 3 * HOUR_MS });
+  await isBehindBy(3);
+  assert.equal((await wire.send(endTxn, 4, { transactionalId, ...open, committed: false })).errorCode, 0);
+  await isBehindBy(0);
+  await rest.done("POST", "/topics/t/produce", { value: "v", timestamp: Date.now() - HOUR_MS });
+  await isBehindBy(1);
 });
