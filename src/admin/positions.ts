@@ -7,7 +7,8 @@ import { UsageError } from "../core/errors.ts";
 import { parseMoment } from "../core/text/moment.ts";
 
 /** A bare number in this range is Unix milliseconds, of the years 2008 to 2286. No partition has so many records. */
-const [FIRST_MS, LAST_MS] = [1.2e12, 1e13];
+export const FIRST_MS = 1.2e12;
+export const LAST_MS = 1e13;
 
 export const POSITION_FORMS = "start, end, an offset, -N (N records before the end), a time such as " +
   "2026-01-31T12:00:00Z or in Unix milliseconds, or a relative time such as -15m";
@@ -39,10 +40,4 @@ export function timeOf(text: string): Time | null {
   const time = text.replace(/^s?@/, "");
   const timestampMs = /^\d+$/.test(time) ? parseLong(time) : parseMoment(time);
   return timestampMs === null ? null : { at: "time", timestampMs };
-}
-
-/** The Unix milliseconds that `offset` would be as a recent time in seconds, microseconds or nanoseconds; or null. */
-export function mistakenTime(offset: number, nowMs: number): number | null {
-  return [offset * 1e3, offset / 1e3, offset / 1e6].map(Math.floor)
-    .find((ms) => ms >= FIRST_MS && ms <= nowMs + 86_400_000) ?? null;
 }

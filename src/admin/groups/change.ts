@@ -1,7 +1,6 @@
 /** The operations that reset and delete consumer groups. */
 
 import type { Cluster } from "../../client/cluster.ts";
-import { startingPoints } from "../../client/consumer/positions.ts";
 import { BrokerError, mustSucceed } from "../../client/errors.ts";
 import { DEAD, GroupAdmin, type GroupDescription, type GroupMember } from "../../client/group/group_admin.ts";
 import type { CommittedOffset, OffsetToCommit } from "../../client/group/group_offsets.ts";
@@ -21,7 +20,7 @@ import {
   warningsOf,
 } from "../fields.ts";
 import { mayMissTopics } from "../access/hidden_topics.ts";
-import { mistakenTime } from "../positions.ts";
+import { checkedPoints } from "../checked_points.ts";
 import { changeOperation } from "../operation.ts";
 import { OperationError } from "../errors.ts";
 import {
@@ -118,19 +117,7 @@ export const resetGroup = changeOperation({
     const [now, wanted] = [committed, offsets ?? []].map((all) =>
       new Map(all.map((one) => [keyOf(one), one.offset]))
     );
-    const points = await startingPoints(cluster, places, to ?? { at: "end" });
-    if (to?.at === "offset" && points.every(({ endOffset }) => to.offset > endOffset)) {
-      const ms = mistakenTime(to.offset, cluster.options.clock.wallMs());
-      if (ms !== null) {
-        const advice = `for that time write ${
-          new Date(ms).toISOString()
-        } or ${ms}; to skip all records, write end`;
-        throw new OperationError(
-          "invalid",
-          `offset ${to.offset} is beyond the end, and looks like a time; ${advice}`,
-        );
-      }
-    }
+    const points = await checkedPoints(cluster, places, to ?? { at: "end" });
     const moves = points.map(({ topic, partition, startOffset, endOffset, offset }) => {
       const key = keyOf({ topic, partition });
       const before = now!.get(key) ?? null;

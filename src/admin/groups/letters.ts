@@ -4,7 +4,7 @@ import { describeConfigs, ResourceType } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { fetchOnce } from "../../client/consumer/fetch_once.ts";
 import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
-import { type Position, startingPoints } from "../../client/consumer/positions.ts";
+import type { Position } from "../../client/consumer/positions.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { GroupAdmin } from "../../client/group/group_admin.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
@@ -14,6 +14,7 @@ import { textOf } from "../../core/bytes/bytes.ts";
 import { DeadLetterConfig } from "../../core/dead_letters.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { DeadLetterHeader } from "../../protocol/records/queue_headers.ts";
+import { checkedPoints } from "../checked_points.ts";
 import { partitionsOf } from "../topics/partitions.ts";
 
 const FETCH = { maxBytes: 131_072, maxWaitMs: 5_000, isolation: "read_uncommitted" } as const;
@@ -64,7 +65,7 @@ export async function letterRanges(
   },
 ): Promise<LetterRange[]> {
   const done = from === undefined ? await new GroupAdmin(cluster, redriveGroupOf(group)).committed() : [];
-  const points = await startingPoints(cluster, await partitionsOf(cluster, topic), from ?? { at: "start" });
+  const points = await checkedPoints(cluster, await partitionsOf(cluster, topic), from ?? { at: "start" });
   return points.map((point) => {
     const offset = from ? point.offset : Number(done.find((one) => keyOf(one) === keyOf(point))?.offset ?? 0);
     // A position beyond the end belongs to an earlier topic of this name.

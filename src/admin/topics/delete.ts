@@ -13,6 +13,7 @@ import type { TopicPartition } from "../../client/leaders.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
 import { type Change, offsetsText } from "../change.ts";
+import { checkedPoints } from "../checked_points.ts";
 import { OperationError } from "../errors.ts";
 import {
   brokerId,
@@ -160,7 +161,7 @@ export const trimTopic = changeOperation({
     const wanted = new Map(offsets?.map(({ partition, offset }) => [partition, offset]));
     const places = await partitionsOf(cluster, topic, offsets ? [...wanted.keys()] : partitions);
     // An offset below the log start offset deletes nothing.
-    const limits = (await startingPoints(cluster, places, before ?? { at: "end" }))
+    const limits = (await checkedPoints(cluster, places, before ?? { at: "end" }))
       .map((one) => ({ ...one, offset: Math.max(wanted.get(one.partition) ?? one.offset, one.startOffset) }));
     const pinnedChanges = limits.map(({ offset, startOffset, ...one }): Change => ({
       ...{ action: "delete", kind: "records", name: keyOf(one) },

@@ -1,5 +1,6 @@
 /** Reads topics and prints their records. */
 
+import { checkedPoints } from "../../admin/checked_points.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { Fetcher } from "../../client/consumer/fetcher.ts";
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
@@ -43,13 +44,13 @@ async function whereToBegin(
   const places = await chosenPartitions(cluster, topics, options.partitions);
   const nowMs = context.platform.clock.wallMs();
   const from = absolutePosition(options.from ?? defaultPosition(options), nowMs);
-  const points = await startingPoints(cluster, places, from, isolationOf(options));
+  const points = await checkedPoints(cluster, places, from, isolationOf(options));
   refuseMissingOffset(points);
   if (options.exit && options.committed) await warnOfOpenTransactions(cluster, places, context);
   const isAwaited = endOfWaiting(options, nowMs) !== Infinity;
   const stops = options.until === undefined
     ? points.map((one) => one.endOffset)
-    : (await startingPoints(cluster, places, absolutePosition(options.until, nowMs))).map((one) =>
+    : (await checkedPoints(cluster, places, absolutePosition(options.until, nowMs))).map((one) =>
       isAwaited && one.offset === one.endOffset ? Infinity : one.offset
     );
   return points.map((one, index) => ({

@@ -1,8 +1,9 @@
 /** `sluice topic analyze`: reads the batches from a time range, without decompressing them. */
 
+import { checkedPoints } from "../../admin/checked_points.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { fetchOnce } from "../../client/consumer/fetch_once.ts";
-import { type StartingPoint, startingPoints } from "../../client/consumer/positions.ts";
+import type { StartingPoint } from "../../client/consumer/positions.ts";
 import { sum } from "../../core/collections/lists.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
@@ -41,7 +42,7 @@ export const analyzeCommand = defineCommand({
       const places = await chosenPartitions(cluster, await matchingTopics(cluster, options.names), []);
       const results = [];
       for (
-        const [topic, points] of Map.groupBy(await startingPoints(cluster, places, from), (one) => one.topic)
+        const [topic, points] of Map.groupBy(await checkedPoints(cluster, places, from), (one) => one.topic)
       ) {
         results.push({ topic, ...summaryOf(await countBatches(cluster, points), lastMs / 1000) });
       }

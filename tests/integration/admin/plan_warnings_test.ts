@@ -466,3 +466,40 @@ Deno.test("a reset takes Unix milliseconds as a time, and refuses seconds", asyn
   assert.notEqual(code, 0);
   assert.match(stderr, new RegExp(`looks like a time; .* or ${firstMs};`));
 });
+
+Deno.test("a time in another unit is refused wherever it would select other records", async () => {
+  const firstMs = Math.floor(Date.now() / 1_000) * 1_000 - 3_600_000;
+  const fill = (topic: string, stamp: (ms: number) => number) =>
+    sluice(
+      `produce ${topic} --format json`,
+      [0, 1, 2].map((n) => JSON.stringify({ value: n, timestamp: stamp(firstMs + n * 1_000) })).join("\n"),
+    );
+  await fill("units", (ms) => ms);
+  const ms = firstMs + 1_000;
+  const day = new Date(ms).toISOString().slice(0, 10);
+  const mistakes = [
+    ...[`@${ms / 1_000}`, `s@${ms / 1_000}`, `@${ms}000`, `${ms / 1_000}`].map((text) => [text, ms]),
+    [day.replaceAll("-", ""), Date.parse(day)],
+  ];
+  for (
+    const command of [
+      "group reset mistaken --topic units --to",
+      "topic trim units --before",
+      "consume units --exit --from",
+      "consume units --exit --until",
+    ]
+  ) {
+    for (const [text, meant] of mistakes) {
+      const { code, stdout, stderr } = await sluice(`${command} ${text}`);
+      assert.deepEqual([code, stdout], [1, ""], `${command} ${text}`);
+      assert.match(stderr, new RegExp(`looks like a time.* or ${meant}\\b`));
+    }
+  }
+  assert.equal((await sluice("consume units --exit --until 99999999")).stdout, "0\n1\n2\n");
+
+  // Some producers do stamp their records in seconds.
+  await sluice("topic create seconds -c retention.ms=-1");
+  await fill("seconds", (ms) => ms / 1_000);
+  const from = async (seconds: number) => (await sluice(`consume seconds --exit --from @${seconds}`)).stdout;
+  assert.deepEqual([await from(ms / 1_000), await from(ms / 1_000 - 60)], ["1\n2\n", "0\n1\n2\n"]);
+});

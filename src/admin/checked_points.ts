@@ -1,0 +1,51 @@
+/** Resolves a position that a user has typed, and refuses a number that plainly means another time than it says. */
+
+import type { Cluster } from "../client/cluster.ts";
+import { type Position, type StartingPoint, startingPoints } from "../client/consumer/positions.ts";
+import type { TopicPartition } from "../client/leaders.ts";
+import type { Isolation } from "../client/offsets.ts";
+import { parseMoment } from "../core/text/moment.ts";
+import { OperationError } from "./errors.ts";
+import { FIRST_MS, LAST_MS } from "./positions.ts";
+
+/** An offset that is at most this far beyond the end may be meant as one. */
+const NEAR_OFFSETS = 1_000_000;
+
+/** The recent time that a number is in seconds, microseconds or nanoseconds, or as a date such as 20260131. */
+function mistakenTime(number: number, nowMs: number): number | undefined {
+  const date = parseMoment(String(number).replace(/^(\d{4})(\d\d)(\d\d)$/, "$1-$2-$3")) ?? 0;
+  return [number * 1e3, number / 1e3, number / 1e6, date].map(Math.floor)
+    .find((ms) => ms >= FIRST_MS && ms <= nowMs + 86_400_000);
+}
+
+/** Like `startingPoints`, but throws {@link OperationError} if a mistaken time would select all records or none. */
+export async function checkedPoints(
+  cluster: Cluster,
+  places: readonly TopicPartition[],
+  position: Position,
+  isolation?: Isolation,
+): Promise<StartingPoint[]> {
+  const points = await startingPoints(cluster, places, position, isolation);
+  if (points.length === 0 || (position.at !== "offset" && position.at !== "time")) return points;
+  const number = position.at === "offset" ? position.offset : Number(position.timestampMs);
+  const ms = mistakenTime(number, cluster.options.clock.wallMs());
+  if (ms === undefined) return points;
+  const advice = `for that time write ${new Date(ms).toISOString()} or ${ms}; otherwise write start or end`;
+  if (position.at === "offset") {
+    if (points.some(({ endOffset }) => number <= endOffset + NEAR_OFFSETS)) return points;
+    throw new OperationError(
+      "invalid",
+      `offset ${number} is beyond the end, and looks like a time; ${advice}`,
+    );
+  }
+  const selectsTheSame = async (timestampMs: number) =>
+    (await startingPoints(cluster, places, { at: "time", timestampMs }, isolation))
+      .every(({ offset }, index) => offset === points[index]!.offset);
+  // Records between the number and the nearest plausible time have their timestamps in the number's unit.
+  const isUnitOfRecords = !await selectsTheSame(number < FIRST_MS ? FIRST_MS : LAST_MS);
+  if (isUnitOfRecords || await selectsTheSame(ms)) return points;
+  throw new OperationError(
+    "invalid",
+    `@${position.timestampMs} looks like a time that is not in milliseconds; ${advice}`,
+  );
+}
