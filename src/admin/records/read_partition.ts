@@ -10,6 +10,7 @@ import type { Isolation } from "../../client/offsets.ts";
 import { nearestLong } from "../../core/bytes/long.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { ReadableRecord } from "../../registry/reading/readable_records.ts";
+import { refuseMistakenTime } from "../checked_points.ts";
 import { statesOf, type TransactionState } from "./fetch_with_states.ts";
 import { FETCH_BYTES, type SearchOptions } from "./search.ts";
 
@@ -23,6 +24,7 @@ export async function startingPoint(
   position: Position,
   isolation: Isolation,
 ): Promise<StartingPoint> {
+  if (position.at === "time") await refuseMistakenTime(cluster, [place], position, isolation);
   const [point] = await startingPoints(cluster, [place], position, isolation);
   const { offset, startOffset, endOffset } = point!;
   if (offset >= startOffset && offset <= endOffset) return point!;

@@ -14,6 +14,7 @@ import { partitionOfKey } from "../../client/partitioner.ts";
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { ReadableRecord } from "../../registry/reading/readable_records.ts";
+import { checkedPoints } from "../checked_points.ts";
 import { freshTopic } from "../topics/partitions.ts";
 import { type FetchedWithStates, fetchWithStates, type TransactionState } from "./fetch_with_states.ts";
 import type { Filter } from "./filter.ts";
@@ -79,7 +80,7 @@ export async function searchRanges(
 ): Promise<ScanRange[]> {
   const all = (await freshTopic(cluster, topic)).partitions.map(({ index }) => index);
   const places = (options.partitions ?? all).map((partition) => ({ topic, partition }));
-  const points = await startingPoints(cluster, places, options.from, options.isolation);
+  const points = await checkedPoints(cluster, places, options.from, options.isolation);
   return points.map(({ partition, offset, startOffset, endOffset }) => ({
     partition,
     next: Math.max(startOffset, Math.min(offset, endOffset)),

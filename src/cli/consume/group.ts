@@ -1,5 +1,6 @@
 /** Reads topics as a member of a group, prints the records, and commits the offsets of the printed records. */
 
+import { refuseMistakenTime } from "../../admin/checked_points.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import { absolutePosition, startingPoints } from "../../client/consumer/positions.ts";
@@ -44,6 +45,12 @@ export async function runGroupConsume(
       const mayCome = { mayCome: !options.exit };
       const topics = await matchingTopics(cluster, options.topics, mayCome);
       for (const topic of topics) await interrupts.orAsked(cluster.topic(topic));
+      if (options.from !== undefined && !interrupts.asked) {
+        const places = topics.flatMap((topic) =>
+          cluster.known(topic)?.partitions.map(({ index }) => ({ topic, partition: index })) ?? []
+        );
+        await interrupts.orAsked(refuseMistakenTime(cluster, places, options.from));
+      }
       if (interrupts.asked) return ExitCode.INTERRUPTED;
       const output = new RecordOutput(cluster, print, options, context);
       const reader = new GroupReader(cluster, { options, groupId, topics }, context, output);

@@ -8,10 +8,11 @@ import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { startCluster } from "../../harness/cluster.ts";
 import { runCommand } from "../../harness/command.ts";
 import { until } from "../../harness/eventually.ts";
+import { Rest } from "../../harness/rest.ts";
 import { patient } from "../../harness/sluice_command.ts";
 import { FakeProcess } from "../../unit/cli/fake_process.ts";
 
-const shared = sharedBroker({ configs: { "offsets.topic.num.partitions": 1 } });
+const shared = sharedBroker({ http: "127.0.0.1:0", configs: { "offsets.topic.num.partitions": 1 } });
 
 const sluice = (line: string, input = "") =>
   runCommand([...line.split(" "), "-b", bootstrapOf(shared.address)], { input });
@@ -487,6 +488,7 @@ Deno.test("a time in another unit is refused wherever it would select other reco
       "topic trim units --before",
       "consume units --exit --from",
       "consume units --exit --until",
+      "consume units --exit --group mistaken --from",
     ]
   ) {
     for (const [text, meant] of mistakes) {
@@ -494,6 +496,13 @@ Deno.test("a time in another unit is refused wherever it would select other reco
       assert.deepEqual([code, stdout], [1, ""], `${command} ${text}`);
       assert.match(stderr, new RegExp(`looks like a time.* or ${meant}\\b`));
     }
+  }
+  for (const route of ["records?from", "stream?from", "partitions/0/consume?offset"]) {
+    const path = `/topics/units/${route}=@${ms / 1_000}`;
+    assert.match(
+      (await new Rest(shared.broker.httpUrl).refused(422, "GET", path)).detail,
+      /looks like a time/,
+    );
   }
   assert.equal((await sluice("consume units --exit --until 99999999")).stdout, "0\n1\n2\n");
 

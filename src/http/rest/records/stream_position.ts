@@ -6,11 +6,12 @@
  * data. Its parser shows no event for that block, but sends that id when it reconnects.
  */
 
+import { checkedPoints } from "../../../admin/checked_points.ts";
 import { consumePartition } from "../../../admin/records/operations.ts";
 import { Problem } from "../../../admin/problem.ts";
 import { freshTopic } from "../../../admin/topics/partitions.ts";
 import type { Cluster } from "../../../client/cluster.ts";
-import { type Position, startingPoints } from "../../../client/consumer/positions.ts";
+import type { Position } from "../../../client/consumer/positions.ts";
 import type { Isolation } from "../../../client/offsets.ts";
 import { ZERO_UUID } from "../../../core/bytes/uuid.ts";
 
@@ -61,7 +62,7 @@ export async function streamStart(
     }
     await consumePartition.locate(cluster, places[0]!, from, isolation);
   }
-  const points = await startingPoints(cluster, places, from, isolation);
+  const points = await checkedPoints(cluster, places, from, isolation);
   const offsets = new Map(points.map((one) => [one.partition, one.offset]));
   const last = [...offsetsOfId(lastEventId)].filter(([index]) => offsets.has(index));
   if (isNewTopic) {
