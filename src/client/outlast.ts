@@ -35,7 +35,7 @@ export async function outlast<T>(
 }
 
 /** Kafka calls a missing topic retriable, but nobody may ever create it. */
-function isOutage(error: unknown): boolean {
+export function isOutage(error: unknown): boolean {
   if (error instanceof BrokerError && error.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return false;
   return isRetriable(error) || isConnectionError(error);
 }

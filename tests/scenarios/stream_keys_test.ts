@@ -7,7 +7,7 @@ import { encodeUtf8, textOf } from "../../src/core/bytes/bytes.ts";
 import { encoderOf, withId } from "../../src/schemas/wire_format.ts";
 import { declared } from "../../src/stream/graph/program.ts";
 import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
-import { type KTable, schema, stream, table } from "../../src/stream/index.ts";
+import { type KStream, type KTable, schema, stream, table } from "../../src/stream/index.ts";
 import { givenSchemas } from "../../src/stream/serdes/given_schemas.ts";
 import type { SchemaText } from "../../src/stream/serdes/serde.ts";
 import { StreamLab } from "../simulator/streams/stream_lab.ts";
@@ -417,7 +417,9 @@ Deno.test("a table that is filled after the start is followed, also after a rest
 Deno.test("state that Java's hash has placed goes on, and each start says what the join misses", async () => {
   const leftJoined = () =>
     newKeys().groupByKey().count({ store: "n" }).leftJoin(table("b"), (count) => count).to("out");
-  const { keys, values, warnings } = await inSteps(async ({ write, during }) => {
+  const { keys, values, warnings } = await inSteps(async ({ write, during, lab }) => {
+    // The program has read some of the table, as one of an earlier release has.
+    await lab.produce("b", [{ key: encodeUtf8("x"), value: encodeUtf8("1"), timestamp: 0, headers: [] }]);
     await during(leftJoined, () => write("a"));
     await write("b", crcPartitionOfKey);
     for (let start = 0; start < 2; start++) await during(leftJoined, () => write("a"));
@@ -425,6 +427,39 @@ Deno.test("state that Java's hash has placed goes on, and each start says what t
   assert.deepEqual([keys, values], [KEYS, ["3"]]);
   assert.equal(warnings.match(/partitioners differ.*stream reset app/g)?.length, 2);
 });
+
+const joinsWith: Record<
+  string,
+  (b: () => KStream<string, unknown>, rows: () => KTable<string, unknown>) => unknown
+> = {
+  "two tables": (_, rows) => table("a").join(rows(), () => 1).to("out"),
+  "a foreign key": (_, rows) => table<number>("a").join(rows(), String, () => 1).to("out"),
+  "an aggregate": (_, rows) => newKeys().groupByKey().count().join(rows(), (count) => count).to("out"),
+  "two streams": (b) => newKeys().join(b(), () => 1, { within: "1h" }).to("out"),
+};
+
+for (const [kind, join] of Object.entries(joinsWith)) {
+  Deno.test(`${kind}: a join stops before the first records of a source with another hash, and its advice loses nothing`, async () => {
+    const direct = () => join(() => stream("b"), () => table("b"));
+    const placed = () => stream("b").repartition();
+    const found = await inSteps(async ({ write, lab, during }) => {
+      const start = async () =>
+        lab.start({ topology: topologyOf(await declared(direct), "app") }, { mayFail: true });
+      const running = [await start(), await start()];
+      await lab.sleep(2_000);
+      await write("a");
+      await lab.sleep(2_000);
+      await write("b", crcPartitionOfKey);
+      const advice = /partitioners differ.*read "b" with stream\(topic\).repartition/;
+      for (const { ended } of running) assert.match(String(await ended), advice);
+      assert.match(String(await (await start()).ended), advice);
+      assert.deepEqual(await lab.read("out"), []);
+      await during(() => join(placed, () => placed().toTable()));
+      lab.warnings.splice(0, Infinity, ...lab.warnings.filter((text) => !text.startsWith('store "b-t')));
+    });
+    assert.deepEqual(found, { keys: KEYS, values: ["1"], warnings: "" });
+  });
+}
 
 Deno.test("keys that a second producer misplaces later are counted", async () => {
   const { warnings } = await inSteps(async ({ write, during }) => {

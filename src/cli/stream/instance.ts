@@ -161,6 +161,8 @@ export async function withInstance<T>(
     const { clientId, requestTimeoutMs } = connected.options;
     const cluster = new Cluster({
       ...connected.options,
+      // A program retries for as long as it runs, and its readers and writers report trouble that lasts.
+      leaderWait: { timeoutMs: options.timeout, onLong() {} },
       logger: givenLogger ?? personLogger(context, "warning: "),
       clientId: config["client.id"] ?? clientId,
       requestTimeoutMs: config["request.timeout.ms"] ?? requestTimeoutMs,

@@ -17,6 +17,7 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { RegistryOutage } from "../serdes/schemas.ts";
 import { hasStores, internalTopics, topicsRead, type Topology } from "../graph/topology.ts";
 import { Application } from "./state/application.ts";
+import { repeat } from "./background.ts";
 import { StuckError } from "./output/failures.ts";
 import { endRetention, fewerReplicasIn, prepareTopics } from "./topics/internal_topics.ts";
 import { LateRecords } from "./late_records.ts";
@@ -31,6 +32,7 @@ import { firstTopicsOf } from "./topics/first_topics.ts";
 import { withMatchingTopics } from "./topics/patterns.ts";
 import { prepareQueries, QueryServer } from "./state/query_server.ts";
 import { Session, type StreamClusters } from "./session.ts";
+import type { Tallies } from "./tasks.ts";
 import { TopicLimits } from "./topics/topic_limits.ts";
 
 const BACKOFF = { firstMs: 100, maxMs: 5_000 };
@@ -64,10 +66,7 @@ const passingCodes: ReadonlySet<number> = new Set([
 export class StreamInstance {
   readonly #clusters: StreamClusters;
   readonly #options: StreamOptions;
-  readonly #late: LateRecords;
-  readonly #deadLetters: RecordTally;
-  readonly #problems: ProblemCounts;
-  readonly #joins: DroppingJoins;
+  readonly #tallies: Tallies;
   #firstTopics: FirstTopics | null = null;
   readonly #warned = new Set<string>();
   #application: Application | null = null;
@@ -86,15 +85,17 @@ export class StreamInstance {
   constructor(cluster: Cluster, options: Pick<StreamOptions, "topology"> & Partial<StreamOptions>) {
     this.#clusters = { reads: new Cluster(cluster.options), writes: cluster };
     this.#options = { ...defaultStreamOptions, ...options };
-    this.#late = new LateRecords(cluster.options, this.#options.lateTopic);
-    this.#deadLetters = new RecordTally(cluster.options, "failed records");
-    this.#problems = new ProblemCounts(cluster.options.logger);
-    this.#joins = new DroppingJoins(cluster.options.logger);
+    this.#tallies = {
+      late: new LateRecords(cluster.options, this.#options.lateTopic),
+      deadLetters: new RecordTally(cluster.options, "failed records"),
+      problems: new ProblemCounts(cluster.options.logger),
+      joins: new DroppingJoins(cluster.options.logger),
+    };
   }
 
   /** The number of late records since the instance started. */
   get lateCount(): number {
-    return this.#late.count;
+    return this.#tallies.late.count;
   }
 
   /**
@@ -108,10 +109,9 @@ export class StreamInstance {
       await Promise.race([sessions, this.#stopped.promise]);
       if (await within(timers, STOP_TIMEOUT_MS, sessions) === null) await this.#abandon();
     } finally {
-      this.#late.tell({ isLast: true });
-      this.#deadLetters.tell({ isLast: true });
-      this.#joins.tell({ isLast: true });
-      this.#problems.flush();
+      const { late, deadLetters, joins, problems } = this.#tallies;
+      for (const tally of [late, deadLetters, joins]) tally.tell({ isLast: true });
+      problems.flush();
       this.#queries?.close();
       this.#clusters.reads.close();
       this.#ended.resolve();
@@ -161,7 +161,6 @@ export class StreamInstance {
       { reason: this.#session?.uncommitted || "the instance was waiting for the cluster or the program" },
     );
     this.#upkeep?.cancel();
-    this.#upkeep = null;
     await this.#session?.abandon().catch((error) => {
       if (!mayPass(error)) throw this.#explained(error);
     });
@@ -214,34 +213,24 @@ export class StreamInstance {
     this.#firstTopics ??= this.#options.startAt === "end"
       ? await firstTopicsOf(cluster, topology, this.#options.topology)
       : new Map();
-    const keys = new KeyRouting(cluster, topology, {
-      problems: this.#problems,
-      warnOnce: (text) => this.#warnOnce(text),
-    });
+    const keys = new KeyRouting(cluster, topology, (text) => this.#warnOnce(text));
     const session = this.#session = await Session.open(this.#clusters, { ...this.#options, topology }, {
       limits: await this.#readLimits(),
-      late: this.#late,
-      deadLetters: this.#deadLetters,
-      problems: this.#problems,
-      joins: this.#joins,
+      ...this.#tallies,
       keys,
       firstTopics: this.#firstTopics,
       onAssigned: () => application.onRunning(),
     });
-    this.#setUpkeep(session, topology, () => keys.follow().then(haveTopicsChanged));
+    const hasChanged = () => keys.follow().then(haveTopicsChanged);
+    const upkeep = this.#upkeep = this.#startUpkeep(session, topology, hasChanged);
     if (this.#isStopped) await session.close();
-    try {
-      await session.run();
-    } finally {
-      this.#upkeep?.cancel();
-      this.#upkeep = null;
-    }
+    await session.run().finally(() => upkeep.cancel());
   }
 
   async #checkApplication(): Promise<Application> {
     const { topology, acceptsStateChanges, deployment } = this.#options;
     const cluster = this.#clusters.writes;
-    await checkSources(cluster, topology, this.#problems);
+    await checkSources(cluster, topology);
     const application = new Application(cluster, topology, { isAccepted: acceptsStateChanges, deployment });
     await application.check();
     await endRetention(cluster, topology);
@@ -280,19 +269,18 @@ export class StreamInstance {
     });
   }
 
-  #setUpkeep(session: Session, topology: Topology, haveTopicsChanged: () => Promise<boolean>): void {
+  #startUpkeep(session: Session, topology: Topology, haveTopicsChanged: () => Promise<boolean>): Timer {
     const { directory, cleanupDelayMs } = this.#options;
-    const { timers, clock, logger } = this.#clusters.writes.options;
+    const { options } = this.#clusters.writes;
     const sourcesOf = (one: Topology) => [...topicsRead(one)].join();
     const run = async () => {
-      await directory?.removeUnused(clock.monotonicMs(), cleanupDelayMs);
+      await directory?.removeUnused(options.clock.monotonicMs(), cleanupDelayMs);
       const now = await withMatchingTopics(this.#clusters.writes, this.#options);
       if (sourcesOf(now) !== sourcesOf(topology) || await haveTopicsChanged()) await session.close();
     };
-    const timer = this.#upkeep = timers.after(UPKEEP_INTERVAL_MS, () => {
-      run().catch((error) => {
-        if (this.#upkeep === timer) logger.warn("a periodic check has failed", { reason: messageOf(error) });
-      }).finally(() => this.#upkeep === timer && this.#setUpkeep(session, topology, haveTopicsChanged));
+    return repeat(options, run, {
+      what: "check the topics and stores",
+      pauseMs: UPKEEP_INTERVAL_MS,
     });
   }
 }

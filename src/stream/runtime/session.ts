@@ -16,18 +16,16 @@ import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Database } from "../../platform/database.ts";
 import type { Timer } from "../../platform/platform.ts";
+import { every } from "../../platform/time/every.ts";
 import { within } from "../../platform/time/within.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { GlobalTables } from "../task/global_tables.ts";
 import { StateMemory } from "../stores/rows/memory.ts";
+import { repeat } from "./background.ts";
 import { endAbandoned, newTransactionalId } from "./output/abandoned.ts";
 import { Commits } from "./output/commits.ts";
 import { RecordFailure, withRecords } from "./output/failures.ts";
-import type { DroppingJoins } from "./dropping_joins.ts";
 import { GlobalReader } from "./state/global_reader.ts";
-import type { LateRecords } from "./late_records.ts";
-import type { RecordTally } from "./record_tally.ts";
-import type { ProblemCounts } from "./problem_counts.ts";
 import type { StreamOptions } from "./options.ts";
 import { withOrderedVariants } from "./order/assignors.ts";
 import { OrderPlan } from "../graph/order_plan.ts";
@@ -40,7 +38,7 @@ import { Standbys } from "./state/standbys.ts";
 import { standbyAssignor, type StandbyPlan } from "./standby_assignor.ts";
 import { StreamTime } from "./stream_time.ts";
 import { taskAssignor } from "./task_assignor.ts";
-import { Tasks } from "./tasks.ts";
+import { type Tallies, Tasks } from "./tasks.ts";
 import type { TopicLimits } from "./topics/topic_limits.ts";
 import { atLeastOnceWriter, exactlyOnceWriter, removedFrom, type Writer } from "./output/writer.ts";
 
@@ -85,12 +83,8 @@ export interface StreamClusters {
 /**
  * The objects and callbacks that a running instance of the stream program passes to each {@link Session} it creates.
  */
-export interface SessionParts {
+export interface SessionParts extends Tallies {
   readonly limits: TopicLimits;
-  readonly late: LateRecords;
-  readonly deadLetters: RecordTally;
-  readonly problems: ProblemCounts;
-  readonly joins: DroppingJoins;
   readonly keys: KeyRouting;
   readonly firstTopics: FirstTopics;
   /** Called when the group has given the session its tasks. */
@@ -107,7 +101,6 @@ export class Session {
   readonly #time: StreamTime;
   readonly #waiting: WaitingTasks;
   #writesOrder = false;
-  #timeTimer: Timer | null = null;
   #hasGlobals = false;
   #globalsDatabase: Database | null = null;
   readonly #clusters: StreamClusters;
@@ -128,7 +121,7 @@ export class Session {
    */
   #turn: Promise<unknown> = Promise.resolve();
   #timer: Timer | null = null;
-  #stuckTimer: Timer | null = null;
+  readonly #watches: Timer[] = [];
   #globalReader: GlobalReader | null = null;
   #failure: { readonly reason: unknown } | null = null;
   #closing: Promise<void> | null = null;
@@ -169,20 +162,15 @@ export class Session {
       onReady: () => parts.consumer.rejoin("standby stores are up to date"),
     });
     this.#tasks = new Tasks({
+      ...parts,
       clusters,
       options,
       outbox,
-      consumer: parts.consumer,
       state,
-      plan: parts.plan,
       writesOrder: () => this.#writesOrder,
-      late: parts.late,
-      deadLetters: parts.deadLetters,
-      problems: parts.problems,
       stepTimeoutMs: Math.floor(STEP_SHARE * parts.writer.timeoutMs),
       standbys: this.#standbys,
       globals: this.#globals,
-      joins: parts.joins,
       onError: (error) => this.#fail(error),
     });
     this.#commits = new Commits({ clusters, options, outbox, writer: parts.writer, tasks: this.#tasks });
@@ -266,9 +254,7 @@ export class Session {
       await this.#parts.keys.start();
       await this.#readGlobals();
       this.#hasGlobals = true;
-      this.#setTimer();
-      this.#watchSteps();
-      if (this.#time.isNeeded) this.#followTime();
+      if (!this.#isOver) this.#startTimers();
       for (
         let fetched = await this.#consumer.next();
         fetched !== null;
@@ -291,8 +277,7 @@ export class Session {
 
   async #close(): Promise<void> {
     this.#timer?.cancel();
-    this.#stuckTimer?.cancel();
-    this.#timeTimer?.cancel();
+    for (const watch of this.#watches) watch.cancel();
     this.#waiting.close();
     this.#globalReader?.close();
     this.#standbys?.close();
@@ -392,7 +377,7 @@ export class Session {
   async #take(fetched: FetchedRecords): Promise<void> {
     const running = this.#tasks.of(fetched);
     if (running === undefined) return;
-    await this.#parts.keys.check(fetched);
+    await this.#parts.keys.check(fetched, this.#parts.problems);
     running.add(fetched);
     // Records can arrive for a task that is still restoring its stores. A fetch may have been in flight when the task's
     // sources were paused.
@@ -513,35 +498,17 @@ export class Session {
     void this.close();
   }
 
-  /** Warns of asynchronous steps that do not end, because commits and rebalances wait for them. */
-  #watchSteps(): void {
-    if (this.#isOver) return;
-    const { timers, logger } = this.#clusters.reads.options;
-    this.#stuckTimer = timers.after(STUCK_INTERVAL_MS, () => {
-      for (const task of this.#tasks.stuck()) {
-        logger.warn("the program is waiting for an asynchronous step that does not finish", {
-          task,
-          reason: `task ${task}`,
-        });
-      }
-      this.#watchSteps();
-    });
-  }
-
-  /**
-   * Periodically asks the cluster how far the tasks have committed. Stream time depends on this progress, so it does
-   * not advance while these requests fail.
-   */
-  #followTime(): void {
-    if (this.#isOver) return;
-    const { timers, logger } = this.#clusters.writes.options;
-    this.#timeTimer = timers.after(TIME_INTERVAL_MS, () => {
-      this.#time.look(this.#tasks.ready()).catch((error) => {
-        if (!this.#isOver) {
-          logger.warn("stream time cannot advance until the cluster responds", { reason: messageOf(error) });
-        }
-      }).finally(() => this.#followTime());
-    });
+  #startTimers(): void {
+    const { options } = this.#clusters.writes;
+    this.#setTimer();
+    // Commits and rebalances wait for asynchronous steps.
+    const stuck = "the program is waiting for an asynchronous step that does not finish";
+    this.#watches.push(every(options.timers, STUCK_INTERVAL_MS, () => {
+      for (const task of this.#tasks.stuck()) options.logger.warn(stuck, { task, reason: `task ${task}` });
+    }));
+    if (!this.#time.isNeeded) return;
+    const often = { what: "advance stream time", pauseMs: TIME_INTERVAL_MS };
+    this.#watches.push(repeat(options, () => this.#time.look(this.#tasks.ready()), often));
   }
 
   /**

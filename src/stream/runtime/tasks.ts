@@ -32,20 +32,24 @@ import { TableFill } from "./state/table_fill.ts";
 /** The maximum length of a failure's reason in the log, in characters. The dead letter has more of it. */
 const MAX_REASON_LENGTH = 500;
 
-interface TasksParts {
+/** The counts of troubled records, which an instance keeps through all its sessions. */
+export interface Tallies {
+  readonly late: LateRecords;
+  readonly deadLetters: RecordTally;
+  readonly problems: ProblemCounts;
+  readonly joins: DroppingJoins;
+}
+
+interface TasksParts extends Tallies {
   readonly clusters: StreamClusters;
   readonly options: StreamOptions;
   readonly outbox: Outbox;
   readonly consumer: GroupConsumer;
   readonly globals: GlobalTables;
-  readonly joins: DroppingJoins;
   readonly state: StateParts;
   readonly plan: OrderPlan;
   /** Whether all members of the group know order headers. */
   readonly writesOrder: () => boolean;
-  readonly late: LateRecords;
-  readonly deadLetters: RecordTally;
-  readonly problems: ProblemCounts;
   /** How long an asynchronous step may take, in milliseconds. */
   readonly stepTimeoutMs: number;
   /** The standby copies of this instance; null if standby replicas are disabled. */

@@ -100,8 +100,11 @@ export class StreamLab {
     await storeRecords(this.#producer, topic, records);
   }
 
-  /** Starts an instance on a new machine. */
-  start(options: Pick<StreamOptions, "topology"> & Partial<StreamOptions>): LabInstance {
+  /** Starts an instance on a new machine. With `mayFail`, its error is no finding, and `ended` resolves with it. */
+  start(
+    options: Pick<StreamOptions, "topology"> & Partial<StreamOptions>,
+    { mayFail = false } = {},
+  ): LabInstance {
     const machine = this.#newMachine();
     const { life, platform } = machine.boot();
     const warn = (message: string, { reason }: LogFields = {}) => {
@@ -116,7 +119,7 @@ export class StreamLab {
       ...options,
     });
     const ended = instance.run().catch((error) =>
-      life.alive && this.world.findings.report("a program runs", messageOf(error))
+      life.alive && (mayFail ? error : this.world.findings.report("a program runs", messageOf(error)))
     );
     const kill = () => {
       this.world.onCrash();
@@ -129,6 +132,14 @@ export class StreamLab {
   /** Keeps the node from running for so long. */
   freezeNode(ms: number): void {
     this.#node.machine.life!.pauseUntil(this.world.scheduler.nowUs + 1_000 * ms);
+  }
+
+  /** Kills the node, and starts it again after `downMs`. */
+  async restartNode(downMs: number): Promise<void> {
+    this.#node.crash("process");
+    await this.sleep(downMs);
+    this.#node.start();
+    while (this.#node.state !== "up") await this.sleep(100);
   }
 
   /** Resolves when the program has committed all that it reads, and has done so for `quietMs`. */

@@ -1,7 +1,7 @@
 /** Looks for watermarks whenever a task waits for one, and at no other time. */
 
-import { messageOf } from "../../../core/errors.ts";
 import type { Timer } from "../../../platform/platform.ts";
+import { logFailure } from "../background.ts";
 import type { Merge } from "./merge.ts";
 import type { ProgressParts } from "./progress.ts";
 import { Watermarks } from "./watermarks.ts";
@@ -55,9 +55,8 @@ export class WaitingTasks {
     try {
       await this.#watermarks.look(waiting);
     } catch (error) {
-      const { logger } = this.#parts.cluster.options;
       if (!this.#isClosed) {
-        logger.warn("records wait until the cluster responds", { reason: messageOf(error) });
+        logFailure(this.#parts.cluster.options.logger, "put waiting records in order", error);
       }
       return PAUSE_MS.error;
     }

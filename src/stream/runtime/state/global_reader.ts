@@ -6,7 +6,6 @@ import { startingPoints } from "../../../client/consumer/positions.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
-import { messageOf } from "../../../core/errors.ts";
 import type { Timer } from "../../../platform/platform.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { SourceRecord } from "../../records.ts";
@@ -14,6 +13,7 @@ import type { GlobalTables } from "../../task/global_tables.ts";
 import type { Failure } from "../../task/attempts.ts";
 import { endsTask } from "../../task/task_error.ts";
 import type { GlobalTable } from "../../graph/topology.ts";
+import { repeat } from "../background.ts";
 import { readMerged } from "./merged_partitions.ts";
 
 const DELETED_ROWS =
@@ -81,7 +81,9 @@ export class GlobalReader {
 
   /** Keeps reading new records, including those in new partitions. Resolves when the reader is closed. */
   async follow(): Promise<void> {
-    this.#setTimer();
+    if (this.#isClosed) return;
+    const often = { what: "check for new partitions", pauseMs: this.#options.metadataMaxAgeMs };
+    this.#timer = repeat(this.#cluster.options, () => this.#lookForNew(), often);
     while (await this.#readOnce());
   }
 
@@ -100,16 +102,6 @@ export class GlobalReader {
     const points = await startingPoints(this.#cluster, places, { at: "start" }, "read_committed");
     this.#counts.set(topic, partitions.length);
     return points;
-  }
-
-  #setTimer(): void {
-    if (this.#isClosed) return;
-    const { timers, logger } = this.#cluster.options;
-    this.#timer = timers.after(this.#options.metadataMaxAgeMs, () => {
-      this.#lookForNew().catch((error) => {
-        if (!this.#isClosed) logger.warn("failed to check for new partitions", { reason: messageOf(error) });
-      }).finally(() => this.#setTimer());
-    });
   }
 
   async #lookForNew(): Promise<void> {

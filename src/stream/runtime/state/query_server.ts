@@ -24,6 +24,7 @@ import { endsTask } from "../../task/task_error.ts";
 import type { Subtopology, Topology } from "../../graph/topology.ts";
 import { storedText } from "../../serdes/values.ts";
 import { isDenied } from "./application.ts";
+import { logFailure } from "../background.ts";
 import type { RunningTask } from "../running_task.ts";
 
 const POLL_MS = 5_000;
@@ -113,7 +114,7 @@ export class QueryServer {
     const { logger, timers } = this.#cluster.options;
     this.#serve().catch((error) => {
       if (this.#isClosed) return;
-      logger.warn("failed to serve queries of the state stores", { reason: messageOf(error) });
+      logFailure(logger, "serve queries of the state stores", error);
       if (!isDenied(error)) this.#timer = timers.after(RETRY_MS, () => this.#start());
     });
   }

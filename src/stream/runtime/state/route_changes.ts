@@ -3,11 +3,11 @@
 import type { Cluster } from "../../../client/cluster.ts";
 import { keyPlacementOf } from "../../../client/key_placement.ts";
 import { counted } from "../../../core/text/amounts.ts";
-import { movesOf, placementInWords } from "../../graph/placements.ts";
+import { type Move, movesOf, placementInWords } from "../../graph/placements.ts";
 import type { KnownStore, StoreChanges } from "../../graph/store_changes.ts";
 import { internalTopics, type Topology } from "../../graph/topology.ts";
 import type { Remembered } from "./application.ts";
-import { committedRecords, hasCommittedRecord, positionsOf, rangesOf } from "./state_checks.ts";
+import { committedRecords, hasCommittedRecord, isUnread, positionsOf, rangesOf } from "./state_checks.ts";
 
 /** How many records of a topic are read to count them. */
 const MAX_COUNTED = 10_000;
@@ -71,11 +71,16 @@ async function unprocessedIn(cluster: Cluster, groupId: string, topic: string): 
 }
 
 /** Describes the stores whose keys would go to other partitions than those that have their rows. */
-export async function movedKeys(cluster: Cluster, { former, stores }: Versions): Promise<StoreChanges> {
+export async function movedKeys(
+  cluster: Cluster,
+  { former, topology, stores }: Versions,
+): Promise<StoreChanges> {
   const [conflicts, notes]: [string[], string[]] = [[], []];
+  const positions = await positionsOf(cluster, topology.applicationId);
+  const movesRows = ({ from }: Move) => from.by !== "producers" || !isUnread(positions, from.topic);
   for (const { name, topic, placements = [] } of stores) {
     const before = former.stores.find((one) => one.name === name);
-    const moves = before === undefined ? [] : movesOf(placementsIn(former, before), placements);
+    const moves = movesOf(before ? placementsIn(former, before) : [], placements).filter(movesRows);
     if (moves.length === 0 || (cluster.known(topic)?.partitions.length ?? 0) <= 1) continue;
     if (!await hasCommittedRecord(cluster, topic)) continue;
     let certain = moves.find(({ isCertain }) => isCertain);

@@ -25,6 +25,10 @@ export async function hasPositions(cluster: Cluster, groupId: string): Promise<b
   return (await positionsOf(cluster, groupId)).length > 0;
 }
 
+/** Whether a group with these `positions` has yet to commit its first record of `topic`. */
+export const isUnread = (positions: readonly CommittedOffset[], topic: string): boolean =>
+  !positions.some((one) => one.topic === topic && one.offset > 0);
+
 /**
  * Returns the topics in `unknown` that were really deleted. `unknown` lists the topics that are missing from the
  * metadata.

@@ -1,7 +1,7 @@
 /**
  * Brings equal keys to one task. The program places its new keys with the hash of the sources that they meet. If these
- * disagree, a new application is refused; one that has run goes on with its state, and is told at each start. After
- * that, each record of such a source is checked against the hash.
+ * disagree, the program ends before it joins the first record of a source; one that has read them all before goes on
+ * with its state, and is told at each start. After that, each record of such a source is checked against the hash.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -11,20 +11,27 @@ import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../
 import { UsageError } from "../../../core/errors.ts";
 import { type KeyGroup, keyGroupsOf } from "../../graph/key_groups.ts";
 import { knownStores } from "../../graph/store_changes.ts";
-import { internalTopics, placingSerdeOf, type Topology } from "../../graph/topology.ts";
+import { internalTopics, joinedIn, placingSerdeOf, type Topology } from "../../graph/topology.ts";
 import { learnKeySchemas } from "../../serdes/key_examples.ts";
 import type { ProblemCounts } from "../problem_counts.ts";
 import { isDenied } from "../state/application.ts";
 import { readEntries, writeEntry } from "../../../client/stream_application.ts";
 import { isPlacedBy } from "../state/key_placements.ts";
-import { hasPositions, rangesOf } from "../state/state_checks.ts";
+import { isUnread, positionsOf, rangesOf } from "../state/state_checks.ts";
 import { countExisting } from "./internal_topics.ts";
 import { countPartitions, type PartitionCounts } from "./partition_counts.ts";
-import { differingBytes, differingHashes, differingSchemas, type SourceKeys } from "./split_keys.ts";
+import {
+  differingBytes,
+  differingHashes,
+  differingSchemas,
+  type Placed,
+  type SourceKeys,
+} from "./split_keys.ts";
 
 /** How soon a misplaced key leads to another look at the topics: while several hashes fit them, and later. */
 const REVIEW_MS = { open: 1_000, settled: 30_000 };
 
+const REPARTITIONED = "stream(topic).repartition(), and add toTable() for a table";
 const MISPLACED =
   "a key is not in the partition that the partitioner of the other keys chooses, so it misses " +
   "equal keys in a join or an aggregate; let all producers use one partitioner, or call repartition()";
@@ -40,27 +47,24 @@ interface Routing extends KeyGroup {
   reviewedMs: number;
 }
 
-type Reporting = { readonly problems: ProblemCounts; readonly warnOnce: (warning: string) => void };
-
 /** Throws if the sources are missing or do not fit together. Call it first, so that a refused start creates no topic. */
-export async function checkSources(cluster: Cluster, topology: Topology, problems: ProblemCounts) {
+export async function checkSources(cluster: Cluster, topology: Topology): Promise<void> {
   const counts = await countExisting(cluster, topology);
   const internal = [...internalTopics(topology)];
   if (internal.length === 0 || internal.some((topic) => counts.has(topic))) return;
-  const planned = countPartitions(topology, counts);
-  await new KeyRouting(cluster, topology, { problems, warnOnce() {} }, planned).start();
+  await new KeyRouting(cluster, topology, () => {}, countPartitions(topology, counts)).start();
 }
 
 export class KeyRouting {
   readonly #cluster: Cluster;
   readonly #topology: Topology;
-  readonly #reporting: Reporting;
+  readonly #warn: (warning: string) => void;
   /** Set for a check before the internal topics exist. */
   readonly #planned: PartitionCounts | undefined;
   readonly #byTopic = new Map<string, Routing>();
 
-  constructor(cluster: Cluster, topology: Topology, reporting: Reporting, planned?: PartitionCounts) {
-    [this.#cluster, this.#topology, this.#reporting, this.#planned] = [cluster, topology, reporting, planned];
+  constructor(cluster: Cluster, topology: Topology, warn: (text: string) => void, planned?: PartitionCounts) {
+    [this.#cluster, this.#topology, this.#warn, this.#planned] = [cluster, topology, warn, planned];
     for (const group of keyGroupsOf(topology)) {
       const unseen = { hash: null, isOpen: false, isChecked: false, reviewedMs: -Infinity };
       const routing = { ...group, ...unseen, empty: new Set<string>() };
@@ -85,7 +89,7 @@ export class KeyRouting {
   }
 
   /** Checks the records that a task is about to process. */
-  async check(fetched: FetchedRecords): Promise<void> {
+  async check(fetched: FetchedRecords, problems: ProblemCounts): Promise<void> {
     const { topic, partition } = fetched;
     const routing = this.#byTopic.get(topic);
     const count = this.#countOf(topic);
@@ -98,9 +102,9 @@ export class KeyRouting {
       const sinceMs = this.#cluster.options.clock.monotonicMs() - routing.reviewedMs;
       if (sinceMs >= REVIEW_MS[routing.isOpen ? "open" : "settled"]) {
         await this.#review(routing);
-        return await this.check(fetched);
+        return await this.check(fetched, problems);
       }
-      if (routing.isChecked) this.#reporting.problems.add({ topic, record, problem: MISPLACED }, partition);
+      if (routing.isChecked) problems.add({ topic, record, problem: MISPLACED }, partition);
     }
   }
 
@@ -111,14 +115,9 @@ export class KeyRouting {
   /** `filled` is a source that has got its first records. They may have no keys. */
   async #review(routing: Routing, filled?: string): Promise<void> {
     const { own, empty, hasState } = routing;
-    const topics = [...routing.sources, ...own];
-    const count = Math.max(...topics.map((topic) => this.#countOf(topic)));
+    const count = Math.max(...[...routing.sources, ...own].map((topic) => this.#countOf(topic)));
     const isFirst = routing.reviewedMs === -Infinity;
     const sources = await Promise.all(routing.sources.map((topic) => this.#keysOf(topic)));
-    for (const { topic, keys } of sources) {
-      if (keys.length > 0 || topic === filled) empty.delete(topic);
-      else if (isFirst) empty.add(topic);
-    }
     const message = sources.flatMap(({ examples }) => examples)[0]?.message;
     const { schemas } = this.#topology;
     if (isFirst && message !== undefined) {
@@ -132,26 +131,43 @@ export class KeyRouting {
     routing.hash = hash;
     routing.isOpen = own.length > 0 && sources.length > 0 && count > 1 && fitting.length > 1;
     routing.reviewedMs = this.#cluster.options.clock.monotonicMs();
-    if (count === 1 || !hasState) return;
-    const placed = { sources, own, count, hash };
+    if (count > 1 && hasState) await this.#judge(routing, { sources, own, count, hash }, fitting);
+    // A refused source stays empty here, so that no record of it passes the check.
+    for (const { topic, keys } of sources) {
+      if (keys.length > 0 || topic === filled) empty.delete(topic);
+      else if (isFirst) empty.add(topic);
+    }
+  }
+
+  /** Throws if equal keys do not meet. Warns instead if the results already have that fault. */
+  async #judge(routing: Routing, placed: Placed, fitting: readonly PartitionerName[]): Promise<void> {
+    const { sources, own, count, hash } = placed;
+    const topics = [...routing.sources, ...own];
+    const { applicationId } = this.#topology;
     // The schema with which the program writes its keys is chosen only when their topic exists.
     const isEarly = this.#planned && own.some((one) => placingSerdeOf(this.#topology, one)?.beforeWriting);
     const ofSchemas = differingSchemas(placed);
+    const ofHashes = differingHashes(placed);
     const reason = topics.some((topic) => this.#countOf(topic) !== count)
       ? "their numbers of partitions differ; call repartition() after merge()"
-      : ofSchemas ?? differingHashes(placed) ??
-        (isEarly ? null : await differingBytes(this.#topology, placed));
+      : ofSchemas ?? ofHashes ?? (isEarly ? null : await differingBytes(this.#topology, placed));
     routing.isChecked = reason === null && (own.length > 0 || sources.some(({ isPlain }) => isPlain));
     if (reason === null) return;
-    const problem = `equal keys of "${topics.join('" and "')}" do not meet: ${reason}`;
-    const { applicationId } = this.#topology;
-    // State for each partition of one topic may be intended.
-    const isRefused = ofSchemas !== null ||
-      (topics.length > 1 && !await hasPositions(this.#cluster, applicationId));
-    if (isRefused) throw new UsageError(problem);
+    const positions = await positionsOf(this.#cluster, applicationId);
+    const unread = sources.flatMap(({ topic, keys }) =>
+      keys.length > 0 && isUnread(positions, topic) ? topic : []
+    );
+    const moved = (unread.length > 0 ? unread : routing.sources).join('" and "');
+    const advice = reason === ofHashes ? `; read "${moved}" with ${REPARTITIONED}` : "";
+    const problem = `equal keys of "${topics.join('" and "')}" do not meet: ${reason}${advice}`;
+    // State for each partition of one topic may be intended, and merged topics may have no key in common.
+    const isRefused = ofSchemas !== null || (topics.length > 1 && positions.length === 0) ||
+      unread.some((topic) => joinedIn(this.#topology).flat().includes(topic));
     const isHeld = own.length > 0 && fitting.length > 0 && !fitting.includes(hash!);
     const reset = `"sluice stream reset ${applicationId}"`;
-    this.#reporting.warnOnce(isHeld ? `${problem}, or only run ${reset}` : `${problem}; then run ${reset}`);
+    const whole = isHeld ? `${problem}, or only run ${reset}` : problem;
+    if (isRefused) throw new UsageError(whole);
+    this.#warn(isHeld ? whole : `${problem}; then run ${reset}`);
   }
 
   async #keysOf(topic: string): Promise<SourceKeys> {

@@ -49,8 +49,7 @@ export function differingHashes({ sources, own, hash }: Placed): string | null {
   if (!differ) return null;
   const each = known.map(({ topic, fitting }) => `"${topic}" has ${fitting[0] ?? "an unknown one"}`);
   if (own.length > 0) each.push(`the new keys of the program have ${hash}`);
-  return `their partitioners differ (${each.join(", ")}); call repartition() on each side, as in ` +
-    `stream("${known.at(-1)!.topic}").repartition().toTable()`;
+  return `their partitioners differ (${each.join(", ")})`;
 }
 
 /** Finds a key that is in two partitions, or that another topic of the group would write as other bytes. */

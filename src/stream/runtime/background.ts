@@ -1,0 +1,32 @@
+/** Work beside the tasks of an instance. It is tried again when it fails. */
+
+import type { ClusterOptions } from "../../client/cluster.ts";
+import { isOutage } from "../../client/outlast.ts";
+import { messageOf } from "../../core/errors.ts";
+import type { Logger } from "../../core/logger.ts";
+import type { Timer } from "../../platform/platform.ts";
+
+/** Logs that an attempt has failed. An outage is no warning here, because the readers and writers report it. */
+export function logFailure(logger: Logger, what: string, error: unknown): void {
+  logger[isOutage(error) ? "debug" : "warn"](`failed to ${what}`, { reason: messageOf(error) });
+}
+
+/** Runs `step` until the timer is cancelled, with a pause of `pauseMs` before each run. */
+export function repeat(
+  { timers, logger }: Pick<ClusterOptions, "timers" | "logger">,
+  step: () => Promise<void>,
+  { what, pauseMs }: { readonly what: string; readonly pauseMs: number },
+): Timer {
+  let isCancelled = false;
+  const run = async () => {
+    await step().catch((error) => isCancelled || logFailure(logger, what, error));
+    if (!isCancelled) timer = timers.after(pauseMs, () => void run());
+  };
+  let timer = timers.after(pauseMs, () => void run());
+  return {
+    cancel() {
+      isCancelled = true;
+      timer.cancel();
+    },
+  };
+}
