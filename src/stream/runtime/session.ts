@@ -338,7 +338,7 @@ export class Session {
     const { topology: { globalTables }, directory } = this.#options;
     if (globalTables.length === 0 || this.#isOver) return;
     // Nothing is ever committed to this database, because global tables are read from their topics at each start.
-    const database = await directory?.open("global", () => Promise.resolve(null)) ?? null;
+    const database = await directory?.open("global", () => Promise.resolve(true)) ?? null;
     if (this.#isOver) return await database?.close();
     this.#globalsDatabase = database;
     if (database !== null) this.#globals.state.attach(database, null);

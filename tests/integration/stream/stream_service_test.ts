@@ -109,6 +109,22 @@ Deno.test("a restart goes on from the disk, and the changelog has one record for
   await eventually(async () => assert.deepEqual((await w.values()).slice(5_000), ["5001", "8"]));
 });
 
+Deno.test("local files of an earlier version are replaced without a warning", async () => {
+  using w = await world();
+  const counts = () => stream(w.input).groupByKey().count({ store: "counts" }).to(w.output);
+  const added = () => {
+    const grouped = stream(w.input).groupByKey();
+    grouped.count({ store: "counts" }).to(w.output);
+    grouped.count({ store: "added" });
+  };
+  for (const [index, declare] of [counts, added].entries()) {
+    await store(w.cluster, w.input, [["a", "1"]]);
+    await using run = await w.start(declare);
+    await eventually(async () => assert.equal((await w.values())[index], `${index + 1}`));
+    assert.doesNotMatch(run.said.join("\n"), /restoring/);
+  }
+});
+
 Deno.test("a table is filled from its topic when it is first looked up, and keeps rows that the topic drops", async () => {
   using w = await world();
   const prices = `${w.id}.prices`;

@@ -123,7 +123,7 @@ export class LocalState {
     const identity = await this.#identity();
     if (this.#isClosed) return;
     const name = `${this.#subtopology.id}_${this.#partition}`;
-    const database = await directory.open(name, (found) => this.#problemOf(checkpointIn(found), identity));
+    const database = await directory.open(name, (found) => this.#isUsable(checkpointIn(found), identity));
     if (this.#isClosed) return void database.close();
     try {
       this.#disk = { database, identity, summaries: database.table(SUMMARY_TABLE) };
@@ -151,26 +151,21 @@ export class LocalState {
     return JSON.stringify([FORMAT, this.#partition, this.#parts.topology.keyForm.isSorted, stores]);
   }
 
-  async #problemOf(checkpoint: Checkpoint | null, identity: string): Promise<string | null> {
-    if (checkpoint === null) return null;
-    if (checkpoint.identity !== identity) return "the local files belong to other stores or changelogs";
+  async #isUsable(checkpoint: Checkpoint | null, identity: string): Promise<boolean> {
+    if (checkpoint === null) return true;
+    if (checkpoint.identity !== identity) return false;
     const { cluster, limits } = this.#parts;
     const places = checkpoint.positions.map(([topic]) => ({ topic, partition: this.#partition }));
     const starts = await findOffsets(cluster, places, { timestamp: EARLIEST });
     const ends = await findOffsets(cluster, places, { timestamp: LATEST });
     const ageMs = cluster.options.clock.wallMs() - checkpoint.writtenMs;
-    for (const [index, [topic, offset]] of checkpoint.positions.entries()) {
-      if (offset < starts[index]! || offset > ends[index]!) {
-        return `${topic} no longer has offset ${offset}`;
-      }
+    return checkpoint.positions.every(([topic, offset], index) => {
+      if (offset < starts[index]! || offset > ends[index]!) return false;
       // Rejects a checkpoint that is older than `delete.retention.ms`, if the changelog has newer records. Compaction
       // may have removed tombstones among those records, and the store would then keep deleted rows. The `+ 1` skips
       // the marker of the last transaction.
-      if (ends[index]! > offset + 1 && ageMs > limits.tombstonesKeptMs(topic)) {
-        return `the local files are older than delete.retention.ms of ${topic}, so they may contain deleted rows`;
-      }
-    }
-    return null;
+      return !(ends[index]! > offset + 1 && ageMs > limits.tombstonesKeptMs(topic));
+    });
   }
 }
 

@@ -80,11 +80,11 @@ export class StateDirectory {
   /**
    * Opens the database of a task. If an earlier user still has it open, waits until it is closed.
    *
-   * The database is replaced by an empty one if it is corrupt, or if `problemOf` returns a reason instead of null.
+   * The database is replaced by an empty one if it is not usable, or, with a warning, if it is corrupt.
    *
    * The `close` method of the returned database never rejects.
    */
-  async open(name: string, problemOf: (database: Database) => Promise<string | null>): Promise<Database> {
+  async open(name: string, isUsable: (database: Database) => Promise<boolean>): Promise<Database> {
     const before = this.#inUse.get(name);
     const { promise: closed, resolve } = Promise.withResolvers<void>();
     this.#inUse.set(name, closed);
@@ -95,7 +95,7 @@ export class StateDirectory {
     };
     await before;
     try {
-      const database = await this.#openUsable(name, problemOf);
+      const database = await this.#openUsable(name, isUsable);
       return {
         table: (table) => database.table(table),
         commit: () => database.commit(),
@@ -128,27 +128,21 @@ export class StateDirectory {
     this.#lock.release();
   }
 
-  async #openUsable(
-    name: string,
-    problemOf: (database: Database) => Promise<string | null>,
-  ): Promise<Database> {
+  async #openUsable(name: string, isUsable: (database: Database) => Promise<boolean>): Promise<Database> {
     const { disk, logger, openDatabase } = this.#parts;
     const path = `${this.#path}/${name}`;
     let database: Database | null = null;
-    let reason: string | null;
     try {
       database = await openDatabase(path);
-      reason = await problemOf(database);
-      if (reason === null) return database;
+      if (await isUsable(database)) return database;
     } catch (error) {
       if (!(error instanceof DatabaseError)) {
         if (database !== null) await this.#close(database);
         throw error;
       }
-      reason = error.message;
+      logger.warn(`restoring the stores of task ${name} from the cluster`, { reason: error.message });
     }
     if (database !== null) await this.#close(database);
-    if (reason !== "") logger.warn(`restoring the stores of task ${name} from the cluster`, { reason });
     disk.remove(path);
     return await openDatabase(path);
   }
