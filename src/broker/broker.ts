@@ -210,7 +210,7 @@ export class Broker {
       image: () => metadata.image,
       find: (topic, index) => replicas.find(topic, index),
       awaitedDirectory: (topic, index) =>
-        replicas.hasNoPlace(topic, index)
+        replicas.cannotOpen(topic, index)
           ? LOST_DIRECTORY
           : this.#idOf(replicas.awaitedDirectory(topic, index) ?? ""),
       onKnown: ({ log }) => replicas.logs.futures.release(log.name),

@@ -5,7 +5,7 @@
  * A request is sent only if the metadata names the wrong directory. This happens when:
  * - a broker with several directories has chosen the directory itself,
  * - a replica has moved to another directory, which may be offline by now,
- * - a replica cannot have a log, and so must leave the ISR, or
+ * - the log of a replica cannot be opened, so that it must leave the ISR, or
  * - a disk was replaced, so that its directory has a new id.
  */
 

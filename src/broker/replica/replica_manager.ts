@@ -46,7 +46,7 @@ export interface ReplicaManagerParts extends Pick<Platform, "clock" | "timers"> 
   readonly untilUnneeded: (partition: Partition, isLeaving: () => boolean) => Promise<void>;
   /** See {@link PartitionContext.compactedElsewhere}. */
   readonly compactedElsewhere: (partition: Partition) => Promise<number>;
-  /** Called when a replica has no place, or the late check of its log shows that it has moved to an offline directory. */
+  /** Called when a log keeps failing to open, or its late check shows that it has moved to an offline directory. */
   readonly onAwaiting: (replica: Pick<Partition, "topicId" | "index">) => void;
   readonly events: ReplicaEvents;
 }
@@ -97,14 +97,17 @@ interface HostedTopic {
 interface Unopened {
   /** The partition's leader, replicas and ISR from the metadata. */
   readonly state: PartitionImage;
-  /** Whether the failure is transient (too many open files, or no disk space). If so, opening the log is retried. */
-  readonly isPassing: boolean;
-  /** Whether the log cannot be created, because another log has its directory on a disk that ignores case. */
-  readonly hasNoPlace?: boolean;
+  /** When opening first failed, in monotonic milliseconds; absent if the log is not retried. */
+  readonly failedMs?: number;
+  /** Whether the failure has lasted, so that the other replicas should go on without this one. */
+  readonly isLost?: boolean;
 }
 
-/** The delay before a failed open is retried, in milliseconds. */
-const REOPEN_DELAY_MS = 5_000;
+/** A log that still fails to open after this time, in milliseconds, is reported as lost. */
+const LASTING_MS = 1_000;
+/** The delays before a failed open is retried: at first, and once the log is lost. */
+const FIRST_REOPEN_MS = 2_000;
+const REOPEN_MS = 5_000;
 
 export class ReplicaManager {
   readonly counters = new BrokerCounters();
@@ -188,9 +191,9 @@ export class ReplicaManager {
       : undefined;
   }
 
-  /** Whether a replica of this broker has no log, because another log has its directory. */
-  hasNoPlace(topic: string, index: number): boolean {
-    return this.#byName.get(topic)?.unopened.get(index)?.hasNoPlace === true;
+  /** Whether the log of a replica of this broker keeps failing to open. */
+  cannotOpen(topic: string, index: number): boolean {
+    return this.#byName.get(topic)?.unopened.get(index)?.isLost === true;
   }
 
   /** The clock that retention uses. */
@@ -408,7 +411,7 @@ export class ReplicaManager {
         this.logs.unchecked.has(partitionDirectoryName(hosted.name, index));
       if (this.awaitedDirectory(hosted.name, index) !== undefined) this.#deleteLog(hosted.name, index);
       // A log that awaits its check leaves when it is open.
-      if (isAwaited) hosted.unopened.set(index, { state, isPassing: false });
+      if (isAwaited) hosted.unopened.set(index, { state });
       else hosted.unopened.delete(index);
       return;
     }
@@ -448,7 +451,8 @@ export class ReplicaManager {
   #open(hosted: HostedTopic, index: number, state: PartitionImage): void {
     const { logs, logger, nodeId, hasFailed } = this.#parts;
     const { name, id } = hosted;
-    hosted.unopened.set(index, { state, isPassing: false });
+    const before = hosted.unopened.get(index);
+    hosted.unopened.set(index, { state });
     if (logs.unchecked.has(partitionDirectoryName(name, index))) return;
     try {
       const existing = logs.get(name, index);
@@ -473,28 +477,37 @@ export class ReplicaManager {
       const partition = new Partition({ topic: name, topicId: id, index }, log, this.#context, start);
       hosted.partitions[index] = partition;
       hosted.unopened.delete(index);
+      if (before?.isLost) {
+        logger.info("opened a partition that had failed", { topic: name, partition: index });
+      }
       this.events.onRole(partition);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      const { isPassing } = error;
-      const hasNoPlace = error.code === "exists" && logs.get(name, index) === undefined;
-      hosted.unopened.set(index, { state, isPassing, hasNoPlace });
-      if (hasNoPlace) this.#parts.onAwaiting({ topicId: id, index });
-      if (isPassing) this.#openAgain ??= this.#parts.timers.after(REOPEN_DELAY_MS, () => this.#openPassed());
-      logger.error("could not open a partition", { topic: name, partition: index, reason: error.message });
+      this.#onOpenFailed(hosted, index, { ...before, state }, error);
     }
   }
 
-  /**
-   * Retries the logs that could not be opened because too many files were open or the disk was full. Stops at the first
-   * log that fails again.
-   */
-  #openPassed(): void {
+  /** Plans the next attempt. If the failure has lasted, tells the operator and the controller, once. */
+  #onOpenFailed(hosted: HostedTopic, index: number, unopened: Unopened, { code, message }: DiskError): void {
+    const { clock, timers, logger, onAwaiting } = this.#parts;
+    const nowMs = clock.monotonicMs();
+    const { state, failedMs = nowMs } = unopened;
+    // An I/O error gets no timer, because each attempt on a dying disk may block the process.
+    const isRetried = code !== "io";
+    const isLost = !isRetried || nowMs - failedMs >= LASTING_MS;
+    hosted.unopened.set(index, isRetried ? { state, failedMs, isLost } : { state, isLost });
+    const delayMs = isLost ? REOPEN_MS : FIRST_REOPEN_MS;
+    if (isRetried) this.#openAgain ??= timers.after(delayMs, () => this.#openFailed());
+    if (!isLost || unopened.isLost) return;
+    logger.error("could not open a partition", { topic: hosted.name, partition: index, reason: message });
+    onAwaiting({ topicId: hosted.id, index });
+  }
+
+  #openFailed(): void {
     this.#openAgain = null;
     for (const hosted of this.#byId.values()) {
-      for (const [index, { isPassing }] of [...hosted.unopened]) {
-        if (isPassing) this.#openLate(hosted, index);
-        if (this.#openAgain !== null) return;
+      for (const [index, { failedMs }] of [...hosted.unopened]) {
+        if (failedMs !== undefined) this.#openLate(hosted, index);
       }
     }
   }

@@ -1,0 +1,85 @@
+/** A broker that cannot open a log leaves the partition to the other replicas, and returns when the log opens. */
+
+import assert from "node:assert/strict";
+import { DiskError, type DiskErrorCode } from "../../src/platform/disk.ts";
+import { BOTH, StagedCluster } from "./staged_cluster.ts";
+
+const RECORD = [{ key: "k", value: "v" }];
+
+/** Three nodes. On the first, the files of each topic in `failing` cannot be created or opened. */
+async function withFailingFiles() {
+  const staged = new StagedCluster([BOTH, BOTH, BOTH], { "replica.lag.time.max.ms": 30_000 });
+  const failing = new Map<string, DiskErrorCode>();
+  const { machine } = staged.node(1);
+  machine.wasDamaged = true; // Its errors are expected.
+  const boot = machine.boot.bind(machine);
+  machine.boot = () => {
+    const process = boot();
+    const { disk } = process.platform;
+    const open = disk.open.bind(disk);
+    disk.open = (path, options) => {
+      const code = failing.get(/^\/data\/(.+)-0\//.exec(path)?.[1] ?? "");
+      if (code !== undefined) throw new DiskError(code, path, `open ${path}: ${code}`);
+      return open(path, options);
+    };
+    return process;
+  };
+  await staged.start();
+  const stateOf = (topic: string) => staged.cluster.newestImage!.topics.byName.get(topic)!.partitions[0]!;
+  return { staged, failing, stateOf };
+}
+
+Deno.test("a new replica whose log fails to open leaves the lead and the ISR until it opens", async () => {
+  const { staged, failing, stateOf } = await withFailingFiles();
+  for (const code of ["no-space", "too-many-files", "denied", "io"] as const) {
+    failing.set(`led-${code}`, code).set(`followed-${code}`, code);
+    await staged.createTopic(`led-${code}`, [1, 2, 3]);
+    await staged.createTopic(`followed-${code}`, [2, 1, 3]);
+  }
+  await staged.wait(3000);
+  const topics = [...failing.keys()];
+  for (const topic of topics) {
+    assert.deepEqual([stateOf(topic).leader, stateOf(topic).isr], [2, [2, 3]], topic);
+    await staged.write(topic, RECORD);
+  }
+  // A log that still fails does not hold up the later ones.
+  for (const mended of [topics.slice(1, -2), topics]) {
+    for (const topic of mended) failing.delete(topic);
+    // After an I/O error, the next start tries again.
+    if (mended === topics) await staged.stop(1).then(() => staged.start());
+    await staged.reach(() => mended.every((topic) => stateOf(topic).isr.length === 3));
+    for (const topic of mended) assert.equal(staged.replica(1, topic)!.log.logEndOffset, 1);
+  }
+});
+
+Deno.test("a log that cannot be read after a power cut leaves the partition to the others", async () => {
+  const { staged, failing, stateOf } = await withFailingFiles();
+  await staged.createTopic("t", [1, 2, 3]);
+  await staged.write("t", RECORD);
+  staged.node(1).crash("power");
+  failing.set("t", "denied");
+  await staged.start();
+  await staged.write("t", RECORD);
+  assert.deepEqual(stateOf("t").isr, [2, 3]);
+});
+
+Deno.test("a failure that passes at once moves no leader", async () => {
+  const { staged, failing, stateOf } = await withFailingFiles();
+  failing.set("t", "too-many-files");
+  await staged.createTopic("t", [1, 2, 3]);
+  await staged.wait(500);
+  failing.clear();
+  await staged.write("t", RECORD);
+  await staged.wait(2000);
+  assert.deepEqual([stateOf("t").leader, stateOf("t").partitionEpoch], [1, 0]);
+});
+
+Deno.test("the only replica keeps the lead, and serves when its log opens", async () => {
+  const { staged, failing, stateOf } = await withFailingFiles();
+  failing.set("t", "denied");
+  await staged.createTopic("t", [1]);
+  await staged.wait(3000);
+  failing.clear();
+  await staged.write("t", RECORD);
+  assert.equal(stateOf("t").leaderEpoch, 0);
+});
