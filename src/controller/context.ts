@@ -61,6 +61,8 @@ interface ControllerParts
 }
 
 export class ControllerContext {
+  /** The brokers that this controller has fenced unasked, until it is time to warn of them. */
+  readonly missedBrokers = new Map<NodeId, { readonly epoch: number; readonly sinceMs: number }>();
   readonly platform: ControllerParts["platform"];
   readonly logger: Logger;
   readonly config: BrokerConfig;
@@ -163,7 +165,8 @@ export class ControllerContext {
       const broker = image.brokers.get(id);
       if (broker === undefined || !isDue(broker, nowMs) || broker.fenced) return NOTHING;
       this.heartbeats.fence(id);
-      this.logger.warn(message, { broker: id });
+      this.logger.info(message, { broker: id });
+      this.missedBrokers.set(id, { epoch: broker.epoch, sinceMs: nowMs });
       return { records: fenceBroker(view, broker), result: null };
     });
   }

@@ -92,6 +92,7 @@ export class LogReports {
     if (event.kind === "offline") return this.#logger.error("a log is offline", fields);
     if (event.kind === "damaged") return this.#logger.error("a log is damaged", fields);
     if (event.kind === "repaired") return this.#logger.warn("repaired a log", fields);
+    if (event.kind === "extended") return this.#logger.info("caught up before leading", fields);
     if (event.kind === "restored") return this.#logger.info("found lost records again", fields);
     if (event.kind === "stale") return this.#logger.warn("copying a compacted log again", fields);
     if (event.kind === "lost") return this.#logger.error("a log has permanently lost records", fields);

@@ -64,6 +64,8 @@ export type LogEvent =
   | { readonly kind: "damaged"; readonly log: string; readonly message: string }
   /** A compacted log is being replaced with a copy of the leader's. */
   | { readonly kind: "stale"; readonly log: string; readonly message: string }
+  /** A new leader has copied records that another replica had beyond the end of its intact log. */
+  | { readonly kind: "extended"; readonly log: string; readonly message: string }
   /** Damaged records were replaced with an intact copy of the same records. */
   | { readonly kind: "repaired"; readonly log: string; readonly message: string }
   /** Damaged records are lost, because no intact copy of them exists. */

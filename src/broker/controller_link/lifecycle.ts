@@ -359,7 +359,8 @@ export class BrokerLifecycle {
       const isAwaited = response.isFenced || response.tellLoads || this.#stopping;
       return isAwaited ? FAST_HEARTBEAT_MS : heartbeatIntervalMs;
     } catch (error) {
-      this.#complain("no response to a heartbeat", messageOf(error));
+      // If this lasts, the node warns that it has no controller, or the controller that it misses this broker.
+      this.#complain("no response to a heartbeat", messageOf(error), "info");
       if (isFarewell) this.#leave?.(false);
       return RETRY_MS;
     }
@@ -386,10 +387,10 @@ export class BrokerLifecycle {
   }
 
   /** Logs a problem once, not at every attempt. */
-  #complain(what: string, reason: string): void {
+  #complain(what: string, reason: string, level: "info" | "warn" = "warn"): void {
     const trouble = `${what}: ${reason}`;
     if (trouble === this.#trouble) return;
     this.#trouble = trouble;
-    this.#options.logger.warn(what, { reason });
+    this.#options.logger[level](what, { reason });
   }
 }

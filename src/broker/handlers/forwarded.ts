@@ -73,7 +73,8 @@ async function ask<A extends Api>(
     return await forwardToController(broker, api, { request, context }) as Encodable<A["response"]>;
   } catch (error) {
     const errorMessage = messageOf(error);
-    broker.logger.warn("the controller did not respond", { api: api.name, reason: errorMessage });
+    // The client gets the error, and the node warns by itself if the controller stays away.
+    broker.logger.debug("the controller did not respond", { api: api.name, reason: errorMessage });
     return refusalOf(api, request, { errorCode: ErrorCode.REQUEST_TIMED_OUT, errorMessage });
   }
 }

@@ -162,6 +162,8 @@ async function takeEnd(
   const from = continuationOf(partition, first);
   if (from === null || !isWanted()) return from === null;
   const isRepair = partition.role.predecessor === null || from < log.logEndOffset;
+  // After a stop of the whole cluster, the last leader often has records that it had not yet replicated.
+  const wasWhole = from === log.logEndOffset && !log.isShort && !partition.role.checksOldCopy;
   if (isRepair) {
     if (from > log.logStartOffset && from > first.logStartOffset) {
       const found = await findFork(others, partition, { id: first.id, endOffset: from });
@@ -206,7 +208,7 @@ async function takeEnd(
   }
   if (!isRepair) return true;
   const message = `copied ${rangeText({ from, to: log.logEndOffset })} from broker ${first.id}`;
-  log.context.report({ kind: "repaired", log: log.name, message });
+  log.context.report({ kind: wasWhole ? "extended" : "repaired", log: log.name, message });
   return await log.flush();
 }
 

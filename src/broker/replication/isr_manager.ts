@@ -7,6 +7,7 @@
  * one pending change.
  */
 
+import { RetryLog } from "../../client/retry_log.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { NodeId, Uuid } from "../../core/ids.ts";
 import { runSteps } from "../../core/work/runner.ts";
@@ -45,6 +46,7 @@ const MAX_NAMED = 3;
 
 export class IsrManager {
   readonly #parts: IsrManagerParts;
+  readonly #log: RetryLog;
   #wishing = new Set<Partition>();
   /** ISR changes with an unknown outcome. The controller may have applied them, so they are sent again unchanged. */
   #unsettled: Wish[] = [];
@@ -57,6 +59,7 @@ export class IsrManager {
 
   constructor(parts: IsrManagerParts) {
     this.#parts = parts;
+    this.#log = new RetryLog(parts);
   }
 
   /** Starts checking for followers that have fallen behind. */
@@ -99,6 +102,7 @@ export class IsrManager {
       if (wishes.length === 0) break;
       if (!await this.#send(wishes) && !this.#stopped) await this.#parts.timers.sleep(RETRY_MS);
     }
+    this.#log.reset();
     this.#isAsking = false;
   }
 
@@ -120,7 +124,7 @@ export class IsrManager {
     const reason = await this.#request(wishes);
     if (reason === null) return this.#unsettled.length === 0 && !this.#mustPause;
     if (!this.#stopped) {
-      this.#parts.logger.warn("could not alter in-sync replicas", { partitions: wishes.length, reason });
+      this.#log.onFailure("could not alter in-sync replicas", { partitions: wishes.length, reason });
     }
     this.#unsettled.push(...wishes);
     return false;
@@ -212,7 +216,7 @@ export class IsrManager {
         );
         return true;
       default:
-        this.#parts.logger.warn("could not alter in-sync replicas", fields);
+        this.#log.onFailure("could not alter in-sync replicas", fields);
         return false;
     }
   }

@@ -12,11 +12,12 @@
 
 import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";
 import { ResponseBuffer } from "../../client/connection/response_buffer.ts";
+import { RetryLog } from "../../client/retry_log.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { NodeId, Uuid } from "../../core/ids.ts";
 import type { Logger } from "../../core/logger.ts";
 import type { Address } from "../../platform/network/network.ts";
-import type { Timer } from "../../platform/platform.ts";
+import type { Clock, Timer } from "../../platform/platform.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { fetch } from "../../protocol/messages/01_fetch.ts";
 import { forward } from "../../protocol/own/forward.ts";
@@ -33,6 +34,7 @@ import type { ReplicationQuotas } from "./replication_quota.ts";
 export interface LeaderFetcherParts {
   readonly leaderId: NodeId;
   readonly connection: ClientConnectionOptions;
+  readonly clock: Clock;
   readonly logger: Logger;
   /** The identity of this broker in its requests to the leader. */
   readonly self: () => { readonly id: NodeId; readonly epoch: number };
@@ -80,11 +82,13 @@ export class LeaderFetcher {
   /** The broker epoch that this broker had when the fetch session started. */
   #sessionOf = -1;
   #failures = 0;
+  readonly #log: RetryLog;
   #backoff: Timer | null = null;
   #closed = false;
 
   constructor(parts: LeaderFetcherParts) {
     this.#parts = parts;
+    this.#log = new RetryLog(parts);
     this.#requests = new FetchRequests(parts.settings.maxBytes);
     this.#link = new ForwardLink({ ...parts, giveBack: (followed) => this.#resume(followed, 0) });
     this.#repairs = new LogRepairs({
@@ -150,6 +154,7 @@ export class LeaderFetcher {
    */
   onAddressChanged(): void {
     this.#failures = 0;
+    this.#log.reset();
     const address = this.#parts.address();
     const known = this.#connection?.address;
     if (known !== undefined && (known.host !== address?.host || known.port !== address.port)) {
@@ -274,10 +279,9 @@ export class LeaderFetcher {
 
   #backOff(reason: unknown): void {
     if (this.#closed || this.#backoff !== null) return;
-    const { logger, leaderId, connection, settings } = this.#parts;
+    const { leaderId, connection, settings } = this.#parts;
     const delayMs = backoffAfter(this.#failures++, settings.backoffMs);
-    const log = this.#failures === 1 ? logger.warn : logger.debug;
-    log.call(logger, "could not fetch from a leader", { leader: leaderId, reason: messageOf(reason) });
+    this.#log.onFailure("could not fetch from a leader", { leader: leaderId, reason: messageOf(reason) });
     this.#backoff = connection.timers.after(delayMs, () => {
       this.#backoff = null;
       this.#pump();
@@ -289,6 +293,7 @@ export class LeaderFetcher {
     this.#request = "none";
     if (response.errorCode !== ErrorCode.NONE) return this.#onRefused(connection, response.errorCode);
     this.#failures = 0;
+    this.#log.reset();
     this.#requests.onAnswer(response.sessionId, () => this.#ready());
     for (const { topicId, partitions } of response.responses) {
       const ofTopic = this.#followed.get(topicId as Uuid);

@@ -81,6 +81,7 @@ export class Replication {
     return new LeaderFetcher({
       leaderId,
       self,
+      clock: this.#parts.clock,
       logger,
       quotas: replicas.quotas,
       hasRoom,

@@ -5,7 +5,7 @@
  */
 
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
-import { asError, DecodeError, messageOf } from "../../core/errors.ts";
+import { asError, DecodeError } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { fetch } from "../../protocol/messages/01_fetch.ts";
 import { Retries } from "../../platform/time/retries.ts";
@@ -248,7 +248,7 @@ export class Fetcher {
     readings: readonly Reading[],
     send: () => Promise<R>,
   ): Promise<R | null> {
-    const { timers, logger } = this.#cluster.options;
+    const { timers } = this.#cluster.options;
     const timer = timers.after(this.#options.maxWaitMs + SILENT_MS, () => {
       for (const reading of readings.filter((one) => !this.#ended && this.#isRead(one))) {
         this.#troubles.warn(reading, `${keyOf(reading)}: broker ${brokerId} has not responded`);
@@ -261,8 +261,7 @@ export class Fetcher {
     } catch (error) {
       if (this.#ended) return null;
       if (!isConnectionError(error)) throw error;
-      this.#troubles.onNoResponse(error);
-      logger.warn("lost the connection to a broker", { broker: brokerId, reason: messageOf(error) });
+      this.#troubles.onNoResponse(error, readings);
       const lost = [...this.#readings.values()].filter(({ leaderId }) => leaderId === brokerId);
       for (const reading of lost) reading.loseLeader();
       for (const reading of lost) this.#ask(reading);
@@ -410,7 +409,7 @@ export class Fetcher {
       return true;
     } catch (error) {
       if (!(error instanceof UnreachableError)) throw error;
-      this.#troubles.onNoResponse(error);
+      this.#troubles.onNoResponse(error, readings.filter((one) => this.#isWanted(one)));
       return false;
     }
   }

@@ -30,8 +30,9 @@ export class ReadTroubles {
     this.#options.onResponse?.();
   }
 
-  /** A broker did not respond. Throws {@link UnreachableError} if none has for `outageTimeoutMs`. */
-  onNoResponse(error: unknown): void {
+  /** A broker did not respond about `readings`. Throws {@link UnreachableError} if none has for `outageTimeoutMs`. */
+  onNoResponse(error: unknown, readings: readonly Reading[]): void {
+    for (const reading of readings) this.onFailure(reading, messageOf(error));
     const nowMs = this.#cluster.clock.monotonicMs();
     this.#outageSinceMs ??= nowMs;
     if (nowMs - this.#outageSinceMs <= this.#options.outageTimeoutMs) return;

@@ -47,7 +47,7 @@ export class ConsumerMembership implements GroupMembership {
   readonly #parts: MembershipParts;
   readonly #topics: () => readonly string[];
   readonly #heartbeats: Repeater;
-  readonly #pauses = new HeartbeatPauses();
+  readonly #pauses: HeartbeatPauses;
   readonly #news = new Gate();
   /**
    * The assignment in three stages:
@@ -72,6 +72,7 @@ export class ConsumerMembership implements GroupMembership {
     const { random, timers } = parts.cluster.options;
     this.#parts = parts;
     this.#topics = topics;
+    this.#pauses = new HeartbeatPauses(parts.cluster.options);
     this.memberId = uuidFromRandom((length) => random.bytes(length));
     this.#heartbeats = new Repeater(timers, () => this.#beat().finally(() => this.#news.open()));
   }
@@ -147,7 +148,7 @@ export class ConsumerMembership implements GroupMembership {
 
   /** Sends one heartbeat. Resolves with the delay until the next one, or with null if the consumer must join first. */
   async #beat(): Promise<number | null> {
-    const { cluster, isAlive, onAttention, options } = this.#parts;
+    const { isAlive, onAttention, options } = this.#parts;
     if (this.generationId !== NO_GENERATION && !isAlive()) {
       await this.#sendLeave();
       this.#lose("poll timeout expired");
@@ -168,7 +169,7 @@ export class ConsumerMembership implements GroupMembership {
     } catch (error) {
       if (this.#hasLeft) return null;
       if (mayPass(error) || isUnreleased(error)) {
-        return this.#pauses.afterFailure(cluster.options.logger, this.#outage = error);
+        return this.#pauses.afterFailure(this.#outage = error);
       }
       this.failure = asError(error);
       onAttention();

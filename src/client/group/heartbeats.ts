@@ -1,8 +1,9 @@
 /** The common parts of heartbeats in groups whose coordinator assigns the partitions (KIP-848, KIP-932). */
 
 import { messageOf } from "../../core/errors.ts";
-import type { Logger } from "../../core/logger.ts";
+import type { ClusterOptions } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
+import { RetryLog } from "../retry_log.ts";
 
 export const JOIN_EPOCH = 0;
 export const LEAVE_EPOCH = -1;
@@ -21,6 +22,11 @@ const MAX_RETRY_PAUSE_MS = 1_000;
 export class HeartbeatPauses {
   #shortMs = FIRST_PAUSE_MS;
   #failures = 0;
+  readonly #log: RetryLog;
+
+  constructor(options: Pick<ClusterOptions, "clock" | "logger">) {
+    this.#log = new RetryLog(options);
+  }
 
   /**
    * Returns the delay until the next heartbeat after a successful one. A member that is waiting for partitions uses
@@ -28,21 +34,17 @@ export class HeartbeatPauses {
    */
   after(intervalMs: number, { isWaiting }: { readonly isWaiting: boolean }): number {
     this.#failures = 0;
+    this.#log.reset();
     if (isWaiting) return this.short(intervalMs);
     this.#shortMs = FIRST_PAUSE_MS;
     return intervalMs;
   }
 
-  /**
-   * Returns the back-off after a failed heartbeat. No warning is logged until the back-off has reached its maximum,
-   * because a short outage is normal when a coordinator starts or moves.
-   */
-  afterFailure(logger: Logger, error: unknown): number {
-    const pauseMs = FIRST_PAUSE_MS * 2 ** this.#failures++;
-    if (pauseMs < MAX_RETRY_PAUSE_MS) return pauseMs;
+  /** Returns the back-off after a failed heartbeat. */
+  afterFailure(error: unknown): number {
     const problem = error instanceof BrokerError ? "refuses the heartbeat; retrying" : "does not respond";
-    logger.warn(`the group coordinator ${problem}`, { reason: messageOf(error) });
-    return MAX_RETRY_PAUSE_MS;
+    this.#log.onFailure(`the group coordinator ${problem}`, { reason: messageOf(error) });
+    return Math.min(FIRST_PAUSE_MS * 2 ** this.#failures++, MAX_RETRY_PAUSE_MS);
   }
 
   /** Returns a short pause that grows with each call, up to `maxMs`. */

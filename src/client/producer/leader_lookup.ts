@@ -63,7 +63,7 @@ export class LeaderLookup {
       if (isComplete) this.#retries.reset();
       else await this.#retries.next();
     } catch (error) {
-      logger.warn("failed to look up the partition leaders", { reason: messageOf(error) });
+      logger.debug("failed to look up the partition leaders", { reason: messageOf(error) });
       await this.#retries.next();
     } finally {
       this.#isAsking = false;

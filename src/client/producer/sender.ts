@@ -261,7 +261,7 @@ export class Sender {
   #onLostConnection(link: LeaderLink, parts: readonly Part[], reason: Error): void {
     const isRetriable = isConnectionError(reason);
     if (isRetriable && !this.#closed) {
-      this.#cluster.options.logger.warn("lost the connection to a broker", { reason: reason.message });
+      this.#cluster.options.logger.debug("lost the connection to a broker", { reason: reason.message });
       link.retries.postpone();
       this.#lookup.isStale = true;
     }
@@ -272,7 +272,7 @@ export class Sender {
     const reason = await link.open();
     if (reason !== null && !this.#closed) {
       const fields = { broker: link.brokerId, reason: reason.message };
-      this.#cluster.options.logger.warn("cannot connect to a broker", fields);
+      this.#cluster.options.logger.debug("cannot connect to a broker", fields);
       for (const queue of this.#active) {
         const head = queue.waiting.first();
         if (head !== undefined && leaderOf(this.#cluster, queue) === link.brokerId) head.lastError = reason;

@@ -28,7 +28,7 @@ export class ShareMembership {
   readonly #options: ShareMembershipOptions;
   readonly #coordinator: CoordinatorClient;
   readonly #heartbeats: Repeater;
-  readonly #pauses = new HeartbeatPauses();
+  readonly #pauses: HeartbeatPauses;
   #epoch = JOIN_EPOCH;
   #hasPartitions = false;
   #hasLeft = false;
@@ -38,6 +38,7 @@ export class ShareMembership {
     this.memberId = uuidFromRandom((length) => random.bytes(length));
     this.#cluster = cluster;
     this.#options = options;
+    this.#pauses = new HeartbeatPauses(cluster.options);
     this.#coordinator = new CoordinatorClient(cluster, options.groupId);
     this.#heartbeats = new Repeater(timers, () => this.#beat());
   }
@@ -99,7 +100,7 @@ export class ShareMembership {
       return this.#pauses.after(response.heartbeatIntervalMs, { isWaiting: !this.#hasPartitions });
     } catch (error) {
       if (this.#hasLeft) return null;
-      if (isRetriable(error)) return this.#pauses.afterFailure(this.#cluster.options.logger, error);
+      if (isRetriable(error)) return this.#pauses.afterFailure(error);
       onFailure(error);
       return null;
     }

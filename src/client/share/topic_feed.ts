@@ -17,6 +17,7 @@ import { DELAYED_DELIVERY, KEY_ORDER, type QueueOptions } from "./group_settings
 import { ShareMembership } from "./membership.ts";
 import { Queue } from "./queue.ts";
 import { ShareSession } from "./session.ts";
+import { RetryLog } from "../retry_log.ts";
 
 interface FeedOptions extends QueueOptions {
   /** The topic's place in the order of priority; 0 is served first. */
@@ -38,6 +39,7 @@ export class TopicFeed {
   readonly groupId: string;
   readonly queue: Queue;
   readonly #cluster: Cluster;
+  readonly #lookupLog: RetryLog;
   readonly #options: FeedOptions;
   readonly #membership: ShareMembership;
   readonly #lookups: Repeater;
@@ -58,6 +60,7 @@ export class TopicFeed {
     this.groupId = groupId;
     this.#cluster = cluster;
     this.#options = options;
+    this.#lookupLog = new RetryLog(cluster.options);
     this.queue = new Queue(cluster, options);
     this.#lookups = new Repeater(cluster.options.timers, () => this.#lookUpLeaders());
     this.#membership = new ShareMembership(cluster, {
@@ -181,16 +184,13 @@ export class TopicFeed {
     try {
       this.#cluster.askAnother();
       const deleted = this.#missing.update(await this.#cluster.refresh([topic]));
+      this.#lookupLog.reset();
       if (deleted.length > 0) onFailure(topicDeleted(topic));
       else if (this.#distribute() && this.#cluster.known(topic) !== undefined) return null;
     } catch (error) {
       if (this.#lookups.isStopped) return null;
       if (!isRetriable(error)) onFailure(error);
-      else {
-        this.#cluster.options.logger.warn("failed to look up the partition leaders", {
-          reason: messageOf(error),
-        });
-      }
+      else this.#lookupLog.onFailure("failed to look up the partition leaders", { reason: messageOf(error) });
     }
     return LOOKUP_PAUSE_MS;
   }

@@ -17,7 +17,7 @@ export async function untilBrokersKnow(controller: ControllerContext, offset: nu
   while (controller.isActive && behind().length > 0) {
     if (clock.monotonicMs() < deadlineMs) await timers.sleep(CHECK_INTERVAL_MS);
     else {
-      logger.warn("responding before all brokers have applied a change", { brokers: behind().join(",") });
+      logger.info("responding before all brokers have applied a change", { brokers: behind().join(",") });
       for (const id of behind()) heartbeats.noteOverdue(id, offset);
     }
   }

@@ -1,4 +1,4 @@
-/** Fences brokers that have sent no heartbeat for `broker.session.timeout.ms` (KIP-631). */
+/** Fences brokers that have sent no heartbeat for `broker.session.timeout.ms` (KIP-631), and warns of those that stay away. */
 
 import type { Timer } from "../../platform/platform.ts";
 import type { ControllerContext } from "../context.ts";
@@ -7,6 +7,8 @@ import type { ControllerContext } from "../context.ts";
  * The number of checks per session timeout. Frequent checks let the controller notice when its own process was paused.
  */
 const CHECKS_PER_SESSION = 6;
+/** A fenced broker that returns within this time, in milliseconds, is worth no warning. */
+const RETURN_MS = 10_000;
 
 export class SessionWatch {
   readonly #controller: ControllerContext;
@@ -30,6 +32,7 @@ export class SessionWatch {
   stop(): void {
     this.#timer?.cancel();
     this.#timer = null;
+    this.#controller.missedBrokers.clear();
   }
 
   #arm(): void {
@@ -49,11 +52,23 @@ export class SessionWatch {
     // A late heartbeat may mean that the broker's process has exited. Probing the broker detects that before its
     // session times out.
     for (const id of heartbeats.silentSince(nowMs - this.#probeAfterMs)) this.#controller.probes.suspect(id);
+    this.#warnOfMissed(nowMs);
     const timer = this.#timer;
     for (const id of heartbeats.expired(nowMs)) {
       const message = "fencing a broker whose heartbeats have stopped";
       await this.#controller.fence(id, message, (_, atMs) => heartbeats.expired(atMs).includes(id));
     }
     if (this.#timer === timer && timer !== null) this.#arm();
+  }
+
+  #warnOfMissed(nowMs: number): void {
+    const { missedBrokers, quorum, logger } = this.#controller;
+    for (const [id, { epoch, sinceMs }] of missedBrokers) {
+      if (nowMs - sinceMs < RETURN_MS) continue;
+      missedBrokers.delete(id);
+      const broker = quorum.image.brokers.get(id);
+      if (broker?.epoch !== epoch || !broker.fenced) continue;
+      logger.warn("a broker is gone: it was fenced, and has not returned", { broker: id });
+    }
   }
 }

@@ -6,11 +6,14 @@
 import type { PeerTransport } from "../../quorum/peers/peer_transport.ts";
 import type { Logger } from "../../core/logger.ts";
 import type { Timer, Timers } from "../../platform/platform.ts";
+import { every } from "../../platform/time/every.ts";
 import type { QuorumMember } from "../quorum_member.ts";
 
-/** The time without a leader before the first warning. The interval then doubles, up to `LAST_WARNING_MS`. */
-const FIRST_WARNING_MS = 5_000;
-const LAST_WARNING_MS = 60_000;
+const LOOK_MS = 5_000;
+/** A single look without a leader may have met an election. */
+const FIRST_MISSES = 2;
+/** So many looks in a row without a leader, which take 15 to 20 s, are more than a start or an election explains. */
+const WARNING_MISSES = 4;
 
 const EMPTY_HELP =
   "this node has no metadata, and begins no new cluster beside a controller that has some; if most " +
@@ -24,6 +27,8 @@ export class LeaderWatch {
   readonly #recall: () => Promise<void>;
   #timer: Timer | null = null;
   #isStopped = false;
+  /** The looks in a row that found no leader. The start counts as one. */
+  #misses = 1;
 
   constructor(
     watched: { readonly member: QuorumMember; readonly transport: PeerTransport },
@@ -41,8 +46,7 @@ export class LeaderWatch {
    * it has no leader.
    */
   start(): void {
-    this.#member.quorum.onLeadership(() => this.#look());
-    this.#look();
+    if (!this.#isStopped) this.#timer = every(this.#timers, LOOK_MS, () => this.#look());
   }
 
   stop(): void {
@@ -50,24 +54,19 @@ export class LeaderWatch {
     this.#timer?.cancel();
   }
 
+  /** Polls, because a node that cannot be elected keeps the id of a dead leader, and so sees no change. */
   #look(): void {
-    const isLed = this.#member.quorum.leadership.leaderId >= 0;
-    if (isLed || this.#isStopped) {
-      this.#timer?.cancel();
-      this.#timer = null;
-    } else if (this.#timer === null) this.#arm(FIRST_WARNING_MS);
-  }
-
-  #arm(delayMs: number): void {
-    this.#timer = this.#timers.after(delayMs, () => {
-      const voters = this.#member.quorum.voters.map(({ id }) => id).join();
-      const reasons = this.#transport.troubles.join("; ");
-      const help = this.#member.quorum.logEndOffset === 0 && this.#member.controller !== null
-        ? { help: EMPTY_HELP }
-        : {};
-      this.#logger.warn("this node cannot find an active controller", { voters, reasons, ...help });
-      void this.#recall();
-      this.#arm(Math.min(delayMs * 2, LAST_WARNING_MS));
-    });
+    const { quorum, controller } = this.#member;
+    const misses = this.#misses = quorum.isInTouch ? 0 : this.#misses + 1;
+    if (misses === 0 || misses !== FIRST_MISSES && misses % WARNING_MISSES !== 0) return;
+    const fields = {
+      voters: quorum.voters.map(({ id }) => id).join(),
+      reasons: this.#transport.troubles.join("; "),
+    };
+    if (misses === WARNING_MISSES) {
+      const help = quorum.logEndOffset === 0 && controller !== null ? { help: EMPTY_HELP } : {};
+      this.#logger.warn("this node cannot find an active controller", { ...fields, ...help });
+    } else this.#logger.info("waiting for an active controller", fields);
+    if (quorum.leadership.leaderId < 0) void this.#recall();
   }
 }

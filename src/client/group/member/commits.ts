@@ -6,13 +6,14 @@
 import { messageOf } from "../../../core/errors.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { Cluster } from "../../cluster.ts";
-import { BrokerError } from "../../errors.ts";
+import { BrokerError, isConnectionError, isRetriable } from "../../errors.ts";
 import type { CoordinatorClient } from "../coordinator_client.ts";
 import { commitOffsets, type Committer, type OffsetToCommit } from "../group_offsets.ts";
 import type { GroupMembership } from "./membership.ts";
 import type { GroupConsumerOptions } from "./options.ts";
 import type { Commit, ReadPositions } from "./read_positions.ts";
 import { keyOf } from "../topic_partitions.ts";
+import { RetryLog } from "../../retry_log.ts";
 
 interface CommitsParts {
   readonly cluster: Cluster;
@@ -40,12 +41,14 @@ function notAMember(groupId: string): BrokerError {
 
 export class Commits {
   readonly #parts: CommitsParts;
+  readonly #log: RetryLog;
   #dueMs = 0;
   #last: Promise<unknown> = Promise.resolve();
   #isAutomaticRunning = false;
 
   constructor(parts: CommitsParts) {
     this.#parts = parts;
+    this.#log = new RetryLog(parts.cluster.options);
   }
 
   /** Restarts the interval until the next commit. */
@@ -64,9 +67,10 @@ export class Commits {
     this.restart();
     if (this.#isAutomaticRunning) return this.#dueMs;
     this.#isAutomaticRunning = true;
-    this.#commit(undefined).catch((error) => this.#onRefusal(error)).finally(() =>
-      this.#isAutomaticRunning = false
-    );
+    this.#commit(undefined).then(() => this.#log.reset(), (error) => {
+      if (!isRetriable(error) && !isConnectionError(error)) this.#onRefusal(error);
+      else this.#log.onFailure("failed to commit offsets", { reason: messageOf(error) });
+    }).finally(() => this.#isAutomaticRunning = false);
     return this.#dueMs;
   }
 

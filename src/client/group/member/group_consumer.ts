@@ -32,6 +32,7 @@ import {
 } from "./options.ts";
 import type { Commit } from "./read_positions.ts";
 import { countPartitions, flatten, keyOf, minus } from "../topic_partitions.ts";
+import { RetryLog } from "../../retry_log.ts";
 
 type RequiredOptions = Pick<GroupConsumerOptions, "groupId" | "topics">;
 
@@ -66,6 +67,7 @@ export class GroupConsumer implements RecordSource {
   #joinError: unknown = null;
   #hasJoined = false;
   #failingSinceMs: number | null = null;
+  readonly #joinLog: RetryLog;
   #isLeader = false;
   #wake: () => void = () => {};
   #wakeTimer: Timer | null = null;
@@ -83,6 +85,7 @@ export class GroupConsumer implements RecordSource {
 
   constructor(cluster: Cluster, options: RequiredOptions & Partial<GroupConsumerOptions>) {
     this.#cluster = cluster;
+    this.#joinLog = new RetryLog(cluster.options);
     this.#options = { ...defaultGroupConsumerOptions, ...options };
     this.#topics = this.#options.topics;
     this.#listener = this.#options.listener;
@@ -380,7 +383,7 @@ export class GroupConsumer implements RecordSource {
     const isPatient = (this.#hasJoined || this.#options.waitsForFirstJoin) &&
       this.#nowMs() - this.#failingSinceMs < outageTimeoutOf(this.#options);
     if (!isRetriable(error) || !isPatient) throw error;
-    this.#cluster.options.logger.warn("could not join the group", { reason: messageOf(error) });
+    this.#joinLog.onFailure("could not join the group", { reason: messageOf(error) });
     await this.#cluster.options.timers.sleep(REJOIN_BACKOFF_MS);
   }
 
@@ -402,6 +405,7 @@ export class GroupConsumer implements RecordSource {
     const added = minus(assigned, this.#owned);
     if (isFirst || added.size > 0) await this.#refreshTopics();
     this.#failingSinceMs = null;
+    this.#joinLog.reset();
     this.#cluster.options.logger.debug("joined the group", {
       generation: this.#membership.generationId,
       assignor: assignor.name,

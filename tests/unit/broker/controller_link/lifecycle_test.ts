@@ -23,6 +23,7 @@ class World {
   readonly metadata = new MetadataCache("cluster", this.time);
   readonly heartbeats: BrokerHeartbeatRequest[] = [];
   readonly warnings: string[] = [];
+  readonly infos: string[] = [];
   registrations = 0;
   registrationError: number = ErrorCode.NONE;
   registrationDelay: () => Promise<void> = () => Promise.resolve();
@@ -53,7 +54,11 @@ class World {
       metadata: this.metadata,
       clock: this.time.clock,
       timers: this.time,
-      logger: { ...silentLogger, warn: (message: string) => void this.warnings.push(message) },
+      logger: {
+        ...silentLogger,
+        info: (message: string) => void this.infos.push(message),
+        warn: (message: string) => void this.warnings.push(message),
+      },
       directories: () => ({ offline: [], cordoned: [], full: [], slow: [] }),
       onRegistered: () => {},
     });
@@ -150,7 +155,7 @@ Deno.test("the controller hears at once that this broker knows of another one th
   assert.equal(world.heartbeats.at(-1)?.currentMetadataOffset, EPOCH + 4);
 });
 
-Deno.test("a broker that stops asks until it may, and warns once of what keeps failing", async () => {
+Deno.test("a broker that stops asks until it may, and logs once what keeps failing", async () => {
   const world = new World();
   world.publish(EPOCH);
   await world.lifecycle.start();
@@ -158,7 +163,7 @@ Deno.test("a broker that stops asks until it may, and warns once of what keeps f
   world.answer = () => new NetworkError("timeout", "nobody is there");
   await world.advance(2_000);
   for (let attempt = 0; attempt < 5; attempt++) await world.advance(100);
-  assert.deepEqual(world.warnings, ["no response to a heartbeat"]);
+  assert.deepEqual([world.infos, world.warnings], [["no response to a heartbeat"], []]);
   let asked = 0;
   world.answer = ({ wantShutDown }) => ({ shouldShutDown: wantShutDown && ++asked === 3 });
   await world.advance(100);

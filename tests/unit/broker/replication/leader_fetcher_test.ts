@@ -110,6 +110,7 @@ class World implements AsyncDisposable {
       leaderId: nodeId(1),
       self: () => this.self,
       address: () => address,
+      clock: this.time.clock,
       logger: silentLogger,
       quotas: { leader: unlimited(), follower: unlimited(), rebalance: unlimited() },
       connection: {
