@@ -62,10 +62,17 @@ export async function topicKeysOf(cluster: Cluster, topic: string): Promise<Topi
   return { keys, hashes: fittingPartitioners(keys, count), isPlain: areEnoughKeys(keys, count) };
 }
 
+/** The one way in which keys are placed. A hash that explains them does not count if many are in other partitions too. */
+export function placementOf({ keys, hashes }: TopicKeys): KeyPlacement {
+  const copies = [...Map.groupBy(keys, ({ key }) => key.join()).values()];
+  const together = copies.filter((all) => all.every(({ partition }) => partition === all[0]!.partition));
+  return together.length < FITTING_SHARE * copies.length ? "other" : hashes[0] ?? "other";
+}
+
 /** How the newest keys of a topic are placed. Null if it has one partition, or no keys that the user may read. */
 export async function keyPlacementOf(cluster: Cluster, topic: string): Promise<KeyPlacement | null> {
-  const { keys, hashes } = await topicKeysOf(cluster, topic);
-  return keys.length === 0 ? null : hashes[0] ?? "other";
+  const shown = await topicKeysOf(cluster, topic);
+  return shown.keys.length === 0 ? null : placementOf(shown);
 }
 
 /** Copies of the last keys of a topic whose metadata the client has. Partitions that cannot be read are left out. */

@@ -1,8 +1,9 @@
 /**
  * Places copies, for commands, REST and the dashboard alike.
  *
- * A copy keeps its partition unless its key was edited, or the target has another number of partitions, or is compacted
- * and has a hash. Otherwise it goes by one hash: the chosen one, or that of the target's keys, or that of the source's.
+ * A copy keeps its partition unless its key was edited, or the target has another number of partitions, or has a hash
+ * and is compacted. Copies that are too few to show their own hash follow that of any target. A copy that moves goes by
+ * one hash: the chosen one, or that of the target's keys, or that of the source's.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -24,6 +25,8 @@ export interface CopyTarget {
   readonly chosen: PartitionerChoice | undefined;
   /** Precedes a choice in messages, as "--partitioner " does. */
   readonly flag: string;
+  /** Whether the copies come from a file. One that names `topic` is a backup. */
+  readonly isFile?: boolean;
 }
 
 export interface PlacedCopies<T> {
@@ -33,7 +36,7 @@ export interface PlacedCopies<T> {
   readonly unexplained: ReadonlySet<T>;
 }
 
-/** Whose keys have shown the hash of copies. It is "unknown" if none have, and the target is compacted. */
+/** Whose keys have shown the hash of copies. It is "unknown" if none have, where that is worth telling. */
 export type HashReason = "target" | "source" | "unknown";
 
 export class CopyPlacement {
@@ -43,10 +46,10 @@ export class CopyPlacement {
   /** By the topic that records name. The first records decide, so that no key changes its way in the middle. */
   readonly #sources = new Map<string | undefined, CopySource>();
   #hash: PartitionerName | undefined;
-  /** Whether the target is compacted and has its keys by {@link #hash}, so that a key elsewhere would replace nothing. */
+  /** Whether the target has its keys by {@link #hash}, and all copies must join them. */
   #isBinding = false;
-  /** Whether the target is compacted, and copies have left their partitions although nobody chose that. */
-  #isTableMoved = false;
+  #hasMoved = false;
+  #wasInDoubt = false;
 
   constructor(target: CopyTarget) {
     this.#target = target;
@@ -62,17 +65,17 @@ export class CopyPlacement {
   }
 
   get reason(): HashReason {
-    if (this.#hash === undefined && this.#isTableMoved) return "unknown";
+    const matters = this.#hasMoved && (this.#target.isCompacted || this.#wasInDoubt);
+    if (this.#hash === undefined && matters) return "unknown";
     return this.#shown?.hashes.some((one) => one === this.#hash) ? "target" : "source";
   }
 
-  /** Whether more copies than these first ones may put the keys of a compacted topic elsewhere. */
+  /** Whether more copies than these first ones may change where all of them go. */
   async isInDoubt(first: readonly Copy[]): Promise<boolean> {
-    const { cluster, topic, isCompacted } = this.#target;
-    if (!isCompacted || first.length === 0 || this.#count === 1) return false;
+    const { cluster, topic } = this.#target;
+    if (first.length === 0 || this.#count === 1) return false;
     if ((this.#shown ??= await topicKeysOf(cluster, topic)).isPlain) return false;
-    const { isPresent, isPlain } = await sourceOf(cluster, first, this.#count);
-    return !isPresent && !isPlain;
+    return this.#wasInDoubt = (await sourceOf(cluster, first, this.#count)).isInDoubt === true;
   }
 
   async place<T extends Copy>(records: readonly T[]): Promise<PlacedCopies<T>> {
@@ -85,7 +88,7 @@ export class CopyPlacement {
       for (const all of Map.groupBy(keyed, ({ origin }) => origin?.topic).values()) {
         await this.#decide(all, moved, unexplained);
       }
-      this.#isTableMoved ||= this.#target.isCompacted && moved.size > 0;
+      this.#hasMoved ||= moved.size > 0;
     }
     const placed = records.map((one) => {
       if (!moved.has(one) && (one.partition ?? 0) < this.#count) return one;
@@ -103,9 +106,14 @@ export class CopyPlacement {
     const shown = this.#shown ??= await topicKeysOf(cluster, topic);
     // A partition that was named by hand is no copy's, and stays unless a hash shows that it was meant for another topic.
     const copies = records.filter(({ origin }) => origin !== undefined);
-    const isResized = (source.count ?? count) !== count;
-    if (isCompacted && shown.hashes.length > 0) {
-      this.#isBinding ||= shown.isPlain || source.isPlain || splitsAny(shown, copies);
+    const had = source.count ?? count;
+    // Keys show fewer partitions also if their topic has grown. A backup must then stay exact, for the groups' positions.
+    const isBackup = this.#target.isFile && name === topic;
+    const isResized = had > count || (had < count && !isBackup);
+    if (shown.hashes.length > 0) {
+      this.#isBinding ||= isCompacted
+        ? shown.isPlain || source.isPlain || splitsAny(shown, copies)
+        : shown.isPlain && source.isInDoubt === true && copies.length > 0;
     }
     if (copies.length > 0 || isResized || this.#isBinding) {
       this.#hash ??= shown.hashes.find((one) => source.hashes.includes(one)) ?? shown.hashes[0] ??

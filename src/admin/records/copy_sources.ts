@@ -14,6 +14,8 @@ const MAX_PARTITIONS = 1_024;
 const MIN_SHARE = 0.8;
 /** The odds against chance, for each number of partitions that is tried. */
 const MIN_ODDS = 1_000;
+/** From so many keys on, a hash that has placed them would show. */
+const ENOUGH_KEYS = 20;
 
 export interface CopySource {
   /** Whether this cluster has the originals, so that edited keys can be told from others. */
@@ -24,6 +26,8 @@ export interface CopySource {
   readonly hashes: readonly PartitionerName[];
   /** Whether they cannot explain them by chance. */
   readonly isPlain: boolean;
+  /** Whether only the copies could tell, and have too few keys for that. */
+  readonly isInDoubt?: boolean;
 }
 
 const UNKNOWN: CopySource = { isPresent: false, hashes: [], isPlain: false };
@@ -102,8 +106,9 @@ function explaining(keys: readonly PlacedKey[], likely: number, most: number): C
     }
   }
   const { count, hashes, strays } = best;
+  if (count === 0) return { ...UNKNOWN, isInDoubt: keys.length > 0 && keys.length < ENOUGH_KEYS };
   // Strays that have a hash of their own were not edited: the topic had two kinds of clients, or it has grown.
-  if (count === 0 || (strays.length > 0 && explaining(strays, count, count).isPlain)) return UNKNOWN;
+  if (strays.length > 0 && explaining(strays, count, count).isPlain) return UNKNOWN;
   return { isPresent: false, count, hashes, isPlain: true };
 }
 

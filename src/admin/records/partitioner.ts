@@ -1,7 +1,7 @@
 /** Chooses the hash with which commands, REST and the dashboard place keys. */
 
 import type { Cluster } from "../../client/cluster.ts";
-import { topicKeysOf } from "../../client/key_placement.ts";
+import { type TopicKeys, topicKeysOf } from "../../client/key_placement.ts";
 import {
   PARTITIONER_CHOICES,
   type PartitionerChoice,
@@ -16,16 +16,18 @@ export const partitionerChoice = optional(oneOf(PARTITIONER_CHOICES, {
 
 export const hashIn = (choice: PartitionerChoice | undefined) => choice === "keep" ? undefined : choice;
 
-/**
- * The hash to follow in place of Java's, or null. In a compacted topic a key must go to the partition of its earlier
- * records, or it neither replaces nor deletes them.
- */
-export async function followedPartitioner(
+/** The keys of a compacted topic. A key must go to the partition of its earlier records, to replace or delete them. */
+export async function keysToFollow(
   cluster: Cluster,
   topic: string,
   configs: ReadonlyMap<string, string | null>,
-): Promise<PartitionerName | null> {
-  const [hash = "java"] = isCompacted(configs) ? (await topicKeysOf(cluster, topic)).hashes : [];
+): Promise<TopicKeys | null> {
+  return isCompacted(configs) ? await topicKeysOf(cluster, topic) : null;
+}
+
+/** The hash to follow in place of Java's, or null. */
+export function followedPartitioner(shown: TopicKeys | null): PartitionerName | null {
+  const [hash = "java"] = shown?.hashes ?? [];
   return hash === "java" ? null : hash;
 }
 

@@ -124,10 +124,9 @@ async function prepared(
   drafts: readonly Draft[],
   { copies, writer, placing, oddities }: Input,
 ): Promise<(Copy | string)[]> {
-  const onWarning = (text: string) => countWarning(oddities, text);
-  const refusals = await copies?.refusals(drafts, onWarning);
+  const refusals = await copies?.refusals(drafts, (text) => countWarning(oddities, text));
   const written = (await writer!.write(drafts)).map((one, index) => refusals?.get(drafts[index]!) ?? one);
-  const placed = (await placing.placed(written.filter((one) => typeof one !== "string"), onWarning)).values();
+  const placed = (await placing.placed(written.filter((one) => typeof one !== "string"))).values();
   return written.map((one) => typeof one === "string" ? one : placed.next().value!);
 }
 

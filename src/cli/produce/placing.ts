@@ -2,11 +2,10 @@
 
 import { CopyPlacement, type HashReason } from "../../admin/records/copy_placement.ts";
 import { type Copy, keptKeys } from "../../admin/records/originals.ts";
-import { followedPartitioner, hashIn, isCompacted } from "../../admin/records/partitioner.ts";
+import { followedPartitioner, hashIn, isCompacted, keysToFollow } from "../../admin/records/partitioner.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { newestKeys } from "../../client/key_placement.ts";
+import { newestKeys, placementOf } from "../../client/key_placement.ts";
 import { type PartitionerName, PARTITIONERS } from "../../client/partitioner.ts";
-import type { ProducerRecord } from "../../client/producer/options.ts";
 import { UsageError } from "../../core/errors.ts";
 import { within } from "../../platform/time/within.ts";
 import { type CliContext, sayLine } from "../context.ts";
@@ -17,13 +16,15 @@ import type { ProduceOptions } from "./command.ts";
 const MAX_LOOKED_UP = 20;
 /** How long the first copies of a pipe wait for more, in milliseconds. They decide how all are placed. */
 const HELD_MS = 500;
-/** The same for copies that begin a compacted topic and do not show their hash yet. */
+/** The same while their keys are too few to show that, and the cluster cannot tell either. */
 const HELD_IN_DOUBT_MS = 10_000;
 
 interface Target {
   readonly cluster: Cluster;
   readonly options: ProduceOptions;
   readonly context: CliContext;
+  /** Is called for each record that deserves a warning. */
+  readonly onWarning: (text: string) => void;
 }
 
 export class Placing {
@@ -33,6 +34,8 @@ export class Placing {
   #hash: PartitionerName;
   /** Whether the keys of the topic all begin with a zero byte, as those with a schema do. Only tombstones ask. */
   #hasBinaryKeys = false;
+  /** Whether the topic is compacted, and no hash finds all its keys. */
+  #isMixed = false;
   /** Whether the input was exported from this very topic; undefined until a record names it. */
   #isOwnExport: boolean | undefined;
   #isHashTold = false;
@@ -40,10 +43,11 @@ export class Placing {
   #heldSinceMs: number | undefined;
 
   private constructor(target: Target, isCompacted: boolean) {
-    const { cluster, options: { topic, partitioner: chosen } } = target;
+    const { cluster, options: { topic, file, partitioner: chosen } } = target;
     this.#target = target;
     this.#hash = hashIn(chosen) ?? "java";
-    this.#copies = new CopyPlacement({ cluster, topic, isCompacted, chosen, flag: "--partitioner " });
+    const isFile = (file ?? "-") !== "-";
+    this.#copies = new CopyPlacement({ cluster, topic, isCompacted, chosen, flag: "--partitioner ", isFile });
   }
 
   /** `configs` are those of the topic, which must exist. */
@@ -51,7 +55,9 @@ export class Placing {
     const { cluster, options: { topic, partitioner, partition, tombstone } } = target;
     const placing = new Placing(target, isCompacted(configs));
     if ((hashIn(partitioner) ?? partition) !== undefined) return placing;
-    placing.#hash = await followedPartitioner(cluster, topic, configs) ?? "java";
+    const shown = await keysToFollow(cluster, topic, configs);
+    placing.#hash = followedPartitioner(shown) ?? "java";
+    placing.#isMixed = shown !== null && shown.isPlain && placementOf(shown) === "other";
     await placing.#tell(placing.#hash, "target");
     const keys = tombstone && isCompacted(configs) ? await newestKeys(cluster, topic) : [];
     placing.#hasBinaryKeys = keys.length > 0 && keys.every(({ key }) => key[0] === 0);
@@ -59,8 +65,19 @@ export class Placing {
   }
 
   /** The option `partitioner` of the producer. */
-  readonly partitionOf = ({ key, hash }: ProducerRecord, _: string, count: number): number | null =>
-    key === null ? null : PARTITIONERS[hash ?? this.#hash](key, count);
+  readonly partitionOf = (
+    { key, value, hash, origin }: Copy,
+    topic: string,
+    count: number,
+  ): number | null => {
+    if (this.#isMixed && value === null && origin?.topic !== topic) {
+      this.#target.onWarning(
+        `the tombstone may miss its key, because no single hash has placed the keys of "${topic}"; ` +
+          '"sluice help scripting" shows how to delete it wherever it is',
+      );
+    }
+    return key === null ? null : PARTITIONERS[hash ?? this.#hash](key, count);
+  };
 
   /** Says once that keys go by another hash than Java's, or that the keys of a copy may have had another. */
   async #tell(hash: PartitionerName, reason: HashReason): Promise<void> {
@@ -108,9 +125,9 @@ export class Placing {
     return isInDoubt && await comesWithin(HELD_IN_DOUBT_MS) === true;
   }
 
-  /** The records as they are sent. `onWarning` is called for each record that deserves one. */
-  async placed(given: readonly Copy[], onWarning: (text: string) => void): Promise<readonly Copy[]> {
-    const { cluster, options: { topic, partition } } = this.#target;
+  /** The records as they are sent. */
+  async placed(given: readonly Copy[]): Promise<readonly Copy[]> {
+    const { cluster, onWarning, options: { topic, partition } } = this.#target;
     this.#hasPlaced = true;
     if (this.#isOwnExport === undefined) {
       const own = given.filter(({ origin }) => origin?.topic === topic).slice(-MAX_LOOKED_UP);

@@ -18,7 +18,7 @@ import { feed, type Input, type Sending } from "./feed.ts";
 import { givenLines, readLines } from "./input.ts";
 import type { ByteSource, Lines } from "../shared/records/lines.ts";
 import { producerOptions } from "../shared/records/producer_flags.ts";
-import { noOddities, warnOfOddities } from "./oddities.ts";
+import { countWarning, noOddities, warnOfOddities } from "./oddities.ts";
 import { Placing } from "./placing.ts";
 import { recordMaker } from "./records.ts";
 import { Tally } from "./tally.ts";
@@ -119,7 +119,8 @@ async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<bo
     const maxRecordBytes = Number(configs.get("max.message.bytes") ?? MAX_RECORD_BYTES);
     const hasJson = options.format !== "line" || writer !== null;
     const maxLineBytes = maxRecordBytes * (hasJson ? JSON_GROWTH : 1);
-    const placing = await interrupts.orAsked(Placing.open(sending, configs));
+    const onWarning = (text: string) => countWarning(oddities, text);
+    const placing = await interrupts.orAsked(Placing.open({ ...sending, onWarning }, configs));
     if (placing === undefined) return true;
     if (copies !== null && "read" in source) {
       const examined = copies.examineFile(recordMaker(options, schemas), maxLineBytes);

@@ -290,16 +290,60 @@ Deno.test("copies that never pause are stored while their pipe is open", async (
   await sluice("produce live --format json", trickle());
 });
 
-Deno.test("a pause after its first lines does not change where a table is restored", async () => {
-  await sluice(`topic create paused -p 8 ${COMPACTED}`);
+for (const [count, flags] of [[8, ` ${COMPACTED}`], [3, ""]] as const) {
+  Deno.test(`a pause after its first lines does not change a copy into ${count} partitions`, async () => {
+    await sluice(`topic create paused-${count} -p ${count}${flags}`);
+    const records = exportOf(60, (key) => home("librdkafka", key, 6));
+    async function* pausing() {
+      yield asLines(records.slice(0, 3));
+      await sleep(1_000);
+      yield asLines(records.slice(3));
+    }
+    assert.equal((await sluice(`produce paused-${count} --format json`, pausing())).stderr, FOLLOWS_INPUT);
+    await assertPlaced(`paused-${count}`, (key) => home("librdkafka", key, count), records.length);
+  });
+}
+
+Deno.test("a few more copies go where the first run has put their keys", async () => {
   const records = exportOf(60, (key) => home("librdkafka", key, 6));
-  async function* pausing() {
-    yield asLines(records.slice(0, 3));
-    await sleep(1_000);
-    yield asLines(records.slice(3));
+  for (const count of [4, 12]) {
+    await createWith(`increments-${count}`, count, records);
+    for (const some of [records.slice(0, 1), records.slice(1, 4), records.slice(20, 25)]) {
+      await sluice(`produce increments-${count} --format json`, asLines(some));
+    }
+    await assertPlaced(`increments-${count}`, (key) => home("librdkafka", key, count), 69);
   }
-  assert.equal((await sluice("produce paused --format json", pausing())).stderr, FOLLOWS_INPUT);
-  await assertPlaced("paused", (key) => home("librdkafka", key, 8), records.length);
+});
+
+Deno.test("a backup keeps its partitions although its topic had grown and nothing was written since", async () => {
+  const partitionOf = (key: string) => home("java", key, 3);
+  await sluice("topic create backup -p 6");
+  const file = await Deno.makeTempFile();
+  try {
+    await Deno.writeTextFile(
+      file,
+      asLines(exportOf(60, partitionOf).map((one) => ({ ...one, topic: "backup" }))),
+    );
+    await sluice(`produce backup --format json --file ${file}`);
+    await assertPlaced("backup", partitionOf, 60);
+  } finally {
+    await Deno.remove(file);
+  }
+});
+
+Deno.test("a table with two hashes is described as such, and its rows can be deleted", async () => {
+  await fill("twice", (key) => home("librdkafka", key, 3), `-p 3 ${COMPACTED}`);
+  await sluice("produce twice -k : --partitioner java", KEYS.map((key) => `${key}:new`).join("\n"));
+  assert.equal((await rest().done("GET", "/topics/twice")).partitioner, "other");
+  const rows = await recordsOf("twice");
+  const { stderr } = await sluice("produce twice --tombstone", KEYS.join("\n"));
+  assert.match(stderr, /^warning: in 30 records, the tombstone may miss /);
+  const tombstones = rows.map((one) => ({ ...one, value: null }));
+  assert.equal((await sluice("produce twice --format json", asLines(tombstones))).stderr, "");
+  const last = new Map(
+    (await recordsOf("twice")).map(({ key, partition, value }) => [key + partition, value]),
+  );
+  assert.deepEqual(new Set(last.values()), new Set([null]));
 });
 
 Deno.test("the first copy into a table says so if nothing shows the hash of its keys", async () => {

@@ -3,7 +3,12 @@
 import { readableTopicConfigs } from "../../../../admin/configs/operations.ts";
 import { CopyPlacement } from "../../../../admin/records/copy_placement.ts";
 import type { Copy } from "../../../../admin/records/originals.ts";
-import { followedPartitioner, hashIn, isCompacted } from "../../../../admin/records/partitioner.ts";
+import {
+  followedPartitioner,
+  hashIn,
+  isCompacted,
+  keysToFollow,
+} from "../../../../admin/records/partitioner.ts";
 import type { Cluster } from "../../../../client/cluster.ts";
 import type { PartitionerChoice, PartitionerName } from "../../../../client/partitioner.ts";
 import { TopicRight } from "../../../../security/acl/rights.ts";
@@ -67,7 +72,7 @@ export class Partitioners {
     });
     if (!placed.some(goesByKey)) return { records: placed, followed: null };
     const own = placed.find((one) => one.origin !== undefined && goesByKey(one))?.hash;
-    const hash = hashIn(chosen) ?? own ?? await followedPartitioner(cluster, topic, configs);
+    const hash = hashIn(chosen) ?? own ?? followedPartitioner(await keysToFollow(cluster, topic, configs));
     return withHash(placed, hash === "java" ? null : hash, chosen);
   }
 
@@ -114,5 +119,5 @@ function withHash<T extends Copy>(
 
 async function examine(cluster: Cluster, topic: string): Promise<Followed> {
   const [configs] = await Promise.all([readableTopicConfigs(cluster, topic), cluster.refresh([topic])]);
-  return await followedPartitioner(cluster, topic, configs);
+  return followedPartitioner(await keysToFollow(cluster, topic, configs));
 }
