@@ -6,24 +6,25 @@ import { BOTH, StagedCluster } from "./staged_cluster.ts";
 
 const RECORD = [{ key: "k", value: "v" }];
 
-/** Three nodes. On the first, the files of each topic in `failing` cannot be created or opened. */
-async function withFailingFiles() {
+/** Three nodes. On those in `ids`, the files of each topic in `failing` cannot be created or opened. */
+async function withFailingFiles(ids = [1]) {
   const staged = new StagedCluster([BOTH, BOTH, BOTH], { "replica.lag.time.max.ms": 30_000 });
   const failing = new Map<string, DiskErrorCode>();
-  const { machine } = staged.node(1);
-  machine.wasDamaged = true; // Its errors are expected.
-  const boot = machine.boot.bind(machine);
-  machine.boot = () => {
-    const process = boot();
-    const { disk } = process.platform;
-    const open = disk.open.bind(disk);
-    disk.open = (path, options) => {
-      const code = failing.get(/^\/data\/(.+)-0\//.exec(path)?.[1] ?? "");
-      if (code !== undefined) throw new DiskError(code, path, `open ${path}: ${code}`);
-      return open(path, options);
+  for (const { machine } of ids.map((id) => staged.node(id))) {
+    machine.wasDamaged = true; // Its errors are expected.
+    const boot = machine.boot.bind(machine);
+    machine.boot = () => {
+      const process = boot();
+      const { disk } = process.platform;
+      const open = disk.open.bind(disk);
+      disk.open = (path, options) => {
+        const code = failing.get(/^\/data\/(.+)-0\//.exec(path)?.[1] ?? "");
+        if (code !== undefined) throw new DiskError(code, path, `open ${path}: ${code}`);
+        return open(path, options);
+      };
+      return process;
     };
-    return process;
-  };
+  }
   await staged.start();
   const stateOf = (topic: string) => staged.cluster.newestImage!.topics.byName.get(topic)!.partitions[0]!;
   return { staged, failing, stateOf };
@@ -82,4 +83,14 @@ Deno.test("the only replica keeps the lead, and serves when its log opens", asyn
   failing.clear();
   await staged.write("t", RECORD);
   assert.equal(stateOf("t").leaderEpoch, 0);
+});
+
+Deno.test("a partition whose logs all fail to open serves when they open", async () => {
+  const { staged, failing, stateOf } = await withFailingFiles([1, 2, 3]);
+  failing.set("t", "too-many-files");
+  await staged.createTopic("t", [1, 2, 3]);
+  await staged.wait(8000);
+  failing.clear();
+  await staged.reach(() => stateOf("t").isr.length === 3 && stateOf("t").leader > 0);
+  await staged.write("t", RECORD);
 });

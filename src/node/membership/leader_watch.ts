@@ -59,14 +59,11 @@ export class LeaderWatch {
     const { quorum, controller } = this.#member;
     const misses = this.#misses = quorum.isInTouch ? 0 : this.#misses + 1;
     if (misses === 0 || misses !== FIRST_MISSES && misses % WARNING_MISSES !== 0) return;
-    const fields = {
+    this.#logger[misses === WARNING_MISSES ? "warn" : "info"]("this node cannot find an active controller", {
       voters: quorum.voters.map(({ id }) => id).join(),
       reasons: this.#transport.troubles.join("; "),
-    };
-    if (misses === WARNING_MISSES) {
-      const help = quorum.logEndOffset === 0 && controller !== null ? { help: EMPTY_HELP } : {};
-      this.#logger.warn("this node cannot find an active controller", { ...fields, ...help });
-    } else this.#logger.info("waiting for an active controller", fields);
+      ...quorum.logEndOffset === 0 && controller !== null && { help: EMPTY_HELP },
+    });
     if (quorum.leadership.leaderId < 0) void this.#recall();
   }
 }
