@@ -238,7 +238,6 @@ export function parseTime(text: string): number | null {
     return parseMoment(
       // Java writes the region after the offset (RFC 9557).
       text.replace(/(?<=Z|[+-]\d\d:\d\d)\[[^\]]+\]$/, "")
-        .replace(/ ?(UTC|GMT)(?=$|[+-])/i, "")
         .replace(/[ECMP][SD]T$/, (zone) => ZONE_OFFSETS[zone]!),
     );
   }

@@ -5,16 +5,16 @@ const FORM =
 
 /** The accepted date and time format, as a regular expression for JSON schemas. */
 export const MOMENT_PATTERN =
-  "\\d{4}-\\d{2}-\\d{2}([Tt ]\\d{2}:\\d{2}(:\\d{2}([.,]\\d{1,9})?)?\\s?([Zz]|[+\\-]\\d{2}(:?\\d{2})?)?)?";
+  "\\d{4}-\\d{2}-\\d{2}([Tt ]\\d{2}:\\d{2}(:\\d{2}([.,]\\d{1,9})?)?\\s?(UTC|GMT)?([Zz]|[+\\-]\\d{2}(:?\\d{2})?)?( UTC)?)?";
 
 /**
- * Parses a date or time, such as `2026-01-31`, `2026-01-31 12:00` or `2026-01-31T12:00:00+01:00`, into Unix
+ * Parses a date or time, such as `2026-01-31`, `2026-01-31 12:00 UTC` or `2026-01-31T12:00:00+01:00`, into Unix
  * milliseconds. Returns null for any other text, and for dates and hours that do not exist.
  *
  * A date without a time means midnight. The default time zone is UTC, as in Kafka's tools.
  */
 export function parseMoment(text: string): number | null {
-  const parts = FORM.exec(text);
+  const parts = FORM.exec(text.replace(/ ?(UTC|GMT)(?=$|[+-])/i, ""));
   if (parts === null) return null;
   const [year, month, day, hour, minute, second] = parts.slice(1, 7).map((part) => Number(part ?? 0));
   const ms = Math.trunc(Number(`0.${parts[7] ?? 0}`) * 1000);

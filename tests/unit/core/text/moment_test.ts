@@ -15,6 +15,14 @@ Deno.test("a day and its midnight are one moment, and what names no zone is in U
   assert.equal(iso("2024-02-29T23:59:59.999999999Z"), "2024-02-29T23:59:59.999Z");
 });
 
+Deno.test("UTC may be named, as databases, journals and Go write it", () => {
+  for (const time of ["10:00 UTC", "10:00:00 GMT", "11:00 UTC+01", "10:00:00 +0000 UTC"]) {
+    assert.equal(iso(`2026-01-31 ${time}`), "2026-01-31T10:00:00.000Z", time);
+    assert.match(`2026-01-31 ${time}`, new RegExp(`^${MOMENT_PATTERN}$`));
+  }
+  assert.equal(iso("2026-01-31 10:00 CET"), null);
+});
+
 Deno.test("what does not exist is no moment", () => {
   const wrong = [
     "2026-02-30",
