@@ -4,7 +4,7 @@ import { describeLogDirs } from "../../client/admin/cluster.ts";
 import { listTopics } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError, isConnectionError, UnreachableError } from "../../client/errors.ts";
-import { listGroups } from "../../client/group/group_admin.ts";
+import { describeGroups, listGroups } from "../../client/group/group_admin.ts";
 import { lagsOf } from "../../client/group/lag.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { EARLIEST, LATEST, reachableOffsets } from "../../client/offsets.ts";
@@ -119,7 +119,9 @@ export async function overtakenGroups(
   const find = async () => {
     const groups = (await listGroups(cluster, { onUnreachable: () => {} }))
       .filter(({ groupId }) => caller.has(GroupRight.DESCRIBE, groupId));
-    const unread = (await lagsOf(cluster, groups, new Map())).flatMap((lags, at) =>
+    // A member that is stuck before its first commit loses records too.
+    const described = await describeGroups(cluster, groups.filter(({ state }) => state !== "Empty"));
+    const unread = (await lagsOf(cluster, groups, described)).flatMap((lags, at) =>
       (lags ?? []).filter(({ lag }) => lag !== 0).map((one) => ({ ...one, groupId: groups[at]!.groupId }))
     );
     const overtaken = await Promise.all(
