@@ -24,7 +24,7 @@ export interface PartitionLag extends TopicPartition {
   readonly endOffset: number | null;
   /**
    * The number of offsets between the committed offset and the end. Offsets that a share group has finished do not
-   * count. Without a commit, it is counted from the start of the partition. Null if the end is unknown.
+   * count. Without a commit, it is counted from the start of the partition. Null if no leader answers.
    */
   readonly lag: number | null;
   readonly metadata: string;
@@ -113,7 +113,8 @@ function withLag(position: Position, bounds: Bounds | undefined): PartitionLag {
   const { topic, partition, committedOffset, metadata, memberId } = position;
   const offset = committedOffset === null ? null : Number(committedOffset);
   const lag = position.lag ?? (bounds === undefined ? null : lagAt(offset, bounds.start, bounds.end));
-  return { topic, partition, committedOffset, endOffset: bounds?.end ?? null, lag, metadata, memberId };
+  const endOffset = bounds === undefined || bounds === DELETED ? null : bounds.end;
+  return { topic, partition, committedOffset, endOffset, lag, metadata, memberId };
 }
 
 /**
@@ -165,21 +166,27 @@ interface Bounds {
   readonly end: number;
 }
 
-/**
- * Fetches the start and end offsets of partitions. A partition has no result if it does not exist or its leader does
- * not respond.
- */
+/** Members may keep the partitions of a deleted topic until their next rebalance. They have nothing to read there. */
+const DELETED: Bounds = { start: 0, end: 0 };
+
+/** Fetches the start and end offsets of partitions. A partition has no result if its leader does not respond. */
 export async function boundsOf(
   cluster: Cluster,
   places: readonly TopicPartition[],
 ): Promise<(place: TopicPartition) => Bounds | undefined> {
   const topics = [...new Set(places.map(({ topic }) => topic))];
-  if (topics.length > 0) await cluster.refresh(topics);
+  const found = topics.length > 0 ? (await cluster.refresh(topics)).topics : [];
+  const deleted = new Set(
+    found.filter(({ errorCode }) => errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION).map(({ name }) =>
+      name
+    ),
+  );
   const [starts, ends] = await Promise.all([
     reachableOffsets(cluster, places, EARLIEST),
     reachableOffsets(cluster, places, LATEST),
   ]);
   return (place) => {
+    if (deleted.has(place.topic)) return DELETED;
     const start = starts.get(keyOf(place));
     const end = ends.get(keyOf(place));
     return start === undefined || end === undefined ? undefined : { start, end };
