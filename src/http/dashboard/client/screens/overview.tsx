@@ -99,6 +99,7 @@ function Lagging() {
       columns={[
         {
           head: "Group",
+          class: "wrap",
           cell: ({ groupId }) => <GroupLink id={groupId} />,
         },
         { head: "Lag", class: "number", cell: (group) => lagText(group) },

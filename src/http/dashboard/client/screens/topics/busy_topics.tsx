@@ -31,7 +31,7 @@ export function BusyTopics() {
       rows={topics}
       keyOf={({ name }) => name}
       columns={[
-        { head: "Topic", cell: ({ name }) => <a href={hrefOf(["topics", name])}>{name}</a> },
+        { head: "Topic", class: "wrap", cell: ({ name }) => <a href={hrefOf(["topics", name])}>{name}</a> },
         { head: "Records in", class: "number", cell: ({ now }) => rate(now) },
         {
           head: "Share of the busiest",
