@@ -248,6 +248,11 @@ export interface MetricsSource {
    * work run.
    */
   groups(): Iterable<GroupSample | null>;
+  /**
+   * Reads the end offsets and timestamps that samples of groups have lacked since a monotonic time, so that the next
+   * sample has them. Returns null if none is missing.
+   */
+  readMissingLags(sinceMs: number): Promise<unknown> | null;
   clients(): readonly ClientSample[];
   disks(totals: PartitionTotals): readonly DiskSample[];
   /**

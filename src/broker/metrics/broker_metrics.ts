@@ -57,6 +57,8 @@ export interface RemoteEnd {
    * broker first queried the leader, returns the time of that query.
    */
   readableSince(offset: number): number | null;
+  /** Whether the record at `offset` already existed at that first query, so that it may have any age. */
+  predatesHistory(offset: number): boolean;
 }
 
 export class BrokerMetrics {
@@ -181,7 +183,8 @@ export class BrokerMetrics {
       (partition && timestampAfter(partition.log, from)) ?? Infinity,
     );
     const next = { topic, partition: index, offset: from, endOffset: bounds.highWatermark };
-    const timestamp = nowMs - estimatedMs > ESTIMATED_UP_TO_MS ? this.nextTimestamp(next) : null;
+    const mayBeOld = nowMs - estimatedMs > ESTIMATED_UP_TO_MS || remote?.predatesHistory(from);
+    const timestamp = mayBeOld ? this.nextTimestamp(next) : null;
     const sinceMs = timestamp === null ? estimatedMs : Math.min(timestamp, nowMs);
     return { lag, lagSeconds: sinceMs === Infinity ? -1 : Math.max(0, nowMs - sinceMs) / 1000 };
   }

@@ -31,11 +31,11 @@ class Page {
     this.#text = new MetricsText(format);
   }
 
-  *write(seesGroup: SeesGroup): PlainSteps<PagePieces> {
+  *write(sampled: readonly GroupSample[], seesGroup: SeesGroup): PlainSteps<PagePieces> {
     const { config, metrics, node } = this.#context;
     const totals = new PartitionTotals();
     const partitions = yield* collect(metrics.partitions(), (one) => totals.add(one));
-    const groups = (yield* collect(metrics.groups())).filter(({ groupId }) => seesGroup(groupId));
+    const groups = sampled.filter(({ groupId }) => seesGroup(groupId));
     const clients = metrics.clients().filter(({ groupId }) => groupId === "" || seesGroup(groupId));
     const shown = yield* this.#busiest(partitions, config.get("metrics.max.partitions"));
     const lagging = laggards(groups, config.get("metrics.max.group.partitions"));
@@ -194,7 +194,10 @@ function leastLagShown(groups: readonly GroupSample[], count: number, limit: num
 export function metricsPage(
   context: HttpContext,
   format: MetricsFormat,
-  seesGroup: SeesGroup = () => true,
+  { groups = [], seesGroup = () => true }: {
+    groups?: readonly GroupSample[];
+    seesGroup?: SeesGroup | undefined;
+  } = {},
 ): PlainSteps<PagePieces> {
-  return new Page(context, format).write(seesGroup);
+  return new Page(context, format).write(groups, seesGroup);
 }

@@ -1,8 +1,11 @@
 /** /metrics for Prometheus, and /live for live charts. */
 
 import { runSteps } from "../../core/work/runner.ts";
+import type { GroupSample } from "../../metrics/samples.ts";
+import { within } from "../../platform/time/within.ts";
 import type { HttpContext } from "../context.ts";
 import { jsonTextSteps } from "../json.ts";
+import { collect } from "../live/collect.ts";
 import { ClusterRight, GroupRight, TopicRight } from "../../security/acl/rights.ts";
 import { type Endpoint, get, withContext } from "../router.ts";
 import { anybody, type Sender } from "../sender.ts";
@@ -11,6 +14,8 @@ import { type SeesGroup, SharedPages } from "./shared_pages.ts";
 import { contentTypes, formatFor } from "../../metrics/text.ts";
 
 const NEEDS = [ClusterRight.DESCRIBE, TopicRight.DESCRIBE];
+/** How long a scrape waits for a round of reads. After that, it shows the lags that are known or estimated. */
+const LAG_WAIT_MS = 1_000;
 
 export const metricsEndpoints: readonly Endpoint<
   { readonly context: HttpContext; readonly pages: SharedPages }
@@ -34,10 +39,23 @@ export const metricsEndpoints: readonly Endpoint<
 
 /** The endpoints of a node's metrics. */
 export function openMetrics(context: HttpContext): Endpoint[] {
-  const pages = new SharedPages((format, seesGroup) =>
-    runSteps(metricsPage(context, format, seesGroup), { loop: context, what: "GET /metrics" })
-  );
+  const pages = new SharedPages(async (format, seesGroup) => {
+    const page = metricsPage(context, format, { groups: await sampleGroups(context), seesGroup });
+    return await runSteps(page, { loop: context, what: "GET /metrics" });
+  });
   return withContext(metricsEndpoints, { context, pages });
+}
+
+/** Samples the groups, and again after reading what their lags lacked: first ends of partitions, then timestamps. */
+async function sampleGroups(context: HttpContext): Promise<GroupSample[]> {
+  const { metrics, clock, timers } = context;
+  for (let round = 0;; round++) {
+    const sinceMs = clock.monotonicMs();
+    const groups = await runSteps(collect(metrics.groups()), { loop: context, what: "GET /metrics" });
+    const reading = round < 2 ? metrics.readMissingLags(sinceMs) : null;
+    if (reading === null) return groups;
+    await within(timers, LAG_WAIT_MS, reading);
+  }
 }
 
 function seenBy(sender: Sender): SeesGroup {

@@ -30,6 +30,7 @@ const NO_COUNTERS = new BrokerCounters();
 
 export class NodeMetrics implements MetricsSource {
   readonly rows = { partition: partitionMetrics, group: groupMetrics };
+  readonly readMissingLags: MetricsSource["readMissingLags"];
   readonly #node: ShownNode;
   readonly #clock: Clock;
   readonly #loopDelay: LoopDelay;
@@ -45,12 +46,18 @@ export class NodeMetrics implements MetricsSource {
 
   constructor(
     node: ShownNode,
-    parts: { readonly clock: Clock; readonly loopDelay: LoopDelay; readonly http: HttpCounters },
+    parts: {
+      readonly clock: Clock;
+      readonly loopDelay: LoopDelay;
+      readonly http: HttpCounters;
+      readonly readMissingLags: MetricsSource["readMissingLags"];
+    },
   ) {
     this.#node = node;
     this.#clock = parts.clock;
     this.#loopDelay = parts.loopDelay;
     this.#http = parts.http;
+    this.readMissingLags = parts.readMissingLags;
     const { quorum } = node;
     this.#onLeader();
     quorum.onLeadership(() => this.#onLeader());

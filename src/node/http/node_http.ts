@@ -161,14 +161,19 @@ export class NodeHttp {
     const counters = new HttpCounters();
     const limits = limitsOf(node.config);
     const load = new HttpLoad(limits, clock);
-    const metrics = new NodeMetrics(node, { clock, loopDelay, http: counters });
     const health = new NodeHealth(node, clock);
     const stopping = new AbortController();
     const timestamps = new NextTimestamps({ clock, logger, cluster: () => context.cluster() });
     const remoteEnds = new RemoteEnds({ clock, logger, cluster: () => context.cluster() });
+    const readMissingLags = (sinceMs: number) => {
+      const reads = [remoteEnds.readMissing(), timestamps.readMissing(sinceMs)];
+      return reads.some((one) => one !== null) ? Promise.all(reads) : null;
+    };
+    const metrics = new NodeMetrics(node, { clock, loopDelay, http: counters, readMissingLags });
     if (node.serving !== null) {
       node.serving.broker.metrics.remoteEnd = (topic, partition) => remoteEnds.find(topic, partition);
-      node.serving.broker.metrics.nextTimestamp = (place) => timestamps.find(place);
+      node.serving.broker.metrics.nextTimestamp = (place) =>
+        timestamps.find(place, context.image().topics.byName.get(place.topic)?.id);
     }
     this.#serving = { health, metrics, loopDelay, stopping, remoteEnds, timestamps, cluster: null };
     const context = this.#contextOf(node, this.#serving, load);

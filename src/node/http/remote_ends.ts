@@ -28,6 +28,7 @@ class Wanted implements Followed, RemoteEnd {
   highWatermark = -1;
   startOffset = 0;
   lookedMs = 0;
+  wasAsked = false;
   readonly #history: EndOffsetHistory;
 
   constructor(topic: string, partition: number, history: EndOffsetHistory) {
@@ -39,6 +40,10 @@ class Wanted implements Followed, RemoteEnd {
   readableSince(offset: number): number | null {
     return this.#history.readableSince(this, offset) ?? this.#history.startMs(this);
   }
+
+  predatesHistory(offset: number): boolean {
+    return this.#history.readableSince(this, offset) === null;
+  }
 }
 
 export class RemoteEnds {
@@ -46,7 +51,7 @@ export class RemoteEnds {
   readonly #wanted = new Map<string, Wanted>();
   readonly #history: EndOffsetHistory;
   #askedMs = -Infinity;
-  #isAsking = false;
+  #asking: Promise<void> | null = null;
 
   constructor(parts: RemoteEndsParts) {
     this.#parts = parts;
@@ -72,13 +77,21 @@ export class RemoteEnds {
   /** Refreshes the end offsets if the refresh interval has passed. Call this method about once a second. */
   look(): void {
     const nowMs = this.#parts.clock.monotonicMs();
-    if (this.#isAsking || this.#wanted.size === 0 || nowMs - this.#askedMs < INTERVAL_MS) return;
+    if (this.#asking !== null || this.#wanted.size === 0 || nowMs - this.#askedMs < INTERVAL_MS) return;
     for (const [key, { lookedMs }] of this.#wanted) {
       if (nowMs - lookedMs > UNUSED_MS) this.#wanted.delete(key);
     }
     this.#askedMs = nowMs;
-    this.#isAsking = true;
-    void this.#askAll().finally(() => this.#isAsking = false);
+    this.#asking = this.#askAll().finally(() => this.#asking = null);
+  }
+
+  /** Queries the partitions that have never been queried; null if there are none. */
+  readMissing(): Promise<void> | null {
+    if ([...this.#wanted.values()].every(({ wasAsked }) => wasAsked)) return null;
+    return Promise.resolve(this.#asking).then(async () => {
+      this.look();
+      await this.#asking;
+    });
   }
 
   async #askAll(): Promise<void> {
@@ -89,7 +102,7 @@ export class RemoteEnds {
     });
     for (const one of wanted) {
       const { start = 0, end = -1 } = boundsAt(one) ?? {};
-      [one.startOffset, one.highWatermark] = [start, end];
+      [one.startOffset, one.highWatermark, one.wasAsked] = [start, end, true];
     }
     const known = wanted.filter((one) => one.highWatermark >= 0);
     this.#history.look(known, this.#parts.clock.wallMs());

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { batch } from "../../harness/batches.ts";
 import { bootstrapOf, startBroker } from "../../harness/broker.ts";
+import { startCluster } from "../../harness/cluster.ts";
 import { runCommand } from "../../harness/command.ts";
 import { eventsOf } from "../../harness/events.ts";
 import { eventually } from "../../harness/eventually.ts";
@@ -73,6 +74,11 @@ Deno.test("the lag of a partition without a commit", async (t) => {
       }),
   );
 
+  await t.step("is named in the plan of a retention that deletes it", async () => {
+    const { stderr } = await sluice("topic alter t -c retention.ms=1h --dry-run");
+    assert.match(stderr, /group "g" would lose unread records/);
+  });
+
   await t.step("names no quota that holds back a producer with the same client id", async () => {
     const [{ clientId }] = (await json("group describe g")).members;
     await rest.done("PATCH", "/quotas", { clientId, limits: { producer_byte_rate: 10 } });
@@ -100,6 +106,29 @@ Deno.test("the lag of a partition without a commit", async (t) => {
     assert.match((await sluice("group describe g")).stderr, /a quota holds back group "g"/);
     assert.deepEqual((await rest.done("GET", "/consumer-groups/g")).throttledMembers, [member.memberId]);
   });
+
+  await t.step("is 0 once its topic is deleted", async () => {
+    await rest.done("DELETE", "/topics/t");
+    await eventually(async () => {
+      for (const line of ["group describe g", "group list"]) {
+        const { lag, isLagComplete } = await json(line);
+        assert.deepEqual([lag, isLagComplete, (await sluice(line)).stderr], [0, true, ""]);
+      }
+      const scrape = await Scrape.of(broker.httpUrl);
+      for (const name of ["lag_records", "unknown_lag_partitions", "max_lag_seconds"]) {
+        assert.equal(scrape.value(`sluice_group_${name}`, { group: "g" }), 0, name);
+      }
+    });
+  });
+
+  await t.step("has the age of the new records once the topic is created again", async () => {
+    await rest.done("POST", "/topics/t", { partitions: 1 });
+    await rest.done("POST", "/topics/t/produce", { value: "v", timestamp: Date.now() - HOUR_MS });
+    await eventually(async () => {
+      const seconds = (await Scrape.of(broker.httpUrl)).value("sluice_group_max_lag_seconds", { group: "g" });
+      assert.equal(Math.round(seconds! / 3_600), 1);
+    });
+  });
 });
 
 Deno.test("the lag in time counts the records of a transaction until it is aborted", async () => {
@@ -123,4 +152,33 @@ Deno.test("the lag in time counts the records of a transaction until it is abort
   await isBehindBy(0);
   await rest.done("POST", "/topics/t/produce", { value: "v", timestamp: Date.now() - HOUR_MS });
   await isBehindBy(1);
+});
+
+Deno.test("the first scrape after a commit has the lag in time, also of another broker's partition", async () => {
+  await using cluster = await startCluster({
+    nodes: 2,
+    configs: { "rebalance.mode": "off", "offsets.topic.num.partitions": 1 },
+    node: () => ({ http: "127.0.0.1:0" }),
+  });
+  const urls = cluster.ids.map((id) => cluster.node(id).httpUrl);
+  const rest = new Rest(urls[0]!);
+  // A scrape waits only briefly, so a busy machine may need several attempts. Each has its own topic.
+  let attempts = 0;
+  await eventually(async () => {
+    const topic = `t${attempts++}`;
+    await rest.done("POST", `/topics/${topic}`, { partitions: 2, replicationFactor: 1 });
+    const records = [0, 1].flatMap((partition) =>
+      [5, 3, 1].map((hours) => ({ partition, value: "v", timestamp: Date.now() - hours * HOUR_MS }))
+    );
+    await rest.done("POST", `/topics/${topic}/produce`, { records });
+    await rest.done("POST", "/consumer-groups/g/reset", { topics: [{ topic }], to: "1" });
+    const scrapes = await Promise.all(urls.map((url) => Scrape.of(url)));
+    const valuesOf = (name: string) =>
+      scrapes.flatMap((one) => one.find(name, { topic })).map(({ value }) => value);
+    assert.deepEqual(valuesOf("sluice_group_partition_lag_records"), [2, 2]);
+    assert.deepEqual(
+      valuesOf("sluice_group_partition_lag_seconds").map((seconds) => Math.round(seconds / 3_600)),
+      [3, 3],
+    );
+  });
 });

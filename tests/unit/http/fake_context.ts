@@ -71,6 +71,7 @@ const nobody: MetricsSource = {
   rows: { partition: [], group: [] },
   broker: () => [],
   groups: () => [],
+  readMissingLags: () => null,
   disks: () => [],
   quorum: () => null,
   gossip: () => null,

@@ -30,6 +30,11 @@ Deno.test("the age of a lag does not fall when the follower's segments move to r
 
   // The leader is first queried now, so it proves only that the record exists now.
   [follower.startOffset, follower.toldStartOffset] = [100, -1];
-  metrics.remoteEnd = () => ({ startOffset: 0, highWatermark: 100, readableSince: () => nowMs });
+  metrics.remoteEnd = () => ({
+    startOffset: 0,
+    highWatermark: 100,
+    readableSince: () => nowMs,
+    predatesHistory: () => true,
+  });
   assert.deepEqual(lag(), [[100, 400]]);
 });

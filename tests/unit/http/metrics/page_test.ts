@@ -15,7 +15,9 @@ async function pageOf(
 ): Promise<{ readonly samples: Sample[]; readonly yields: number }> {
   const { context, time } = fakeContext(metrics, settings);
   const clock = { ...context.clock, monotonicMs: () => time.nowMs += lookMs };
-  const page = metricsPage({ ...context, clock } as never, "prometheus");
+  const page = metricsPage({ ...context, clock } as never, "prometheus", {
+    groups: [...context.metrics.groups()].filter((one) => one !== null),
+  });
   const pieces = await runSteps(page, { loop: { ...context, clock }, what: "a test" });
   const text = pieces.map((piece) => new TextDecoder().decode(piece)).join("");
   return { samples: parseMetrics(text), yields: time.yields };

@@ -12,6 +12,7 @@ import { FakeNode } from "./shown_node.ts";
 function metricsOf(node: FakeNode): { readonly metrics: NodeMetrics; readonly time: { nowMs: number } } {
   const time = { nowMs: 0 };
   const metrics = new NodeMetrics(node.shown(), {
+    readMissingLags: () => null,
     clock: { monotonicMs: () => time.nowMs, wallMs: () => 0 },
     loopDelay: {} as LoopDelay,
     http: new HttpCounters(),
@@ -71,6 +72,7 @@ Deno.test("a leader that has to recover was elected uncleanly, once for each tim
   const shown = node.shown();
   const controller = { isActive: true, image: shown.quorum.image };
   const metrics = new NodeMetrics({ ...shown, controller } as never, {
+    readMissingLags: () => null,
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
     loopDelay: {} as LoopDelay,
     http: new HttpCounters(),
