@@ -1,5 +1,6 @@
 /** The internal state of streams and tables. It is stored under a symbol key, which hides it from user programs. */
 
+import type { Aggregation } from "../steps/aggregates.ts";
 import type { Change, Node, Step, TopicName } from "../graph/node.ts";
 import type { Program } from "../graph/program.ts";
 import {
@@ -122,13 +123,13 @@ export function chosenSerdes({ key, value }: Pick<AnyOptions, "key" | "value">, 
   };
 }
 
-/** The serdes of an aggregate's input, for its results. These are JSON, unless they are values, as in `reduce`. */
-export function aggregateSerdes({ program, keySerde, valueSerde }: Parts, isOfValues: boolean): Serdes {
+/** The serdes of an aggregate's input, for its results. These are JSON, unless they begin with a value, as in `reduce`. */
+export function aggregateSerdes({ program, keySerde, valueSerde }: Parts, { initial }: Aggregation): Serdes {
   const warn = (change: string) =>
     program.schemas.warn(
       `reduce keeps its results with the serde of its input, and ${change}; pass { value: "json" }`,
     );
-  return { keySerde, valueSerde: isOfValues ? readingBack(valueSerde, warn) : jsonSerde };
+  return { keySerde, valueSerde: initial === null ? readingBack(valueSerde, warn) : jsonSerde };
 }
 
 /** The serdes of a merged stream are those of the first one. */

@@ -70,9 +70,14 @@ interface Followed {
   readonly waiting: { readonly limitMs: number; readonly ends: ReadonlyMap<string, number> }[];
   /**
    * Set while neither this task nor its upstream tasks have records to process. Holds the time at which this pause
-   * began, and the task's offsets and stream time at that moment.
+   * began, the task's offsets and stream time at that moment, and the offsets of the upstream tasks.
    */
-  quiet: { readonly sinceMs: number; readonly offsets: string; readonly timeMs: number } | null;
+  quiet: {
+    readonly sinceMs: number;
+    readonly offsets: string;
+    readonly timeMs: number;
+    readonly stamp: string;
+  } | null;
   /** The stream time that the task should advance to because it is idle; -1 if the idle timeout has not passed. */
   clockMs: number;
   /** The task's `directMs` at an earlier look. */
@@ -197,10 +202,9 @@ export class StreamTime {
     // The idle timeout also restarts when an upstream task makes progress. The upstream task may have a backlog, and
     // may produce records for this task's partition only later.
     const stamp = before.map((one) => one.offsets).join();
-    if (isBehind || followed.quiet?.offsets !== offsets || this.#stamps.get(running) !== stamp) {
-      followed.quiet = isBehind ? null : { sinceMs: nowMs, offsets, timeMs };
+    if (isBehind || followed.quiet?.offsets !== offsets || followed.quiet.stamp !== stamp) {
+      followed.quiet = isBehind ? null : { sinceMs: nowMs, offsets, timeMs, stamp };
       followed.clockMs = -1;
-      this.#stamps.set(running, stamp);
       return;
     }
     const quietMs = nowMs - followed.quiet.sinceMs;
@@ -209,8 +213,6 @@ export class StreamTime {
       followed.clockMs = followed.quiet.timeMs + Math.floor(quietMs / 1_000) * 1_000;
     }
   }
-
-  readonly #stamps = new WeakMap<RunningTask, string>();
 
   #limitFor(subtopology: Subtopology, before: readonly Progress[]): number {
     const atMs = this.#parts.cluster.options.clock.monotonicMs();

@@ -132,7 +132,7 @@ export class Tasks {
    */
   async remove(revoked: TopicPartitions, { isCommitted }: { readonly isCommitted: boolean }): Promise<void> {
     const { standbys } = this.#parts;
-    const gone = this.#readersOf(revoked);
+    const gone = [...new Set(flatten(revoked).flatMap((place) => this.of(place) ?? []))];
     for (const { name, inputs } of gone) {
       const isWhole = inputs.every(({ topic, partition }) => revoked.get(topic)?.includes(partition));
       // Throws if only some of a task's partitions are revoked. The task must be closed, and nothing would then process
@@ -152,10 +152,6 @@ export class Tasks {
     // `onTasks` is called only if tasks were removed, because it also marks the program as running. That would be wrong
     // for a program that has never started a task.
     if (gone.length > 0) this.#tell();
-  }
-
-  #readersOf(places: TopicPartitions): readonly RunningTask[] {
-    return [...new Set(flatten(places).flatMap((place) => this.of(place) ?? []))];
   }
 
   /** The names of tasks whose asynchronous steps have made no progress since the last call. */

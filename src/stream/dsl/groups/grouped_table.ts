@@ -109,8 +109,7 @@ export class GroupedTable<K, V> {
     return new classes.KTable(aggregateOf(this.#made, {
       kind,
       options,
-      isOfValues: aggregation.initial === null,
-      code: aggregation.add,
+      aggregation,
       role: "subtract",
       make: (state) => aggregatingRows(state, aggregation),
     }));

@@ -20,10 +20,8 @@ import type { SessionWindows, Windowed, Windows } from "./windows.ts";
 interface WindowAggregate<K, A> {
   readonly kind: string;
   readonly windows: Windows;
-  readonly isOfValues: boolean;
-  readonly code: object;
+  readonly aggregation: Aggregation | SessionAggregation;
   readonly options: StoreOptions<K, NoInfer<A>>;
-  readonly make: (state: WindowState) => MakeStep;
 }
 
 /** Returns how long after its end a window still accepts late records, in milliseconds. */
@@ -73,10 +71,16 @@ function windowView({ store }: WindowState, isSession: boolean): View {
   };
 }
 
+function stepOf(state: WindowState, windows: Windows, aggregation: Aggregation): MakeStep {
+  if (windows.kind === "time") return aggregatingWindows(state, windows, aggregation);
+  if (windows.kind === "sliding") return aggregatingSlidingWindows(state, windows, aggregation);
+  return aggregatingSessions(state, windows, aggregation as SessionAggregation);
+}
+
 function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<Windowed<K>, A> {
   const { program, label } = made;
-  const { kind, windows, options } = of;
-  const usual = aggregateSerdes(made, of.isOfValues);
+  const { kind, windows, aggregation, options } = of;
+  const usual = aggregateSerdes(made, aggregation);
   const { keySerde, valueSerde } = chosenSerdes(checked(kind, options, STORE_OPTIONS), usual);
   const isSession = windows.kind === "session";
   // A session is open in the last millisecond of its gap (KAFKA-12718). But `suppress` emits it in the last millisecond
@@ -109,12 +113,12 @@ function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<W
     };
     return program.add([one], {
       kind,
-      code: of.code,
+      code: aggregation.add,
       roles: [kind === "count" ? "pass" : "fold", "window", windows.onClose ? "close" : "pass"],
       meets: members.filter((other) => other !== one),
       stores: [state.store],
       ...windows.onClose && { delayMs: lengthOf(windows) + closesAfter(windows) },
-      make: of.make(own),
+      make: stepOf(own, windows, aggregation),
     });
   });
   return new classes.KTable({
@@ -131,6 +135,55 @@ function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<W
   });
 }
 
+/** The aggregates that a grouped stream has with and without windows. `R` is the key of their results. */
+export abstract class Aggregates<K, V, R> {
+  /** Counts the records of each key, or of each key and window. */
+  count(options: StoreOptions<K, number> = {}): KTable<R, number> {
+    return this.aggregateWith("count", { initial: () => 0, add: (count: number) => count + 1 }, options);
+  }
+
+  /**
+   * Combines all values of a key. Starts with `initial`, or with the first value if `initial` is omitted. When
+   * `reducer` returns null, the row is removed and the next record starts a new aggregate.
+   */
+  reduce(
+    reducer: (all: V, value: V, key: K) => V,
+    initial?: undefined,
+    options?: StoreOptions<K, V>,
+  ): KTable<R, V>;
+  reduce<A>(
+    reducer: (all: A, value: V, key: K) => A,
+    initial: A,
+    options?: StoreOptions<K, NoInfer<A>>,
+  ): KTable<R, A>;
+  reduce<A>(
+    add: (all: A, value: V, key: K) => A,
+    initial?: A,
+    options: StoreOptions<K, NoInfer<A>> = {},
+  ): KTable<R, A> {
+    return this.aggregateWith("reduce", { add, initial: firstOf(initial) }, options);
+  }
+
+  /** Like {@link reduce}, but `initializer` creates the initial aggregate. */
+  aggregate<A>(
+    initializer: () => A,
+    aggregator: (aggregate: A, value: V, key: K) => A,
+    options: StoreOptions<K, NoInfer<A>> = {},
+  ): KTable<R, A> {
+    return this.aggregateWith(
+      "aggregate",
+      { initial: checkedInitializer(initializer), add: aggregator },
+      options,
+    );
+  }
+
+  protected abstract aggregateWith<A>(
+    kind: string,
+    aggregation: Aggregation,
+    options: StoreOptions<K, NoInfer<A>>,
+  ): KTable<R, A>;
+}
+
 /**
  * The records of a stream, grouped by key and window. A window's result stays in a store with a changelog until the
  * window's `grace` period is over.
@@ -140,69 +193,22 @@ function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<W
  * - records that arrive after the grace period of their window
  * - records without a value, in sliding windows only
  */
-export class WindowedStream<K, V> {
+export class WindowedStream<K, V> extends Aggregates<K, V, Windowed<K>> {
   readonly #made: StreamParts;
   readonly #windows: Exclude<Windows, SessionWindows>;
 
   constructor(made: StreamParts, windows: Exclude<Windows, SessionWindows>) {
+    super();
     this.#made = made;
     this.#windows = windows;
   }
 
-  /** Counts the records of each key and window. */
-  count(options: StoreOptions<K, number> = {}): KTable<Windowed<K>, number> {
-    return this.#aggregate("count", { initial: () => 0, add: (count: number) => count + 1 }, options);
-  }
-
-  /** Combines all values. Starts with `initial`, or with the first value if `initial` is omitted. */
-  reduce(
-    reducer: (all: V, value: V, key: K) => V,
-    initial?: undefined,
-    options?: StoreOptions<K, V>,
-  ): KTable<Windowed<K>, V>;
-  reduce<A>(
-    reducer: (all: A, value: V, key: K) => A,
-    initial: A,
-    options?: StoreOptions<K, NoInfer<A>>,
-  ): KTable<Windowed<K>, A>;
-  reduce<A>(
-    add: Aggregation["add"],
-    initial?: A,
-    options: StoreOptions<K, NoInfer<A>> = {},
-  ): KTable<Windowed<K>, A> {
-    return this.#aggregate("reduce", { add, initial: firstOf(initial) }, options);
-  }
-
-  /** Like {@link reduce}, but `initializer` creates the initial aggregate. */
-  aggregate<A>(
-    initializer: () => A,
-    aggregator: (aggregate: A, value: V, key: K) => A,
-    options: StoreOptions<K, NoInfer<A>> = {},
-  ): KTable<Windowed<K>, A> {
-    return this.#aggregate(
-      "aggregate",
-      { initial: checkedInitializer(initializer), add: aggregator },
-      options,
-    );
-  }
-
-  #aggregate<A>(
+  protected aggregateWith<A>(
     kind: string,
     aggregation: Aggregation,
     options: StoreOptions<K, NoInfer<A>>,
   ): KTable<Windowed<K>, A> {
-    const windows = this.#windows;
-    return aggregate(this.#made, {
-      kind,
-      windows,
-      options,
-      isOfValues: aggregation.initial === null,
-      code: aggregation.add,
-      make: (state) =>
-        windows.kind === "time"
-          ? aggregatingWindows(state, windows, aggregation)
-          : aggregatingSlidingWindows(state, windows, aggregation),
-    });
+    return aggregate(this.#made, { kind, windows: this.#windows, aggregation, options });
   }
 }
 
@@ -260,17 +266,9 @@ export class SessionWindowedStream<K, V> {
 
   #aggregate<A>(
     kind: string,
-    of: SessionAggregation,
+    aggregation: SessionAggregation,
     options: StoreOptions<K, NoInfer<A>>,
   ): KTable<Windowed<K>, A> {
-    const windows = this.#windows;
-    return aggregate(this.#made, {
-      kind,
-      windows,
-      options,
-      isOfValues: of.initial === null,
-      code: of.add,
-      make: (state) => aggregatingSessions(state, windows, of),
-    });
+    return aggregate(this.#made, { kind, windows: this.#windows, aggregation, options });
   }
 }

@@ -4,6 +4,7 @@ import { UsageError } from "../../../core/errors.ts";
 import type { MakeStep, TopicName } from "../../graph/node.ts";
 import type { Role } from "../../graph/proof/rules.ts";
 import { serdeAfter } from "../../serdes/serde.ts";
+import type { Aggregation } from "../../steps/aggregates.ts";
 import { rereadingView } from "../../steps/built_keys.ts";
 import type { Joiner } from "../../steps/joins/stream_joins.ts";
 import { joiningRows } from "../../steps/joins/table_joins.ts";
@@ -26,12 +27,7 @@ import { storeFor } from "../operator_store.ts";
 interface KeyedAggregate {
   readonly kind: string;
   readonly options: AnyOptions;
-  /**
-   * Whether the aggregate has the same type as the input values. If so, the aggregate uses the serde of the input
-   * values by default.
-   */
-  readonly isOfValues: boolean;
-  readonly code: object;
+  readonly aggregation: Aggregation;
   readonly role: Role;
   readonly make: (state: TableState) => MakeStep;
 }
@@ -39,17 +35,17 @@ interface KeyedAggregate {
 /** Builds the table that holds the aggregate of each key of a grouped stream or table. */
 export function aggregateOf(
   made: Parts,
-  { kind, options, isOfValues, make, role, ...operator }: KeyedAggregate,
+  { kind, options, aggregation, make, role }: KeyedAggregate,
 ): TableParts {
   checked(kind, options, HISTORY_OPTIONS);
-  const serdes = chosenSerdes(options, aggregateSerdes(made, isOfValues));
+  const serdes = chosenSerdes(options, aggregateSerdes(made, aggregation));
   const store = storeFor({ ...made, ...serdes }, kind, options);
   const state: TableState = { store, sendsPrevious: false };
   return {
     ...made,
     ...serdes,
     node: made.program.add([made.node], {
-      ...operator,
+      code: aggregation.add,
       kind,
       roles: [role],
       stores: [store],

@@ -84,7 +84,12 @@ export class GlobalReader {
     if (this.#isClosed) return;
     const often = { what: "check for new partitions", pauseMs: this.#options.metadataMaxAgeMs };
     this.#timer = repeat(this.#cluster.options, () => this.#lookForNew(), often);
-    while (await this.#readOnce());
+    for (let fetched; (fetched = await this.#fetcher.next()) !== null;) {
+      for (const record of fetched.records()) {
+        const pending = this.#apply(fetched, record);
+        if (pending !== undefined) await pending;
+      }
+    }
   }
 
   close(): void {
@@ -111,17 +116,6 @@ export class GlobalReader {
       if (known === undefined) continue;
       for (const point of await this.#newPartitions(topic, known)) this.#fetcher.add(point, point.offset);
     }
-  }
-
-  /** Fetches once and applies the records to the global tables. Returns false once the reader is closed. */
-  async #readOnce(): Promise<boolean> {
-    const fetched = await this.#fetcher.next();
-    if (fetched === null) return false;
-    for (const record of fetched.records()) {
-      const pending = this.#apply(fetched, record);
-      if (pending !== undefined) await pending;
-    }
-    return true;
   }
 
   /** Applies a record to the global tables. The caller must await a returned promise before the next record. */

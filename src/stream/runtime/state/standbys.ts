@@ -94,11 +94,6 @@ export class Standbys {
     return Object.fromEntries([...this.#copies.values()].map((copy) => [copy.name, lagOf(copy)]));
   }
 
-  /** True once the standby copies have been closed. */
-  get isClosed(): boolean {
-    return this.#isClosed;
-  }
-
   /**
    * Hands over the standby state of a task that now starts on this instance, and stops updating it. Returns null if
    * there is no copy.
@@ -227,11 +222,11 @@ export class Standbys {
    * Fetches once from a changelog and applies the records to its standby copy. Returns whether there is more to read.
    */
   async #readPiece(changelog: Changelog): Promise<boolean> {
-    const { copy, end, store, topic } = changelog;
+    const { copy, end, topic } = changelog;
     const fetched = await this.#fetch(changelog);
     if (fetched === null || !this.#isFollowed(changelog)) return false;
     try {
-      this.#restore(copy.local, store, { fetched, end });
+      this.#restore(changelog, fetched);
       const position = Math.max(positionOf(changelog)!, Math.min(fetched.nextOffset, end));
       copy.local.positions.set(topic, position);
       await copy.local.checkpoint();
@@ -242,11 +237,7 @@ export class Standbys {
     }
   }
 
-  #restore(
-    local: LocalState,
-    store: string,
-    { fetched, end }: { fetched: FetchedRecords; end: number },
-  ): void {
+  #restore({ copy: { local }, store, end }: Changelog, fetched: FetchedRecords): void {
     this.#isRestoring = true;
     try {
       for (const record of fetched.records()) if (record.offset < end) local.state.restore(store, record);

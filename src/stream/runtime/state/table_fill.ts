@@ -8,7 +8,7 @@
 
 import type { Cluster } from "../../../client/cluster.ts";
 import { topicConfigValues } from "../../../client/admin/configs.ts";
-import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
+import { startingPoints } from "../../../client/consumer/positions.ts";
 import type { Mark } from "../../task/task_parts.ts";
 import type { TaskState } from "../../task/task_state.ts";
 import type { StoreDescription } from "../../graph/topology.ts";
@@ -54,14 +54,11 @@ export class TableFill {
     const table = this.#tables.find(({ input, logged }) => Math.max(0, logged.ms) < input.offset);
     if (table === undefined) return void (this.#isDone = true);
     const { name, input, logged } = table;
-    const [start] = await findOffsets(this.#cluster, [input], { timestamp: EARLIEST });
-    if (start! > Math.max(0, logged.ms)) await this.#warnOfLoss(table, start!);
-    // Also looks up the end offset, because a recreated topic may end before the task's position.
-    const [last] = await findOffsets(this.#cluster, [input], {
-      timestamp: LATEST,
-      isolation: "read_committed",
-    });
-    const [from, end] = [Math.max(logged.ms, start!), Math.min(input.offset, last!)];
+    const [point] = await startingPoints(this.#cluster, [input], { at: "start" }, "read_committed");
+    const { startOffset, endOffset } = point!;
+    if (startOffset > Math.max(0, logged.ms)) await this.#warnOfLoss(table, startOffset);
+    // A recreated topic may end before the task's position.
+    const [from, end] = [Math.max(logged.ms, startOffset), Math.min(input.offset, endOffset)];
     if (from >= end) return void (logged.ms = input.offset);
     const fetched = await fetchPiece(this.#cluster, input, from);
     for (const record of fetched.records()) if (record.offset < end) this.#state.takeOver(name, record);

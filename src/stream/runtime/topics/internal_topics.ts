@@ -102,7 +102,7 @@ export async function prepareTopics(
     }
   }
   await checkMissing(missing.map(({ name }) => name));
-  await create(cluster, await withSizeOfSources(cluster, topology, missing));
+  if (missing.length > 0) await create(cluster, await withSizeOfSources(cluster, topology, missing));
   return counts;
 }
 
@@ -131,7 +131,6 @@ async function withSizeOfSources(
   topology: Topology,
   topics: NewTopic[],
 ): Promise<NewTopic[]> {
-  if (topics.length === 0) return topics;
   const internal = internalTopics(topology);
   const sinks = topology.subtopologies.flatMap((one) => one.sinks);
   const others = [...topicsRead(topology), ...sinks].filter((topic) => !internal.has(topic));
@@ -165,7 +164,6 @@ export async function countExisting(cluster: Cluster, topology: Topology): Promi
  * time.
  */
 async function create(cluster: Cluster, topics: readonly NewTopic[]): Promise<void> {
-  if (topics.length === 0) return;
   await createMissingTopics(cluster, topics);
   // Waits until the new topics appear in the brokers' metadata. `allowAutoCreate` makes the client wait for an unknown
   // topic instead of failing.

@@ -6,16 +6,13 @@ import { UsageError } from "../../../core/errors.ts";
 import { matches, type Topology } from "../../graph/topology.ts";
 import type { StreamOptions } from "../options.ts";
 
-const hasPatterns = ({ subtopologies }: Topology) =>
-  subtopologies.some(({ patterns }) => patterns.length > 0);
-
 /**
  * The topology with the currently matching topics added to its sources. Throws {@link UsageError} when a pattern
  * matches no topic.
  */
 export async function withMatchingTopics(cluster: Cluster, options: StreamOptions): Promise<Topology> {
   const { topology, deadLetterTopic, lateTopic } = options;
-  if (!hasPatterns(topology)) return topology;
+  if (topology.subtopologies.every(({ patterns }) => patterns.length === 0)) return topology;
   const names = (await listTopics(cluster)).map(({ name }) => name).sort()
     .filter((name) => name !== deadLetterTopic && name !== lateTopic);
   const subtopologies = topology.subtopologies.map((subtopology) => {

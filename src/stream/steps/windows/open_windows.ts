@@ -3,11 +3,10 @@
  * closed windows.
  */
 
-import type { Windowed } from "../../dsl/groups/windows.ts";
 import type { Step } from "../../graph/node.ts";
 import type { OperatorTime } from "../../task/operator_time.ts";
 import type { StoreSpec } from "../../stores/store.ts";
-import type { TimeRow, TimeStore } from "../../stores/time_store.ts";
+import type { TimeStore } from "../../stores/time_store.ts";
 import type { TaskParts } from "../../task/task_parts.ts";
 
 export interface WindowState {
@@ -23,15 +22,9 @@ export interface WindowState {
 interface WindowForm {
   /**
    * The time from the timestamp in a window's store key to the last millisecond of the window. For a fixed-size window,
-   * this is the size minus 1 ms.
+   * this is the size minus 1 ms. A session is stored by its end, which is also the timestamp of its result.
    */
   readonly spanMs: number;
-  readonly windowOf: (key: unknown, row: TimeRow<unknown>) => Windowed<unknown>;
-  /**
-   * If true, a result's timestamp is the end of its window, as for session windows. If false, it is the timestamp of
-   * the window's last record.
-   */
-  readonly isTimedByEnd: boolean;
   /** How long after its last millisecond a window's final result is emitted; null if each update is emitted instead. */
   readonly emitsAfterMs: number | null;
 }
@@ -56,7 +49,7 @@ interface OpenWindows {
 export function openWindows(
   task: TaskParts,
   { store, member = 0 }: WindowState,
-  { spanMs, windowOf, isTimedByEnd, emitsAfterMs, next }: WindowForm & { readonly next: Step },
+  { spanMs, emitsAfterMs, next }: WindowForm & { readonly next: Step },
 ): OpenWindows {
   const rows = task.store(store);
   const each = task.attempts.separate(next, { isOfTable: true });
@@ -69,8 +62,8 @@ export function openWindows(
     if (beforeMs <= closed.ms || last < 0) return;
     closed.ms = beforeMs;
     for (const [key, row] of rows.between(first, last)) {
-      const timestamp = isTimedByEnd ? row.time : row.timestamp;
-      each(windowOf(key, row), { next: row.value, previous: null }, timestamp, []);
+      const timestamp = spanMs === 0 ? row.time : row.timestamp;
+      each({ key, ...rows.windowOf(row) }, { next: row.value, previous: null }, timestamp, []);
     }
   };
   if (emitsAfterMs !== null) {

@@ -22,8 +22,6 @@ export const aggregatingSessions = (
 (task, next) => {
   const { rows, observed, close, late } = openWindows(task, state, {
     spanMs: 0,
-    windowOf: (key, { time, second }) => ({ key, start: second, end: time }),
-    isTimedByEnd: true,
     emitsAfterMs: onClose ? graceMs + gapMs : null,
     next,
   });

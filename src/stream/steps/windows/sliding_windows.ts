@@ -89,8 +89,6 @@ export const aggregatingSlidingWindows = (
 (task, next) => {
   const { rows, observed, close, late } = openWindows(task, state, {
     spanMs: differenceMs,
-    windowOf: (key, { time }) => ({ key, start: time, end: time + differenceMs }),
-    isTimedByEnd: false,
     emitsAfterMs: onClose ? graceMs : null,
     next,
   });

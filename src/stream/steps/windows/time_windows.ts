@@ -15,8 +15,6 @@ export const aggregatingWindows = (
 (task, next) => {
   const { rows, observed, close, late } = openWindows(task, state, {
     spanMs: sizeMs - 1,
-    windowOf: (key, { time }) => ({ key, start: time, end: time + sizeMs }),
-    isTimedByEnd: false,
     emitsAfterMs: onClose ? graceMs : null,
     next,
   });
