@@ -5,6 +5,7 @@ import type { Cluster } from "./cluster.ts";
 import { fetchOnce } from "./consumer/fetch_once.ts";
 import type { FetchedRecord } from "./consumer/fetched.ts";
 import { BrokerError, UnreachableError } from "./errors.ts";
+import type { CommittedOffset } from "./group/group_offsets.ts";
 import { keyOf } from "./group/topic_partitions.ts";
 import { EARLIEST, LATEST, reachableOffsets } from "./offsets.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "./partitioner.ts";
@@ -55,9 +56,13 @@ export interface TopicKeys {
 }
 
 /** The cluster must have the metadata of `topic`. */
-export async function topicKeysOf(cluster: Cluster, topic: string): Promise<TopicKeys> {
+export async function topicKeysOf(
+  cluster: Cluster,
+  topic: string,
+  read?: readonly CommittedOffset[],
+): Promise<TopicKeys> {
   const count = cluster.known(topic)?.partitions.length ?? 0;
-  const keys = count > 1 ? await newestKeys(cluster, topic) : [];
+  const keys = count > 1 ? await newestKeys(cluster, topic, read) : [];
   if (keys.length === 0) return { keys, hashes: [], isPlain: false };
   return { keys, hashes: fittingPartitioners(keys, count), isPlain: areEnoughKeys(keys, count) };
 }
@@ -75,21 +80,32 @@ export async function keyPlacementOf(cluster: Cluster, topic: string): Promise<K
   return shown.keys.length === 0 ? null : placementOf(shown);
 }
 
-/** Copies of the last keys of a topic whose metadata the client has. Partitions that cannot be read are left out. */
-export async function newestKeys(cluster: Cluster, topic: string): Promise<PlacedKey[]> {
+/**
+ * Copies of the last keys of a topic whose metadata the client has. Partitions that cannot be read are left out. With the
+ * positions of a group, these are the last keys that it has `read`.
+ */
+export async function newestKeys(
+  cluster: Cluster,
+  topic: string,
+  read?: readonly CommittedOffset[],
+): Promise<PlacedKey[]> {
   const places = (cluster.known(topic)?.partitions ?? []).map(({ index }) => ({ topic, partition: index }));
-  const [starts, ends] = await Promise.all([
+  const [starts, latest] = await Promise.all([
     reachableOffsets(cluster, places, EARLIEST),
     reachableOffsets(cluster, places, LATEST),
   ]);
+  const ends = read ? new Map(read.map((one) => [keyOf(one), Number(one.offset)])) : latest;
   const filled = places.filter((place) => starts.get(keyOf(place))! < ends.get(keyOf(place))!);
   const [rows, tombstones]: [PlacedKey[], PlacedKey[]] = [[], []];
   await Promise.all(
     filled.slice(0, MAX_PARTITIONS).map(async (place) => {
-      const offset = Math.max(starts.get(keyOf(place))!, ends.get(keyOf(place))! - LAST_OFFSETS);
+      const end = ends.get(keyOf(place))!;
+      const offset = Math.max(starts.get(keyOf(place))!, end - LAST_OFFSETS);
       try {
         const options = { offset, maxBytes: FETCH_BYTES, isolation: "read_uncommitted" } as const;
-        for (const { key, value, headers } of (await fetchOnce(cluster, place, options)).records()) {
+        for (const record of (await fetchOnce(cluster, place, options)).records()) {
+          if (read && record.offset >= end) break;
+          const { key, value, headers } = record;
           // librdkafka spreads the records with an empty key.
           if (!key?.length) continue;
           (value === null ? tombstones : rows).push({

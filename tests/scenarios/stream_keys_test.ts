@@ -418,8 +418,9 @@ Deno.test("state that Java's hash has placed goes on, and each start says what t
   const leftJoined = () =>
     newKeys().groupByKey().count({ store: "n" }).leftJoin(table("b"), (count) => count).to("out");
   const { keys, values, warnings } = await inSteps(async ({ write, during, lab }) => {
-    // The program has read some of the table, as one of an earlier release has.
-    await lab.produce("b", [{ key: encodeUtf8("x"), value: encodeUtf8("1"), timestamp: 0, headers: [] }]);
+    // The program has read enough of the table to count as long running, as one of an earlier release has.
+    const row = { value: encodeUtf8("1"), timestamp: 0, headers: [] };
+    await lab.produce("b", [..."uvwxyz"].map((key) => ({ ...row, key: encodeUtf8(key) })));
     await during(leftJoined, () => write("a"));
     await write("b", crcPartitionOfKey);
     for (let start = 0; start < 2; start++) await during(leftJoined, () => write("a"));
@@ -455,7 +456,6 @@ for (const [kind, join] of Object.entries(joinsWith)) {
       assert.match(String(await (await start()).ended), advice);
       assert.deepEqual(await lab.read("out"), []);
       await during(() => join(placed, () => placed().toTable()));
-      lab.warnings.splice(0, Infinity, ...lab.warnings.filter((text) => !text.startsWith('store "b-t')));
     });
     assert.deepEqual(found, { keys: KEYS, values: ["1"], warnings: "" });
   });

@@ -100,12 +100,13 @@ Deno.test("a store is refused when its keys would go to other partitions than th
 
 Deno.test("a store goes on when its keys may stay in their partitions", async () => {
   assert.deepEqual(await run([direct, through()], { partitions: 1 }), { values: ["2"], warnings: [] });
-  const partitioners = [through({ partitioner: () => 0 }), through({ partitioner: () => 1 - 1 })];
-  for (const versions of [[direct, through()], partitioners]) {
-    const { values, warnings } = await run(versions);
-    assert.deepEqual(values, ["2"]);
-    assert.match(warnings.join(), /keys may be separated from their rows in store "n"/);
-  }
+  assert.deepEqual(await run([direct, through(), direct]), { values: ["3"], warnings: [] });
+  const { values, warnings } = await run([
+    through({ partitioner: () => 0 }),
+    through({ partitioner: () => 1 - 1 }),
+  ]);
+  assert.deepEqual(values, ["2"]);
+  assert.match(warnings.join(), /keys may be separated from their rows in store "n"/);
 });
 
 Deno.test("a deployment accepts the changes of state only until it has run", async () => {

@@ -188,15 +188,20 @@ function operatorNotes(
   ];
 }
 
-/** `kept` lists the changelogs that still exist from any earlier version of the program. */
+/**
+ * `kept` lists the changelogs that still exist from any earlier version of the program. `isUnread` tells whether the
+ * application has yet to read its first record of a topic; stores of such topics come and go without a loss.
+ */
 export function storeChanges(
   former: readonly KnownStore[],
   now: readonly KnownStore[],
-  kept: readonly string[] = [],
+  { kept = [] as readonly string[], isUnread = (_topic: string): boolean => false } = {},
 ): StoreChanges {
   const named = (stores: readonly KnownStore[], name: string) => stores.find((one) => one.name === name);
-  const added = now.filter(({ name, isFilled }) => !isFilled && named(former, name) === undefined);
-  const removed = former.filter(({ name }) => named(now, name) === undefined);
+  const missingFrom = (stores: readonly KnownStore[]) => ({ name, inputs }: KnownStore) =>
+    named(stores, name) === undefined && !inputs?.every(isUnread);
+  const added = now.filter(missingFrom(former)).filter(({ isFilled }) => !isFilled);
+  const removed = former.filter(missingFrom(now));
   const begin = added.map(({ name, topic }) =>
     kept.includes(topic)
       ? `store "${name}" is used again and continues with its old state in ${topic}, without the records ` +
@@ -264,7 +269,10 @@ export function storeChanges(
       : [];
   });
   // Reports a conflict if one store was removed and another was added, because the store was most likely renamed.
-  const isRenamed = added.length > 0 && removed.some(({ isFilled }) => !isFilled);
+  // A table can be filled again from its topic, but not through `toTable`, whose store names no operator.
+  const isRenamed = removed.some(({ isFilled, inputs = [] }) =>
+    added.some((one) => !isFilled || (one.operators?.length === 0 && isSameList(inputs, one.inputs ?? [])))
+  );
   return isRenamed
     ? { conflicts: [...conflicts, ...end, ...begin], notes: mixed }
     : { conflicts, notes: [...end, ...begin, ...mixed] };

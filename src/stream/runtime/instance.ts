@@ -221,8 +221,7 @@ export class StreamInstance {
       firstTopics: this.#firstTopics,
       onAssigned: () => application.onRunning(),
     });
-    const hasChanged = () => keys.follow().then(haveTopicsChanged);
-    const upkeep = this.#upkeep = this.#startUpkeep(session, topology, hasChanged);
+    const upkeep = this.#upkeep = this.#startUpkeep(session, topology, haveTopicsChanged);
     if (this.#isStopped) await session.close();
     await session.run().finally(() => upkeep.cancel());
   }

@@ -18,7 +18,14 @@ import {
 } from "../../../client/stream_application.ts";
 import { KeyPlacements } from "./key_placements.ts";
 import { movedKeys, strandedRecords } from "./route_changes.ts";
-import { hasLostGroup, hasPositions, lostTopics, trimmedStarts, warnOfRetention } from "./state_checks.ts";
+import {
+  hasLostGroup,
+  isUnread,
+  lostTopics,
+  positionsOf,
+  trimmedStarts,
+  warnOfRetention,
+} from "./state_checks.ts";
 
 export interface Remembered {
   readonly stores: readonly KnownStore[];
@@ -133,11 +140,7 @@ export class Application {
         trimmed,
       };
       if (former !== null) {
-        // A version whose first start was refused has no state. Older releases noted no ids.
-        if (Object.keys(former.ids).length > 0 || await hasPositions(this.#cluster, applicationId)) {
-          this.#compare(former, stores, existing);
-          await this.#compareRoutes(former, stores);
-        }
+        await this.#compare(former, stores, existing);
         const isNew = (topic: string) =>
           stores.some((one) => one.topic === topic) && !former.stores.some((one) => one.topic === topic);
         this.#expected = internal.filter((topic) => former.topics.includes(topic) && !isNew(topic));
@@ -149,7 +152,9 @@ export class Application {
         }
         this.#next = next;
       } else if (internal.length > 0) {
-        await this.#warnOfNew(stores.filter(({ topic, isFilled }) => !isFilled && !existing.includes(topic)));
+        // It may have run before: without stores, or with an older release.
+        const added = stores.filter(({ topic }) => !existing.includes(topic));
+        await this.#compare({ ...next, stores: [], topics: [], ids: {} }, added, []);
         await this.#write({ ...next, ids: {} });
         this.#next = next;
       }
@@ -292,10 +297,19 @@ export class Application {
       "are written again.";
   }
 
-  #compare(former: Remembered, stores: readonly KnownStore[], existing: readonly string[]): void {
-    const { applicationId } = this.#topology;
-    const kept = existing.filter((topic) => former.topics.includes(topic));
-    const { conflicts, notes } = storeChanges(former.stores, stores, kept);
+  async #compare(
+    former: Remembered,
+    stores: readonly KnownStore[],
+    existing: readonly string[],
+  ): Promise<void> {
+    const [cluster, { applicationId }] = [this.#cluster, this.#topology];
+    const positions = await positionsOf(cluster, applicationId);
+    // A version whose first start was refused has no state. Older releases noted no ids.
+    if (Object.keys(former.ids).length === 0 && positions.length === 0) return;
+    const { conflicts, notes } = storeChanges(former.stores, stores, {
+      kept: existing.filter((topic) => former.topics.includes(topic)),
+      isUnread: (topic) => cluster.known(topic) !== undefined && isUnread(positions, topic),
+    });
     if (conflicts.length > 0 && !this.#isAccepted) {
       throw new UsageError(
         `the stores of "${applicationId}" have changed: ${conflicts.join("; ")}. To keep the state of a ` +
@@ -303,22 +317,14 @@ export class Application {
           this.#waysOut,
       );
     }
-    for (const note of [...conflicts, ...notes]) this.#cluster.options.logger.warn(note);
-  }
-
-  async #compareRoutes(former: Remembered, stores: readonly KnownStore[]): Promise<void> {
-    const versions = { former, stores, topology: this.#topology };
-    const found = [await strandedRecords(this.#cluster, versions), await movedKeys(this.#cluster, versions)];
+    const versions = { former, stores, positions, topology: this.#topology };
+    const found = [await strandedRecords(cluster, versions), await movedKeys(cluster, versions)];
     // One refusal names all problems, because one flag accepts them all.
-    const conflicts = found.flatMap((one) => one.conflicts);
-    if (conflicts.length > 0) this.#refuse(conflicts.join("; "));
-    for (const note of found.flatMap((one) => one.notes)) this.#cluster.options.logger.warn(note);
-  }
-
-  /** Warns that `stores` start empty, if the application has run before: without stores, or with an older release. */
-  async #warnOfNew(stores: readonly KnownStore[]): Promise<void> {
-    if (stores.length === 0 || !await hasPositions(this.#cluster, this.#topology.applicationId)) return;
-    for (const note of storeChanges([], stores).notes) this.#cluster.options.logger.warn(note);
+    const moves = found.flatMap((one) => one.conflicts);
+    if (moves.length > 0) this.#refuse(moves.join("; "));
+    for (const note of [...conflicts, ...notes, ...found.flatMap((one) => one.notes)]) {
+      cluster.options.logger.warn(note);
+    }
   }
 
   async #write(remembered: Remembered): Promise<void> {

@@ -24,6 +24,9 @@ const PREFIX = "keys of ";
 export const isPlacedBy = (topic: string) => ({ placements = [] }: KnownStore) =>
   placements.some((one) => one.topic === topic);
 
+/** The entry with the hash that has placed the rows of a store. Without one, that is Java's. */
+export const hashEntry = ({ name }: KnownStore) => `partitioner of ${name}`;
+
 export class KeyPlacements implements PlacingSchemas {
   readonly #cluster: Cluster;
   readonly #topology: Topology;

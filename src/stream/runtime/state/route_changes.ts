@@ -1,29 +1,36 @@
 /** Finds the harm that a new version of a program would do by sending records another way than the version before. */
 
 import type { Cluster } from "../../../client/cluster.ts";
-import { keyPlacementOf } from "../../../client/key_placement.ts";
+import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
+import { placementOf, type TopicKeys, topicKeysOf } from "../../../client/key_placement.ts";
+import { PARTITIONER_NAMES } from "../../../client/partitioner.ts";
+import { readEntries, writeEntry } from "../../../client/stream_application.ts";
 import { counted } from "../../../core/text/amounts.ts";
-import { type Move, movesOf, placementInWords } from "../../graph/placements.ts";
+import { type Move, movesOf, type Placement, placementInWords } from "../../graph/placements.ts";
 import type { KnownStore, StoreChanges } from "../../graph/store_changes.ts";
 import { internalTopics, type Topology } from "../../graph/topology.ts";
 import type { Remembered } from "./application.ts";
-import { committedRecords, hasCommittedRecord, isUnread, positionsOf, rangesOf } from "./state_checks.ts";
+import { hashEntry } from "./key_placements.ts";
+import { committedRecords, hasCommittedRecord, isUnread, rangesOf } from "./state_checks.ts";
 
 /** How many records of a topic are read to count them. */
 const MAX_COUNTED = 10_000;
 
 const SUFFIX = "-repartition";
 
+const isOfSource = ({ by }: Placement) => by === "producers";
+
 interface Versions {
   readonly former: Remembered;
   readonly topology: Topology;
   readonly stores: readonly KnownStore[];
+  readonly positions: readonly CommittedOffset[];
 }
 
 /** Describes the unprocessed records of repartition topics that would not get to where they were sent. */
 export async function strandedRecords(
   cluster: Cluster,
-  { former, topology, stores }: Versions,
+  { former, topology, stores, positions }: Versions,
 ): Promise<StoreChanges> {
   const { applicationId } = topology;
   const internal = internalTopics(topology);
@@ -36,7 +43,7 @@ export async function strandedRecords(
       former.stores.some((one) => one.name === name && one.repartitions?.includes(topic))
     );
     if ((internal.has(topic) && missed === undefined) || (isLastKnown && !(topic in former.ids))) continue;
-    const amount = await unprocessedIn(cluster, applicationId, topic);
+    const amount = await unprocessedIn(cluster, topic, positions);
     if (amount === null) continue;
     const name = topic.slice(applicationId.length + 1, -SUFFIX.length);
     problems.push(
@@ -50,19 +57,22 @@ export async function strandedRecords(
 }
 
 /** The number of records behind the group's positions, in words; null if there are none. */
-async function unprocessedIn(cluster: Cluster, groupId: string, topic: string): Promise<string | null> {
+export async function unprocessedIn(
+  cluster: Cluster,
+  topic: string,
+  positions: Versions["positions"],
+): Promise<string | null> {
   await cluster.refresh([topic]);
   if (cluster.known(topic) === undefined) return null;
-  const positions = await positionsOf(cluster, groupId);
   let [count, unread] = [0, 0];
   for (const range of await rangesOf(cluster, topic)) {
     const position = positions.find((one) => one.topic === topic && one.partition === range.partition);
-    const start = Math.max(range.start, Number(position?.offset ?? 0));
+    const startOffset = Math.max(range.startOffset, Number(position?.offset ?? 0));
     // An open transaction hides the records behind it, and some of these may be committed.
-    unread += range.highWatermark - range.end;
-    for await (const { offset } of committedRecords(cluster, { ...range, start })) {
+    unread += range.highWatermark - range.endOffset;
+    for await (const { offset } of committedRecords(cluster, { ...range, startOffset })) {
       if (++count < MAX_COUNTED) continue;
-      unread += range.end - offset - 1;
+      unread += range.endOffset - offset - 1;
       break;
     }
   }
@@ -70,27 +80,42 @@ async function unprocessedIn(cluster: Cluster, groupId: string, topic: string): 
   return `${unread > 0 ? "up to " : ""}${counted(count + unread, "unprocessed record")}`;
 }
 
-/** Describes the stores whose keys would go to other partitions than those that have their rows. */
+/**
+ * Describes the stores whose keys would go to other partitions than those that have their rows. If one source of a join
+ * gets a repartition topic, notes for that topic the hash with which the producers have placed the rows.
+ */
 export async function movedKeys(
   cluster: Cluster,
-  { former, topology, stores }: Versions,
+  { former, topology, stores, positions }: Versions,
 ): Promise<StoreChanges> {
   const [conflicts, notes]: [string[], string[]] = [[], []];
-  const positions = await positionsOf(cluster, topology.applicationId);
-  const movesRows = ({ from }: Move) => from.by !== "producers" || !isUnread(positions, from.topic);
-  for (const { name, topic, placements = [] } of stores) {
-    const before = former.stores.find((one) => one.name === name);
-    const moves = movesOf(before ? placementsIn(former, before) : [], placements).filter(movesRows);
+  const { applicationId } = topology;
+  const movesRows = ({ from }: Move) => !isOfSource(from) || !isUnread(positions, from.topic);
+  for (const store of stores) {
+    const { name, topic, placements: now = [] } = store;
+    const before = placementsIn(former, name);
+    const moves = movesOf(before, now).filter(movesRows);
     if (moves.length === 0 || (cluster.known(topic)?.partitions.length ?? 0) <= 1) continue;
     if (!await hasCommittedRecord(cluster, topic)) continue;
-    let certain = moves.find(({ isCertain }) => isCertain);
-    for (const move of moves) {
-      const source = [move.from, move.to].find(({ by }) => by === "producers");
-      if (certain !== undefined || source === undefined) continue;
+    const samples: TopicKeys[] = [];
+    for (const source of [...before, ...now].filter(isOfSource)) {
       await cluster.refresh([source.topic]);
-      if ((await keyPlacementOf(cluster, source.topic) ?? "java") !== "java") certain = move;
+      samples.push(await topicKeysOf(cluster, source.topic, before.includes(source) ? positions : undefined));
     }
+    const shown = samples.filter(({ keys }) => keys.length > 0);
+    const hashes = PARTITIONER_NAMES.filter((hash) =>
+      shown.every((one) => placementOf(one) !== "other" && one.hashes.includes(hash))
+    );
+    const noted = (await readEntries(cluster, applicationId)).get(hashEntry(store)) ?? "java";
+    const hash = shown.length > 0 && before.every(isOfSource) && now.some(isOfSource)
+      ? hashes[0]
+      : hashes.find((one) => one === noted);
+    if (hash && hash !== noted) await writeEntry(cluster, applicationId, [hashEntry(store), hash]);
+    const certain = moves.find(({ isCertain }) => isCertain) ?? (hash ? undefined : moves[0]);
     const { from, to } = certain ?? moves[0]!;
+    // Text has the same bytes whoever writes it, so the hash alone decides.
+    const isOfText = moves.every((move) => move.from.keys === "text" && move.to.keys === "text");
+    if (!certain && shown.length > 0 && isOfText) continue;
     (certain ? conflicts : notes).push(
       `keys ${certain ? "would" : "may"} be separated from their rows in store "${name}": their partitions ` +
         `were chosen by ${placementInWords(from)}, and are now chosen by ${placementInWords(to)}` +
@@ -101,7 +126,8 @@ export async function movedKeys(
 }
 
 /** Earlier releases have not recorded placements. Without repartition topics, they were those of the sources. */
-function placementsIn({ topics }: Remembered, { placements, sources = [] }: KnownStore) {
+function placementsIn({ topics, stores }: Remembered, name: string): readonly Placement[] {
+  const { placements, sources = [] } = stores.find((one) => one.name === name) ?? {};
   if (placements !== undefined || topics.some((topic) => topic.endsWith(SUFFIX))) return placements ?? [];
-  return sources.map((topic) => ({ topic, by: "producers" } as const));
+  return sources.map((topic) => ({ topic, by: "producers" }));
 }

@@ -4,10 +4,10 @@ import { topicConfigValues } from "../../../client/admin/configs.ts";
 import { createTopics } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import type { FetchedRecord } from "../../../client/consumer/fetched.ts";
+import { type StartingPoint, startingPoints } from "../../../client/consumer/positions.ts";
 import { CoordinatorClient } from "../../../client/group/coordinator_client.ts";
 import { DEAD, GroupAdmin } from "../../../client/group/group_admin.ts";
 import { type CommittedOffset, fetchOffsets } from "../../../client/group/group_offsets.ts";
-import type { TopicPartition } from "../../../client/leaders.ts";
 import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { Changelog } from "../../graph/topology.ts";
@@ -18,11 +18,6 @@ export function positionsOf(cluster: Cluster, groupId: string): Promise<readonly
   const coordinator = new CoordinatorClient(cluster, groupId);
   return fetchOffsets(cluster, coordinator, groupId, null, { requireStable: false })
     .finally(() => coordinator.close());
-}
-
-/** Whether the group has committed any offset. */
-export async function hasPositions(cluster: Cluster, groupId: string): Promise<boolean> {
-  return (await positionsOf(cluster, groupId)).length > 0;
 }
 
 /** Whether a group with these `positions` has yet to commit its first record of `topic`. */
@@ -41,7 +36,7 @@ export async function lostTopics(
   groupId: string,
   unknown: readonly string[],
 ): Promise<string[]> {
-  if (unknown.length === 0 || !await hasPositions(cluster, groupId)) return [];
+  if (unknown.length === 0 || (await positionsOf(cluster, groupId)).length === 0) return [];
   // Asks the controller whether the topics exist, with a validate-only CreateTopics request. A broker's metadata may be
   // stale.
   const trials = unknown.map((name) => ({ name, partitions: 1, replicationFactor: 1, configs: [] }));
@@ -69,31 +64,21 @@ export async function hasLostGroup(
   return false;
 }
 
-/** The offsets of a partition. `end` is the last stable offset. */
-interface Range extends TopicPartition {
-  readonly start: number;
-  readonly end: number;
-  readonly highWatermark: number;
-}
+/** The offsets of a partition. `endOffset` is the last stable offset. */
+type Range = StartingPoint & { readonly highWatermark: number };
 
 export async function rangesOf(cluster: Cluster, topic: string): Promise<Range[]> {
   const places = (await cluster.topic(topic)).partitions.map(({ index }) => ({ topic, partition: index }));
-  const starts = await findOffsets(cluster, places, { timestamp: EARLIEST });
-  const ends = await findOffsets(cluster, places, { timestamp: LATEST, isolation: "read_committed" });
+  const points = await startingPoints(cluster, places, { at: "start" }, "read_committed");
   const highs = await findOffsets(cluster, places, { timestamp: LATEST, isolation: "read_uncommitted" });
-  return places.map((place, at) => ({
-    ...place,
-    start: starts[at]!,
-    end: ends[at]!,
-    highWatermark: highs[at]!,
-  }));
+  return points.map((point, at) => ({ ...point, highWatermark: highs[at]! }));
 }
 
 export async function* committedRecords(cluster: Cluster, range: Range): AsyncGenerator<FetchedRecord> {
-  const { topic, partition, start, end } = range;
-  for (let offset = start; offset < end;) {
+  const { topic, partition, startOffset, endOffset } = range;
+  for (let offset = startOffset; offset < endOffset;) {
     const fetched = await fetchPiece(cluster, { topic, partition }, offset);
-    for (const record of fetched.records()) if (record.offset < end) yield record;
+    for (const record of fetched.records()) if (record.offset < endOffset) yield record;
     if (fetched.isEmpty) break;
     offset = fetched.nextOffset;
   }

@@ -1,11 +1,12 @@
 /**
  * Brings equal keys to one task. The program places its new keys with the hash of the sources that they meet. If these
- * disagree, the program ends before it joins the first record of a source; one that has read them all before goes on
- * with its state, and is told at each start. After that, each record of such a source is checked against the hash.
+ * disagree among their first keys, it ends before the record that shows this. One that has read many keys, or already has
+ * that fault, goes on with its state, and is told at each start. Each record of such a source is checked against the hash.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
+import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
 import { areEnoughKeys, fittingPartitioners, newestKeys } from "../../../client/key_placement.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../client/partitioner.ts";
 import { UsageError } from "../../../core/errors.ts";
@@ -16,28 +17,26 @@ import { learnKeySchemas } from "../../serdes/key_examples.ts";
 import type { ProblemCounts } from "../problem_counts.ts";
 import { isDenied } from "../state/application.ts";
 import { readEntries, writeEntry } from "../../../client/stream_application.ts";
-import { isPlacedBy } from "../state/key_placements.ts";
+import { hashEntry, isPlacedBy } from "../state/key_placements.ts";
+import { unprocessedIn } from "../state/route_changes.ts";
 import { isUnread, positionsOf, rangesOf } from "../state/state_checks.ts";
 import { countExisting } from "./internal_topics.ts";
 import { countPartitions, type PartitionCounts } from "./partition_counts.ts";
-import {
-  differingBytes,
-  differingHashes,
-  differingSchemas,
-  type Placed,
-  type SourceKeys,
-} from "./split_keys.ts";
+import { adviceOn, type Placed, type SourceKeys, splitOf } from "./split_keys.ts";
 
-/** How soon a misplaced key leads to another look at the topics: while several hashes fit them, and later. */
+/** The pause between two looks at the topics: while several hashes fit them, and later. */
 const REVIEW_MS = { open: 1_000, settled: 30_000 };
+/** While a source has few keys, so many looks in a row that find nothing new need no pause. */
+const PROMPT_REVIEWS = 50;
 
-const REPARTITIONED = "stream(topic).repartition(), and add toTable() for a table";
 const MISPLACED =
   "a key is not in the partition that the partitioner of the other keys chooses, so it misses " +
   "equal keys in a join or an aggregate; let all producers use one partitioner, or call repartition()";
 
 interface Routing extends KeyGroup {
   hash: PartitionerName | null;
+  /** The hashes that explain all sources. */
+  fitting: readonly PartitionerName[];
   /** Whether further keys may still change the hash. */
   isOpen: boolean;
   /** Whether a key in another partition than its hash chooses is a problem that has not been told. */
@@ -45,7 +44,11 @@ interface Routing extends KeyGroup {
   /** The sources that had no keys. */
   readonly empty: Set<string>;
   reviewedMs: number;
+  promptReviews: number;
 }
+
+const fittingAll = (sources: readonly SourceKeys[]) =>
+  PARTITIONER_NAMES.filter((name) => sources.every(({ hashes }) => hashes.includes(name)));
 
 /** Throws if the sources are missing or do not fit together. Call it first, so that a refused start creates no topic. */
 export async function checkSources(cluster: Cluster, topology: Topology): Promise<void> {
@@ -61,15 +64,23 @@ export class KeyRouting {
   readonly #warn: (warning: string) => void;
   /** Set for a check before the internal topics exist. */
   readonly #planned: PartitionCounts | undefined;
-  readonly #byTopic = new Map<string, Routing>();
+  readonly #routings: readonly Routing[];
+  readonly #byTopic: ReadonlyMap<string, Routing>;
 
   constructor(cluster: Cluster, topology: Topology, warn: (text: string) => void, planned?: PartitionCounts) {
     [this.#cluster, this.#topology, this.#warn, this.#planned] = [cluster, topology, warn, planned];
-    for (const group of keyGroupsOf(topology)) {
-      const unseen = { hash: null, isOpen: false, isChecked: false, reviewedMs: -Infinity };
-      const routing = { ...group, ...unseen, empty: new Set<string>() };
-      for (const topic of [...group.sources, ...group.own]) this.#byTopic.set(topic, routing);
-    }
+    const unseen = {
+      hash: null,
+      fitting: [],
+      isOpen: false,
+      isChecked: false,
+      reviewedMs: -Infinity,
+      promptReviews: 0,
+    };
+    this.#routings = keyGroupsOf(topology).map((group) => ({ ...group, ...unseen, empty: new Set() }));
+    this.#byTopic = new Map(
+      this.#routings.flatMap((one) => [...one.sources, ...one.own].map((topic) => [topic, one])),
+    );
   }
 
   /** The hash with which the program places the keys of a topic that it writes. */
@@ -80,32 +91,37 @@ export class KeyRouting {
 
   /** Chooses the hashes, when all topics exist. Throws {@link UsageError} if equal keys cannot meet. */
   async start(): Promise<void> {
-    for (const routing of new Set(this.#byTopic.values())) await this.#review(routing);
-  }
-
-  /** Call it now and then, because the keys that decide may all go to the tasks of other instances. */
-  async follow(): Promise<void> {
-    for (const routing of new Set(this.#byTopic.values())) if (routing.isOpen) await this.#review(routing);
+    for (const routing of this.#routings) await this.#review(routing);
   }
 
   /** Checks the records that a task is about to process. */
   async check(fetched: FetchedRecords, problems: ProblemCounts): Promise<void> {
     const { topic, partition } = fetched;
     const routing = this.#byTopic.get(topic);
+    // These records may get new keys, and the keys that decide their hash may all have gone to other instances.
+    for (const other of this.#routings) {
+      if (other !== routing && other.isOpen && this.#mayReview(other)) await this.#review(other);
+    }
     const count = this.#countOf(topic);
     if (routing === undefined || count === 1 || routing.sources.length + routing.own.length === 1) return;
     if (routing.empty.has(topic)) await this.#review(routing, topic);
-    if (routing.hash === null || !routing.sources.includes(topic)) return;
+    if (routing.own.includes(topic) || (routing.hash === null && routing.promptReviews <= 0)) return;
+    let mayReview = this.#mayReview(routing);
     for (const record of fetched.records()) {
       const { key } = record;
-      if (!key?.length || PARTITIONERS[routing.hash](key, count) === partition) continue;
-      const sinceMs = this.#cluster.options.clock.monotonicMs() - routing.reviewedMs;
-      if (sinceMs >= REVIEW_MS[routing.isOpen ? "open" : "settled"]) {
-        await this.#review(routing);
-        return await this.check(fetched, problems);
+      const fits = (hash: PartitionerName) => PARTITIONERS[hash](key!, count) === partition;
+      if (!key?.length || (routing.fitting.length > 0 && routing.fitting.every(fits))) continue;
+      if (mayReview) await this.#review(routing);
+      mayReview = false;
+      if (routing.isChecked && !fits(routing.hash!)) {
+        problems.add({ topic, record, problem: MISPLACED }, partition);
       }
-      if (routing.isChecked) problems.add({ topic, record, problem: MISPLACED }, partition);
     }
+  }
+
+  #mayReview({ promptReviews, reviewedMs, isOpen }: Routing): boolean {
+    const sinceMs = this.#cluster.options.clock.monotonicMs() - reviewedMs;
+    return promptReviews > 0 || sinceMs >= REVIEW_MS[isOpen ? "open" : "settled"];
   }
 
   #countOf(topic: string): number {
@@ -124,14 +140,18 @@ export class KeyRouting {
       const ofOwn = own.map((topic) => [topic, message] as const);
       schemas.joinedMessages = new Map([...schemas.joinedMessages ?? [], ...ofOwn]);
     }
-    const fitting = PARTITIONER_NAMES.filter((name) => sources.every((one) => one.fitting.includes(name)));
+    const fitting = fittingAll(sources);
     const hash = own.length === 0 || count === 1
       ? fitting[0] ?? null
       : await this.#keptHash(own, fitting[0] ?? "java");
-    routing.hash = hash;
+    const isNews = isFirst || filled !== undefined || fitting.length !== routing.fitting.length;
+    const prompt = isNews ? PROMPT_REVIEWS : routing.promptReviews - 1;
+    routing.promptReviews = sources.every(({ isPlain }) => isPlain) ? 0 : prompt;
+    [routing.hash, routing.fitting] = [hash, fitting];
     routing.isOpen = own.length > 0 && sources.length > 0 && count > 1 && fitting.length > 1;
     routing.reviewedMs = this.#cluster.options.clock.monotonicMs();
-    if (count > 1 && hasState) await this.#judge(routing, { sources, own, count, hash }, fitting);
+    const isEarly = !!this.#planned && own.some((one) => placingSerdeOf(this.#topology, one)?.beforeWriting);
+    if (count > 1 && hasState) await this.#judge(routing, { sources, own, count, hash, isEarly });
     // A refused source stays empty here, so that no record of it passes the check.
     for (const { topic, keys } of sources) {
       if (keys.length > 0 || topic === filled) empty.delete(topic);
@@ -139,44 +159,47 @@ export class KeyRouting {
     }
   }
 
-  /** Throws if equal keys do not meet. Warns instead if the results already have that fault. */
-  async #judge(routing: Routing, placed: Placed, fitting: readonly PartitionerName[]): Promise<void> {
+  /** Throws if equal keys do not meet. Warns instead if the program has long been running, or already has that fault. */
+  async #judge(routing: Routing, placed: Placed): Promise<void> {
     const { sources, own, count, hash } = placed;
     const topics = [...routing.sources, ...own];
-    const { applicationId } = this.#topology;
-    // The schema with which the program writes its keys is chosen only when their topic exists.
-    const isEarly = this.#planned && own.some((one) => placingSerdeOf(this.#topology, one)?.beforeWriting);
-    const ofSchemas = differingSchemas(placed);
-    const ofHashes = differingHashes(placed);
-    const reason = topics.some((topic) => this.#countOf(topic) !== count)
-      ? "their numbers of partitions differ; call repartition() after merge()"
-      : ofSchemas ?? ofHashes ?? (isEarly ? null : await differingBytes(this.#topology, placed));
-    routing.isChecked = reason === null && (own.length > 0 || sources.some(({ isPlain }) => isPlain));
-    if (reason === null) return;
-    const positions = await positionsOf(this.#cluster, applicationId);
-    const unread = sources.flatMap(({ topic, keys }) =>
-      keys.length > 0 && isUnread(positions, topic) ? topic : []
-    );
-    const moved = (unread.length > 0 ? unread : routing.sources).join('" and "');
-    const advice = reason === ofHashes ? `; read "${moved}" with ${REPARTITIONED}` : "";
-    const problem = `equal keys of "${topics.join('" and "')}" do not meet: ${reason}${advice}`;
+    const topology = this.#topology;
+    const split = topics.some((topic) => this.#countOf(topic) !== count)
+      ? { reason: "their numbers of partitions differ", cause: "counts" } as const
+      : await splitOf(topology, placed);
+    routing.isChecked = split === null && hash !== null &&
+      (own.length > 0 || sources.some(({ isPlain }) => isPlain));
+    if (split === null) return;
+    const positions = await positionsOf(this.#cluster, topology.applicationId);
+    const read = await Promise.all(routing.sources.map((topic) => this.#keysOf(topic, positions)));
+    const isHeld = own.length > 0 && routing.fitting.length > 0 && !routing.fitting.includes(hash!);
+    const before = { ...placed, sources: read, hash: isHeld ? hash : fittingAll(read)[0] ?? hash };
+    const isYoung = ({ topic, keys, isPlain }: SourceKeys, at: number) =>
+      joinedIn(topology).flat().includes(topic) && sources[at]!.keys.length > keys.length &&
+      (keys.length === 0 ? isUnread(positions, topic) : !isPlain);
     // State for each partition of one topic may be intended, and merged topics may have no key in common.
-    const isRefused = ofSchemas !== null || (topics.length > 1 && positions.length === 0) ||
-      unread.some((topic) => joinedIn(this.#topology).flat().includes(topic));
-    const isHeld = own.length > 0 && fitting.length > 0 && !fitting.includes(hash!);
-    const reset = `"sluice stream reset ${applicationId}"`;
-    const whole = isHeld ? `${problem}, or only run ${reset}` : problem;
-    if (isRefused) throw new UsageError(whole);
-    this.#warn(isHeld ? whole : `${problem}; then run ${reset}`);
+    const isRefused = split.cause === "schemas" || (topics.length > 1 && positions.length === 0) ||
+      (read.some(isYoung) && await splitOf(topology, before) === null);
+    const { advice, losesRows } = adviceOn(split, placed, { read, stores: knownStores(topology) });
+    // Records on their way were placed with the hash of a source, which the corrected program no longer follows.
+    const waiting = await Promise.all(own.map((topic) => unprocessedIn(this.#cluster, topic, positions)));
+    const needsReset = losesRows || !isRefused || waiting.some(Boolean);
+    const reset = `run "sluice stream reset ${topology.applicationId}"`;
+    const end = isHeld ? `, or only ${reset}` : needsReset ? `; then ${reset}` : "";
+    const problem = `equal keys of "${topics.join('" and "')}" do not meet: ${split.reason}; ${advice}${end}`;
+    if (isRefused) throw new UsageError(problem);
+    routing.promptReviews = 0;
+    this.#warn(problem);
   }
 
-  async #keysOf(topic: string): Promise<SourceKeys> {
+  /** The newest keys of a source, or the last ones that the program has read up to its `positions`. */
+  async #keysOf(topic: string, positions?: readonly CommittedOffset[]): Promise<SourceKeys> {
     const count = this.#countOf(topic);
     const isNeeded = count > 1 || placingSerdeOf(this.#topology, topic)?.reading !== undefined;
-    const keys = isNeeded ? await newestKeys(this.#cluster, topic) : [];
+    const keys = isNeeded ? await newestKeys(this.#cluster, topic, positions) : [];
     const isPlain = areEnoughKeys(keys, count);
-    const examples = await learnKeySchemas(this.#topology, topic, keys);
-    return { topic, keys, fitting: fittingPartitioners(keys, count), isPlain, examples };
+    const examples = positions ? [] : await learnKeySchemas(this.#topology, topic, keys);
+    return { topic, keys, hashes: fittingPartitioners(keys, count), isPlain, examples };
   }
 
   /**
@@ -197,7 +220,7 @@ export class KeyRouting {
         [...feeding, ...stores.map(({ topic }) => topic)].map((one) => rangesOf(cluster, one)),
       );
       const entries = await readEntries(cluster, applicationId);
-      const names = stores.map(({ name }) => `partitioner of ${name}`);
+      const names = stores.map(hashEntry);
       const noted = PARTITIONER_NAMES.find((hash) => names.some((name) => entries.get(name) === hash)) ??
         "java";
       const hash = ranges.flat().some(({ highWatermark }) => highWatermark > 0) ? noted : wanted;

@@ -1,21 +1,18 @@
-/** Says why the topics of a group have equal keys in different partitions, judging by their newest keys. */
+/** Says why the topics of a group have equal keys in different partitions, judging by samples of their keys. */
 
-import type { PlacedKey } from "../../../client/key_placement.ts";
-import { type PartitionerName, PARTITIONERS } from "../../../client/partitioner.ts";
+import { type PlacedKey, placementOf, type TopicKeys } from "../../../client/key_placement.ts";
+import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../client/partitioner.ts";
+import type { KnownStore } from "../../graph/store_changes.ts";
 import { placingSerdeOf, type Topology } from "../../graph/topology.ts";
 import type { KeyExample } from "../../serdes/key_examples.ts";
 import { RegistryOutage } from "../../serdes/schemas.ts";
 import { partitionKeyOf } from "../../serdes/serde.ts";
 import { shownValue, sortedKey, storedText } from "../../serdes/values.ts";
+import { isPlacedBy } from "../state/key_placements.ts";
 
-/** The newest keys of a source. */
-export interface SourceKeys {
+/** The keys of a source. If there are none, all hashes explain them. */
+export interface SourceKeys extends TopicKeys {
   readonly topic: string;
-  readonly keys: readonly PlacedKey[];
-  /** The hashes that explain their partitions. */
-  readonly fitting: readonly PartitionerName[];
-  /** Whether there are so many keys that no hash explains them by chance. */
-  readonly isPlain: boolean;
   readonly examples: readonly KeyExample[];
 }
 
@@ -25,39 +22,70 @@ export interface Placed {
   readonly count: number;
   /** The hash of the group; null if its sources have none in common, and the program places no key. */
   readonly hash: PartitionerName | null;
+  /** Whether the bytes of the own keys are still unknown: their schema is chosen only when their topic exists. */
+  readonly isEarly: boolean;
 }
 
-const BY_VALUE =
-  'read each of them with stream(topic).repartition({ key: "json" }), and add toTable() for a table';
+export interface Split {
+  readonly reason: string;
+  readonly cause: "counts" | "schemas" | "bytes" | "hashes";
+}
+
+export async function splitOf(topology: Topology, placed: Placed): Promise<Split | null> {
+  return differingSchemas(placed) ?? differingHashes(placed) ?? await differingBytes(topology, placed);
+}
+
+/** Says which sources to repartition. `losesRows` is set if no choice keeps the rows of all that the program has `read`. */
+export function adviceOn(
+  { cause }: Split,
+  { sources, own, hash }: Placed,
+  { read, stores }: { readonly read: readonly SourceKeys[]; readonly stores: readonly KnownStore[] },
+): { readonly advice: string; readonly losesRows: boolean } {
+  if (cause === "counts") return { advice: "call repartition() after merge()", losesRows: false };
+  const { moved, losesRows } = (own.length > 0 ? [hash!] : PARTITIONER_NAMES).map((kept) => {
+    const odd = sources.filter((one) => placementOf(one) === "other" || !one.hashes.includes(kept));
+    const moved = (cause === "hashes" && odd.length > 0 ? odd : sources).map(({ topic }) => topic);
+    const losesRows = read.some(({ topic, keys, hashes }) =>
+      moved.includes(topic) && keys.length > 0 &&
+      stores.filter(isPlacedBy(topic)).some(({ isFilled }) =>
+        isFilled || cause !== "hashes" || !hashes.includes(kept)
+      )
+    );
+    return { moved, losesRows };
+  }).sort((a, b) => Number(a.losesRows) - Number(b.losesRows) || a.moved.length - b.moved.length)[0]!;
+  const call = `stream(topic).repartition(${cause === "hashes" ? "" : '{ key: "json" }'})`;
+  return { advice: `read "${moved.join('" and "')}" with ${call}, and add toTable() for a table`, losesRows };
+}
 
 /** The ids are part of the hashed bytes. Each table of a CDC connector has an id of its own. */
-export function differingSchemas({ sources, hash }: Placed): string | null {
+function differingSchemas({ sources, hash }: Placed): Split | null {
   const known = sources.filter(({ examples }) => examples.length > 0)
     .map(({ topic, examples }) => ({ topic, ids: examples.map(({ prefix }) => prefix ?? "none") }));
   const differ = known.some((one) => known.some((other) => !one.ids.some((id) => other.ids.includes(id))));
   if (hash === null || !differ) return null;
   const each = known.map(({ topic, ids }) => `"${topic}" has ${ids.join(" and ")}`).join(", ");
-  return `the schema ids of their keys differ (${each}); ${BY_VALUE}`;
+  return { reason: `the schema ids of their keys differ (${each})`, cause: "schemas" };
 }
 
-export function differingHashes({ sources, own, hash }: Placed): string | null {
+function differingHashes({ sources, own, hash }: Placed): Split | null {
   const known = sources.filter(({ keys }) => keys.length > 0);
   // Sources that no hash explains may well have one partitioner of their own.
   const differ = own.length > 0
-    ? known.some(({ fitting }) => !fitting.includes(hash!))
-    : hash === null && known.some(({ fitting, isPlain }) => isPlain && fitting.length > 0);
+    ? known.some(({ hashes }) => !hashes.includes(hash!))
+    : hash === null && known.some(({ hashes, isPlain }) => isPlain && hashes.length > 0);
   if (!differ) return null;
-  const each = known.map(({ topic, fitting }) => `"${topic}" has ${fitting[0] ?? "an unknown one"}`);
+  const each = known.map(({ topic, hashes }) => `"${topic}" has ${hashes[0] ?? "an unknown one"}`);
   if (own.length > 0) each.push(`the new keys of the program have ${hash}`);
-  return `their partitioners differ (${each.join(", ")})`;
+  return { reason: `their partitioners differ (${each.join(", ")})`, cause: "hashes" };
 }
 
 /** Finds a key that is in two partitions, or that another topic of the group would write as other bytes. */
-export async function differingBytes(
+async function differingBytes(
   topology: Topology,
-  { sources, own, count, hash }: Placed,
-): Promise<string | null> {
-  const seen = new Map<string, { readonly topic: string; readonly partition: number }>();
+  { sources, own, count, hash, isEarly }: Placed,
+): Promise<Split | null> {
+  if (isEarly) return null;
+  const seen = new Map<string, PlacedKey & { readonly topic: string }>();
   for (const { topic, keys } of sources) {
     const serde = placingSerdeOf(topology, topic)!;
     // Only its producers know the bytes of a source that has the same serde, or a schema.
@@ -69,23 +97,28 @@ export async function differingBytes(
       try {
         await serde.beforeReading?.(bytes, topic, headers);
         const key = serde.deserialize(bytes, topic, headers);
-        const apart = (there: number, place: string) =>
-          `key ${
-            shownValue(key)
-          } is in partition ${partition} of "${topic}", and ${place} partition ${there}; ${BY_VALUE}`;
+        const apart = (place: string, cause: Split["cause"]) => ({
+          reason: `key ${shownValue(key)} is in partition ${partition} of "${topic}", and ${place}`,
+          cause,
+        });
         const id = storedText(sortedKey(key));
-        const first = seen.get(id) ?? seen.set(id, { topic, partition }).get(id)!;
+        const first = seen.get(id) ?? seen.set(id, { topic, partition, key: bytes }).get(id)!;
         // A few keys of one topic may have been sent elsewhere by hand; the check of each record counts these.
         const isAlone = sources.length + own.length === 1;
         if (first.partition !== partition && (isAlone || first.topic !== topic)) {
-          return apart(first.partition, `"${first.topic}" has it in`);
+          return apart(
+            `"${first.topic}" has it in partition ${first.partition}`,
+            first.key.join() === bytes.join() ? "hashes" : "bytes",
+          );
         }
         if (hash === null || PARTITIONERS[hash](bytes, count) !== partition) continue;
         for (const other of [...own, ...others]) {
           const theirs = placingSerdeOf(topology, other)!;
           await theirs.beforeWriting?.(other);
           const there = PARTITIONERS[hash](partitionKeyOf(theirs, key, other), count);
-          if (there !== partition) return apart(there, `has other bytes in "${other}", which belong in`);
+          if (there !== partition) {
+            return apart(`has other bytes in "${other}", in partition ${there}`, "bytes");
+          }
         }
       } catch (error) {
         // A key that a serde refuses fails its record, which reports the error.

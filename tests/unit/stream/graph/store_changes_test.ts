@@ -8,7 +8,7 @@ import { topologyOf } from "../../../../src/stream/graph/subtopologies.ts";
 
 async function changesOf(former: () => unknown, now: () => unknown, kept: string[] = []) {
   const storesOf = async (declare: () => unknown) => knownStores(topologyOf(await declared(declare), "app"));
-  const { conflicts, notes } = storeChanges(await storesOf(former), await storesOf(now), kept);
+  const { conflicts, notes } = storeChanges(await storesOf(former), await storesOf(now), { kept });
   return { conflicts: conflicts.join("; "), notes: notes.join("; ") };
 }
 
