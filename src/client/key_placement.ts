@@ -10,9 +10,9 @@ import { keyOf } from "./group/topic_partitions.ts";
 import { EARLIEST, LATEST, reachableOffsets } from "./offsets.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "./partitioner.ts";
 
-/** How many partitions are read, and how much of the end of each. */
+/** How many partitions are read, and how much of each. */
 const MAX_PARTITIONS = 16;
-const LAST_OFFSETS = 200;
+const MAX_RECORDS = 200;
 const FETCH_BYTES = 65_536;
 /** The share of the keys that a hash must explain. A few may have been sent to a partition by hand. */
 const FITTING_SHARE = 0.9;
@@ -46,7 +46,10 @@ export function areEnoughKeys(keys: readonly PlacedKey[], count: number): boolea
   return count ** new Set(keys.map(({ key }) => key.join())).size >= MIN_ODDS;
 }
 
-/** What the newest keys of a topic show. */
+/** The keys to examine. The positions of a group stand for the last keys that it has read. */
+type Part = "newest" | "oldest" | readonly CommittedOffset[];
+
+/** What some keys of a topic show. */
 export interface TopicKeys {
   readonly keys: readonly PlacedKey[];
   /** The hashes that explain them. None if there are no keys. */
@@ -59,10 +62,10 @@ export interface TopicKeys {
 export async function topicKeysOf(
   cluster: Cluster,
   topic: string,
-  read?: readonly CommittedOffset[],
+  part: Part = "newest",
 ): Promise<TopicKeys> {
   const count = cluster.known(topic)?.partitions.length ?? 0;
-  const keys = count > 1 ? await newestKeys(cluster, topic, read) : [];
+  const keys = count > 1 ? await sampleKeys(cluster, topic, part) : [];
   if (keys.length === 0) return { keys, hashes: [], isPlain: false };
   return { keys, hashes: fittingPartitioners(keys, count), isPlain: areEnoughKeys(keys, count) };
 }
@@ -80,31 +83,30 @@ export async function keyPlacementOf(cluster: Cluster, topic: string): Promise<K
   return shown.keys.length === 0 ? null : placementOf(shown);
 }
 
-/**
- * Copies of the last keys of a topic whose metadata the client has. Partitions that cannot be read are left out. With the
- * positions of a group, these are the last keys that it has `read`.
- */
-export async function newestKeys(
+/** Copies of some keys of a topic whose metadata the client has. Partitions that cannot be read are left out. */
+export async function sampleKeys(
   cluster: Cluster,
   topic: string,
-  read?: readonly CommittedOffset[],
+  part: Part = "newest",
 ): Promise<PlacedKey[]> {
   const places = (cluster.known(topic)?.partitions ?? []).map(({ index }) => ({ topic, partition: index }));
   const [starts, latest] = await Promise.all([
     reachableOffsets(cluster, places, EARLIEST),
     reachableOffsets(cluster, places, LATEST),
   ]);
+  const read = typeof part === "string" ? null : part;
   const ends = read ? new Map(read.map((one) => [keyOf(one), Number(one.offset)])) : latest;
   const filled = places.filter((place) => starts.get(keyOf(place))! < ends.get(keyOf(place))!);
   const [rows, tombstones]: [PlacedKey[], PlacedKey[]] = [[], []];
   await Promise.all(
     filled.slice(0, MAX_PARTITIONS).map(async (place) => {
       const end = ends.get(keyOf(place))!;
-      const offset = Math.max(starts.get(keyOf(place))!, end - LAST_OFFSETS);
+      const offset = Math.max(starts.get(keyOf(place))!, part === "oldest" ? 0 : end - MAX_RECORDS);
       try {
         const options = { offset, maxBytes: FETCH_BYTES, isolation: "read_uncommitted" } as const;
+        let count = 0;
         for (const record of (await fetchOnce(cluster, place, options)).records()) {
-          if (read && record.offset >= end) break;
+          if (++count > MAX_RECORDS || (read && record.offset >= end)) break;
           const { key, value, headers } = record;
           // librdkafka spreads the records with an empty key.
           if (!key?.length) continue;

@@ -36,7 +36,7 @@ export interface PlacedCopies<T> {
   readonly unexplained: ReadonlySet<T>;
 }
 
-/** Whose keys have shown the hash of copies. It is "unknown" if none have, where that is worth telling. */
+/** Whose keys have shown the hash of copies. It is "unknown" if none have, and the target is compacted. */
 export type HashReason = "target" | "source" | "unknown";
 
 export class CopyPlacement {
@@ -49,7 +49,6 @@ export class CopyPlacement {
   /** Whether the target has its keys by {@link #hash}, and all copies must join them. */
   #isBinding = false;
   #hasMoved = false;
-  #wasInDoubt = false;
 
   constructor(target: CopyTarget) {
     this.#target = target;
@@ -65,8 +64,7 @@ export class CopyPlacement {
   }
 
   get reason(): HashReason {
-    const matters = this.#hasMoved && (this.#target.isCompacted || this.#wasInDoubt);
-    if (this.#hash === undefined && matters) return "unknown";
+    if (this.#hash === undefined && this.#hasMoved && this.#target.isCompacted) return "unknown";
     return this.#shown?.hashes.some((one) => one === this.#hash) ? "target" : "source";
   }
 
@@ -75,7 +73,7 @@ export class CopyPlacement {
     const { cluster, topic } = this.#target;
     if (first.length === 0 || this.#count === 1) return false;
     if ((this.#shown ??= await topicKeysOf(cluster, topic)).isPlain) return false;
-    return this.#wasInDoubt = (await sourceOf(cluster, first, this.#count)).isInDoubt === true;
+    return (await sourceOf(cluster, first, this.#count)).isInDoubt === true;
   }
 
   async place<T extends Copy>(records: readonly T[]): Promise<PlacedCopies<T>> {
@@ -131,13 +129,12 @@ export class CopyPlacement {
       const { origin, partition = count } = record;
       const isSame = origin && isUnedited.get(origin);
       if (isSame && name === topic) continue;
-      if (isResized || isSame === false || (origin && (this.#isBinding || partition >= count))) {
+      if (isResized || isSame === false || (origin && (this.#isBinding || record.partition === undefined))) {
         moved.add(record);
-      } else if (!isSame && partition < count) unknown.push(record);
+      } else if (!isSame && (origin !== undefined || partition < count)) unknown.push(record);
     }
-    const isKnown = hash !== undefined && (this.#isBinding || source.isPlain);
-    if (!isKnown && PARTITIONER_NAMES.some((by) => !unknown.some((one) => isAway(one, by)))) return;
-    for (const record of unknown) if (isAway(record)) unexplained.add(record);
+    const hashes = hash !== undefined && (this.#isBinding || source.isPlain) ? [hash] : PARTITIONER_NAMES;
+    for (const record of unknown) if (hashes.every((by) => isAway(record, by))) unexplained.add(record);
   }
 
   async #sourceOf(name: string | undefined, records: readonly Copy[]): Promise<CopySource> {

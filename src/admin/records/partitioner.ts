@@ -1,7 +1,7 @@
 /** Chooses the hash with which commands, REST and the dashboard place keys. */
 
 import type { Cluster } from "../../client/cluster.ts";
-import { type TopicKeys, topicKeysOf } from "../../client/key_placement.ts";
+import { placementOf, topicKeysOf } from "../../client/key_placement.ts";
 import {
   PARTITIONER_CHOICES,
   type PartitionerChoice,
@@ -16,19 +16,21 @@ export const partitionerChoice = optional(oneOf(PARTITIONER_CHOICES, {
 
 export const hashIn = (choice: PartitionerChoice | undefined) => choice === "keep" ? undefined : choice;
 
-/** The keys of a compacted topic. A key must go to the partition of its earlier records, to replace or delete them. */
-export async function keysToFollow(
+/**
+ * The `hash` to follow in place of Java's, or null; and whether it misses many keys. In a compacted topic a key must go to
+ * the partition of its earlier records, or it neither replaces nor deletes them.
+ */
+export async function followedPartitioner(
   cluster: Cluster,
   topic: string,
   configs: ReadonlyMap<string, string | null>,
-): Promise<TopicKeys | null> {
-  return isCompacted(configs) ? await topicKeysOf(cluster, topic) : null;
-}
-
-/** The hash to follow in place of Java's, or null. */
-export function followedPartitioner(shown: TopicKeys | null): PartitionerName | null {
-  const [hash = "java"] = shown?.hashes ?? [];
-  return hash === "java" ? null : hash;
+): Promise<{ readonly hash: PartitionerName | null; readonly isMixed: boolean }> {
+  if (!isCompacted(configs)) return { hash: null, isMixed: false };
+  const ends = await Promise.all([topicKeysOf(cluster, topic), topicKeysOf(cluster, topic, "oldest")]);
+  const plain = ends.filter(({ isPlain }) => isPlain);
+  const [hash = "java"] = plain.some(({ hashes }) => hashes[0] === "java") ? [] : ends[0].hashes;
+  const isMixed = plain.some((one) => !one.hashes.includes(hash) || placementOf(one) === "other");
+  return { hash: hash === "java" ? null : hash, isMixed };
 }
 
 export function isCompacted(configs: ReadonlyMap<string, string | null>): boolean {

@@ -24,6 +24,8 @@ const LINES_PER_TURN = 5_000;
 /** The most input that the first copies are held back with. */
 const MAX_HELD_BYTES = 32 * 1024 * 1024;
 
+const UNINTERRUPTED: Pick<Interrupts, "asked" | "orAsked"> = { asked: false, orAsked: (work) => work };
+
 /** The objects that the functions for sending records share. */
 export interface Sending {
   readonly cluster: Cluster;
@@ -50,34 +52,38 @@ export interface Input {
 
 /** Sends lines until the input ends or the command is stopped. */
 export async function feed(sending: Sending, producer: Producer, input: Input): Promise<void> {
-  const { context, tally } = sending;
+  const { options: { rate }, context: { platform: { clock, timers } }, tally } = sending;
   const { lines, maxLineBytes, make, needsKeys, writer, placing, interrupts } = input;
   const send = senderOf(sending, producer, input);
+  const startMs = clock.monotonicMs();
+  /** Waits until `--rate` allows the record of a line. */
+  const pace = async (number: number) => {
+    const waitMs = startMs + ((number - 1) * 1000) / rate! - clock.monotonicMs();
+    if (waitMs > 0) await interrupts.orAsked(timers.sleep(waitMs));
+  };
   /** The records that still have to be checked or encoded with a schema, by line number. That is done for many at once. */
   const drafts = new Map<number, Draft>();
-  const sendDrafts = async () => {
-    if (drafts.size === 0) return;
-    const [numbers, given] = [[...drafts.keys()], [...drafts.values()]];
-    drafts.clear();
-    for (const [index, record] of (await interrupts.orAsked(prepared(given, input)) ?? []).entries()) {
-      if (typeof record === "string") tally.onFailure(`${lines.unit} ${numbers[index]}: ${record}`);
-      const taken = typeof record === "string" || interrupts.asked
-        ? undefined
-        : send(record, numbers[index]!);
-      if (taken !== undefined) await interrupts.orAsked(taken);
-    }
-  };
   /** Whether the drafts wait for more. Copies can, while other drafts may point into the read buffer. */
   const areHeld = () =>
     placing.isLearning && drafts.values().next().value?.origin !== undefined && tally.bytes < MAX_HELD_BYTES;
+  const sendDrafts = async () => {
+    if (drafts.size === 0) return;
+    // Held copies may have been read long ago, and a group may have committed them since.
+    const waiting = areHeld() && rate === undefined ? UNINTERRUPTED : interrupts;
+    const [numbers, given] = [[...drafts.keys()], [...drafts.values()]];
+    drafts.clear();
+    for (const [index, record] of (await waiting.orAsked(prepared(given, input)) ?? []).entries()) {
+      if (rate !== undefined && !interrupts.asked) await pace(numbers[index]!);
+      if (typeof record === "string") tally.onFailure(`${lines.unit} ${numbers[index]}: ${record}`);
+      const taken = typeof record === "string" || waiting.asked ? undefined : send(record);
+      if (taken !== undefined) await waiting.orAsked(taken);
+    }
+  };
   const fill = async () => {
     if (!areHeld()) await sendDrafts();
     const filled = lines.fill();
-    if (areHeld()) {
-      const hasMore = await interrupts.orAsked(placing.waitForMore(drafts.values(), filled));
-      if (hasMore === undefined) {
-        tally.onFailure("interrupted before the first records were sent", drafts.size);
-      } else if (!hasMore) await sendDrafts();
+    if (areHeld() && !await interrupts.orAsked(placing.waitForMore(drafts.values(), filled))) {
+      await sendDrafts();
     }
     return await interrupts.orAsked(filled);
   };
@@ -89,6 +95,7 @@ export async function feed(sending: Sending, producer: Producer, input: Input): 
         tally.onFailure(`${lines.unit} ${number} is longer than ${humanBytes(maxLineBytes)}`);
         continue;
       }
+      if (rate !== undefined && writer === null) await pace(number);
       if (interrupts.asked) return;
       let record: Draft | null;
       try {
@@ -112,9 +119,9 @@ export async function feed(sending: Sending, producer: Producer, input: Input): 
         if (drafts.set(number, record).size === LINES_PER_TURN) await sendDrafts();
         continue;
       }
-      const taken = send(record as Copy, number);
+      const taken = send(record as Copy);
       if (taken !== undefined) await interrupts.orAsked(taken);
-      if (number % LINES_PER_TURN === 0) await context.platform.timers.yield();
+      if (number % LINES_PER_TURN === 0) await timers.yield();
     }
   }
 }
@@ -130,15 +137,16 @@ async function prepared(
   return written.map((one) => typeof one === "string" ? one : placed.next().value!);
 }
 
-/** Returns a function that sends the record of a line, when `--rate` allows it. The caller must wait for its promise. */
+/** Returns a function that sends a record. The caller must wait for its promise. */
 function senderOf(
-  { cluster, options: { topic, rate, delayMs }, context, tally }: Sending,
+  { cluster, options: { topic, delayMs }, context, tally }: Sending,
   producer: Producer,
-  { expiry, oddities, placing, interrupts }: Input,
-): (record: Copy, number: number) => Promise<void> | undefined {
-  const { clock, timers } = context.platform;
+  { expiry, oddities, placing }: Input,
+): (record: Copy) => Promise<void> | undefined {
+  const { clock } = context.platform;
   const delays = new Delays(cluster);
-  const send = (record: Copy) => {
+  return (record) => {
+    if (placing.isSuperseded(record)) return void oddities.superseded++;
     const timed = delayMs === undefined ? record : delays.delayed(record, delayMs);
     tally.underWay++;
     if (timed.timestamp !== undefined && expiry.isExpired(timed.timestamp, clock.wallMs())) {
@@ -150,12 +158,5 @@ function senderOf(
       timed,
       placing.isRestored(record) ? countIfMoved(record.origin!, oddities) : undefined,
     );
-  };
-  if (rate === undefined) return send;
-  const startMs = clock.monotonicMs();
-  return async (record, number) => {
-    const waitMs = startMs + ((number - 1) * 1000) / rate - clock.monotonicMs();
-    if (waitMs > 0) await timers.sleep(waitMs);
-    if (!interrupts.asked) await send(record);
   };
 }

@@ -12,6 +12,8 @@ export type Oddities = Record<TransactionState, number> & {
   readonly warnings: Map<string, number>;
   /** The number of exported records that were stored at another place than their originals. */
   moved: number;
+  /** The number of copies that were left out, because they would have replaced newer ones. */
+  superseded: number;
   /** The number of records that retention may delete at once, and the limit that they are older than. */
   readonly expired: { count: number; limit: string };
 };
@@ -21,6 +23,7 @@ export const noOddities = (): Oddities => ({
   pending: 0,
   warnings: new Map(),
   moved: 0,
+  superseded: 0,
   expired: { count: 0, limit: "" },
 });
 
@@ -42,11 +45,15 @@ export function countIfMoved(origin: Origin, oddities: Oddities): RecordCallback
 }
 
 export async function warnOfOddities(
-  { aborted, pending, warnings, moved, expired }: Oddities,
+  { aborted, pending, warnings, moved, superseded, expired }: Oddities,
   context: CliContext,
 ): Promise<void> {
   for (const [text, count] of warnings) {
     await sayLine(context, `warning: in ${counted(count, "record")}, ${text}`);
+  }
+  if (superseded > 0) {
+    const count = counted(superseded, "record");
+    await sayLine(context, `left out ${count}, because other partitions had newer ones with the same keys`);
   }
   if (moved > 0) {
     await sayLine(

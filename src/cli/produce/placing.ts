@@ -2,15 +2,16 @@
 
 import { CopyPlacement, type HashReason } from "../../admin/records/copy_placement.ts";
 import { type Copy, keptKeys } from "../../admin/records/originals.ts";
-import { followedPartitioner, hashIn, isCompacted, keysToFollow } from "../../admin/records/partitioner.ts";
+import { followedPartitioner, hashIn, isCompacted } from "../../admin/records/partitioner.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { newestKeys, placementOf } from "../../client/key_placement.ts";
+import { sampleKeys } from "../../client/key_placement.ts";
 import { type PartitionerName, PARTITIONERS } from "../../client/partitioner.ts";
 import { UsageError } from "../../core/errors.ts";
 import { within } from "../../platform/time/within.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import { type Draft, placeOf } from "../shared/records/draft.ts";
 import type { ProduceOptions } from "./command.ts";
+import { NewestCopies } from "./newest_copies.ts";
 
 /** How many records of an export are looked up in their topic. Compaction may have removed some. */
 const MAX_LOOKED_UP = 20;
@@ -30,6 +31,8 @@ interface Target {
 export class Placing {
   readonly #target: Target;
   readonly #copies: CopyPlacement;
+  /** Null unless the topic is compacted. */
+  readonly #newest: NewestCopies | null;
   /** The hash for keys, unless a copy has its own. */
   #hash: PartitionerName;
   /** Whether the keys of the topic all begin with a zero byte, as those with a schema do. Only tombstones ask. */
@@ -46,6 +49,7 @@ export class Placing {
     const { cluster, options: { topic, file, partitioner: chosen } } = target;
     this.#target = target;
     this.#hash = hashIn(chosen) ?? "java";
+    this.#newest = isCompacted ? new NewestCopies() : null;
     const isFile = (file ?? "-") !== "-";
     this.#copies = new CopyPlacement({ cluster, topic, isCompacted, chosen, flag: "--partitioner ", isFile });
   }
@@ -55,11 +59,10 @@ export class Placing {
     const { cluster, options: { topic, partitioner, partition, tombstone } } = target;
     const placing = new Placing(target, isCompacted(configs));
     if ((hashIn(partitioner) ?? partition) !== undefined) return placing;
-    const shown = await keysToFollow(cluster, topic, configs);
-    placing.#hash = followedPartitioner(shown) ?? "java";
-    placing.#isMixed = shown !== null && shown.isPlain && placementOf(shown) === "other";
+    const { hash, isMixed } = await followedPartitioner(cluster, topic, configs);
+    [placing.#hash, placing.#isMixed] = [hash ?? "java", isMixed];
     await placing.#tell(placing.#hash, "target");
-    const keys = tombstone && isCompacted(configs) ? await newestKeys(cluster, topic) : [];
+    const keys = tombstone && isCompacted(configs) ? await sampleKeys(cluster, topic) : [];
     placing.#hasBinaryKeys = keys.length > 0 && keys.every(({ key }) => key[0] === 0);
     return placing;
   }
@@ -139,6 +142,14 @@ export class Placing {
     const hash = records.find(({ key, hash }) => key !== null && hash !== undefined)?.hash ?? "java";
     await this.#tell(hash, this.#copies.reason);
     return records;
+  }
+
+  /** Whether a placed record must be left out, because it would replace a newer one. */
+  isSuperseded(record: Copy): boolean {
+    const { cluster, options: { topic } } = this.#target;
+    if (this.#newest === null || record.origin === undefined) return false;
+    const isMerged = record.partition === undefined || cluster.known(topic)?.partitions.length === 1;
+    return isMerged && this.#newest.isSuperseded(record);
   }
 
   /** Whether a record is meant to keep its offset: its topic had the same name, but was not this one. */

@@ -2,13 +2,17 @@
 
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
+import { main } from "../../../src/cli/main.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../src/client/partitioner.ts";
 import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { Partitioners } from "../../../src/http/rest/records/write/partitioners.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { type CommandOptions, runCommand } from "../../harness/command.ts";
+import { testPlatform } from "../../harness/platform.ts";
 import { Rest } from "../../harness/rest.ts";
+import { patient } from "../../harness/sluice_command.ts";
+import { FakeProcess } from "../../unit/cli/fake_process.ts";
 
 const shared = sharedBroker({ http: "127.0.0.1:0" });
 const rest = () => new Rest(shared.broker.httpUrl);
@@ -228,7 +232,11 @@ Deno.test("the export of a topic that had two kinds of clients, or has grown, ke
   };
   for (const [topic, partitionOf] of Object.entries(cases)) {
     await sluice(`topic create ${topic} -p 4`);
-    await sluice(`produce ${topic} --format json`, JSON.stringify(exportOf(300, partitionOf)));
+    const { stderr } = await sluice(
+      `produce ${topic} --format json`,
+      JSON.stringify(exportOf(300, partitionOf)),
+    );
+    if (topic === "mixed") assert.equal(stderr, "");
     await assertPlaced(topic, partitionOf, 300);
   }
 });
@@ -360,4 +368,48 @@ Deno.test("the first copy into a table says so if nothing shows the hash of its 
     assert.equal((await sluice(line, input)).stderr, "");
     await assertPlaced(`table-${at}`, (key) => home("java", key, 4), 60);
   }
+});
+
+Deno.test("copies that wait for more are stored when the command is interrupted", async () => {
+  await sluice("topic create interrupted -p 4");
+  async function* quiet() {
+    yield asLines(exportOf(2, (key) => home("java", key, 4)));
+    process.signal("SIGINT");
+    await new Promise(() => {});
+  }
+  const args = patient(`produce interrupted --format json -b ${bootstrapOf(shared.address)}`.split(" "), {});
+  const process = new FakeProcess({ args, input: quiet() });
+  assert.equal(await main(process, () => Promise.resolve(testPlatform())), 130, process.stderr.text);
+  await assertPlaced("interrupted", (key) => home("java", key, 4), 2);
+});
+
+Deno.test("the newest value of each key wins in a table that is copied from a grown topic", async () => {
+  const nowMs = Date.now();
+  const version = (value: string, count: number, timestamp: number) =>
+    exportOf(60, (key) => home("java", key, count)).map((one) => ({ ...one, value, timestamp }));
+  // A later record of the same partition wins, whatever its timestamp.
+  const input = [
+    ...version("old", 4, nowMs - 2),
+    ...version("mid", 6, nowMs),
+    ...version("new", 6, nowMs - 1),
+  ]
+    .sort((a, b) => a.partition - b.partition);
+  for (const count of [1, 3]) {
+    await sluice(`topic create merged-${count} -p ${count} ${COMPACTED}`);
+    const { stderr } = await sluice(`produce merged-${count} --format json`, asLines(input));
+    assert.match(stderr, /^left out \d+ records, /m);
+    const last = new Map((await recordsOf(`merged-${count}`)).map(({ key, value }) => [key, value]));
+    assert.deepEqual([last.size, new Set(last.values())], [60, new Set(["new"])]);
+  }
+});
+
+Deno.test("a table whose older keys have Java's hash keeps that default, and tombstones are warned of", async () => {
+  await sluice(`topic create eras -p 2 ${COMPACTED}`);
+  for (const hash of ["java", "librdkafka"]) {
+    await sluice(`produce eras -k : -n 500 --template ${hash}{{n}}:v --partitioner ${hash}`);
+  }
+  const keys = KEYS.map((_, n) => `java${n + 1}`);
+  assert.match((await sluice("produce eras --tombstone", keys.join("\n"))).stderr, /^warning: .* may miss /);
+  const tombstones = (await recordsOf("eras")).filter(({ value }) => value === null);
+  assert.deepEqual(tombstones.filter(({ key, partition }) => partition !== home("java", key, 2)), []);
 });

@@ -7,7 +7,7 @@
 import type { Cluster } from "../../../client/cluster.ts";
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
 import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
-import { areEnoughKeys, fittingPartitioners, newestKeys } from "../../../client/key_placement.ts";
+import { areEnoughKeys, fittingPartitioners, sampleKeys } from "../../../client/key_placement.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../client/partitioner.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { type KeyGroup, keyGroupsOf } from "../../graph/key_groups.ts";
@@ -196,7 +196,7 @@ export class KeyRouting {
   async #keysOf(topic: string, positions?: readonly CommittedOffset[]): Promise<SourceKeys> {
     const count = this.#countOf(topic);
     const isNeeded = count > 1 || placingSerdeOf(this.#topology, topic)?.reading !== undefined;
-    const keys = isNeeded ? await newestKeys(this.#cluster, topic, positions) : [];
+    const keys = isNeeded ? await sampleKeys(this.#cluster, topic, positions) : [];
     const isPlain = areEnoughKeys(keys, count);
     const examples = positions ? [] : await learnKeySchemas(this.#topology, topic, keys);
     return { topic, keys, hashes: fittingPartitioners(keys, count), isPlain, examples };

@@ -3,12 +3,7 @@
 import { readableTopicConfigs } from "../../../../admin/configs/operations.ts";
 import { CopyPlacement } from "../../../../admin/records/copy_placement.ts";
 import type { Copy } from "../../../../admin/records/originals.ts";
-import {
-  followedPartitioner,
-  hashIn,
-  isCompacted,
-  keysToFollow,
-} from "../../../../admin/records/partitioner.ts";
+import { followedPartitioner, hashIn, isCompacted } from "../../../../admin/records/partitioner.ts";
 import type { Cluster } from "../../../../client/cluster.ts";
 import type { PartitionerChoice, PartitionerName } from "../../../../client/partitioner.ts";
 import { TopicRight } from "../../../../security/acl/rights.ts";
@@ -72,7 +67,7 @@ export class Partitioners {
     });
     if (!placed.some(goesByKey)) return { records: placed, followed: null };
     const own = placed.find((one) => one.origin !== undefined && goesByKey(one))?.hash;
-    const hash = hashIn(chosen) ?? own ?? followedPartitioner(await keysToFollow(cluster, topic, configs));
+    const hash = hashIn(chosen) ?? own ?? (await followedPartitioner(cluster, topic, configs)).hash;
     return withHash(placed, hash === "java" ? null : hash, chosen);
   }
 
@@ -119,5 +114,5 @@ function withHash<T extends Copy>(
 
 async function examine(cluster: Cluster, topic: string): Promise<Followed> {
   const [configs] = await Promise.all([readableTopicConfigs(cluster, topic), cluster.refresh([topic])]);
-  return followedPartitioner(await keysToFollow(cluster, topic, configs));
+  return (await followedPartitioner(cluster, topic, configs)).hash;
 }
