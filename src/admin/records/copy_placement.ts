@@ -14,7 +14,7 @@ import {
   type PartitionerName,
   PARTITIONERS,
 } from "../../client/partitioner.ts";
-import { type CopySource, sourceOf, uneditedKeys } from "./copy_sources.ts";
+import { type CopySource, sourceOf, uneditedKeys, UNKNOWN_SOURCE } from "./copy_sources.ts";
 import type { Copy } from "./originals.ts";
 
 export interface CopyTarget {
@@ -70,10 +70,10 @@ export class CopyPlacement {
 
   /** Whether more copies than these first ones may change where all of them go. */
   async isInDoubt(first: readonly Copy[]): Promise<boolean> {
-    const { cluster, topic } = this.#target;
+    const { cluster } = this.#target;
     if (first.length === 0 || this.#count === 1) return false;
-    if ((this.#shown ??= await topicKeysOf(cluster, topic)).isPlain) return false;
-    return (await sourceOf(cluster, first, this.#count)).isInDoubt === true;
+    const { isInDoubt = false } = await sourceOf(cluster, first, this.#count);
+    return isInDoubt && !(await this.#shownKeys()).isPlain;
   }
 
   async place<T extends Copy>(records: readonly T[]): Promise<PlacedCopies<T>> {
@@ -101,7 +101,7 @@ export class CopyPlacement {
     const count = this.#count;
     const name = records[0]!.origin?.topic;
     const source = await this.#sourceOf(name, records);
-    const shown = this.#shown ??= await topicKeysOf(cluster, topic);
+    const shown = await this.#shownKeys();
     // A partition that was named by hand is no copy's, and stays unless a hash shows that it was meant for another topic.
     const copies = records.filter(({ origin }) => origin !== undefined);
     const had = source.count ?? count;
@@ -141,10 +141,17 @@ export class CopyPlacement {
     const known = this.#sources.get(name);
     if (known !== undefined) return known;
     const found = await sourceOf(this.#target.cluster, records, this.#count);
+    const { keys, hashes } = await this.#shownKeys();
     const isLarger = records.some(({ origin, partition = 0 }) => origin && partition >= this.#count);
-    const source = isLarger ? { ...found, count: Infinity } : found;
+    // Earlier copies may have kept their partitions, for lack of keys. Later ones must find them there.
+    const hasKept = !found.isPresent && keys.length > 0 && hashes.length === 0;
+    const source = hasKept ? UNKNOWN_SOURCE : isLarger ? { ...found, count: Infinity } : found;
     this.#sources.set(name, source);
     return source;
+  }
+
+  async #shownKeys(): Promise<TopicKeys> {
+    return this.#shown ??= await topicKeysOf(this.#target.cluster, this.#target.topic);
   }
 
   get #count(): number {

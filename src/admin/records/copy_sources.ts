@@ -30,7 +30,7 @@ export interface CopySource {
   readonly isInDoubt?: boolean;
 }
 
-const UNKNOWN: CopySource = { isPresent: false, hashes: [], isPlain: false };
+export const UNKNOWN_SOURCE: CopySource = { isPresent: false, hashes: [], isPlain: false };
 
 /** Asks the topic that `copies` name if it has their originals, and otherwise the copies. They must all name one topic. */
 export async function sourceOf(
@@ -55,7 +55,9 @@ export async function sourceOf(
     if (found.length === 0 || source.isPlain) return source;
   }
   const { hashes, isPlain } = await topicKeysOf(cluster, name);
-  return { isPresent: true, count, hashes, isPlain: isPlain && hashes.length > 0 };
+  if (hashes.length > 0) return { isPresent: true, count, hashes, isPlain };
+  // The keys of a topic that has grown show their hash with its former number of partitions.
+  return { isPresent: true, count, hashes: inferred().hashes, isPlain: false };
 }
 
 /** Like {@link keptKeys}. But copies whose field "partition" was edited have their originals where their keys belong. */
@@ -106,9 +108,9 @@ function explaining(keys: readonly PlacedKey[], likely: number, most: number): C
     }
   }
   const { count, hashes, strays } = best;
-  if (count === 0) return { ...UNKNOWN, isInDoubt: keys.length > 0 && keys.length < ENOUGH_KEYS };
+  if (count === 0) return { ...UNKNOWN_SOURCE, isInDoubt: keys.length > 0 && keys.length < ENOUGH_KEYS };
   // Strays that have a hash of their own were not edited: the topic had two kinds of clients, or it has grown.
-  if (strays.length > 0 && explaining(strays, count, count).isPlain) return UNKNOWN;
+  if (strays.length > 0 && explaining(strays, count, count).isPlain) return UNKNOWN_SOURCE;
   return { isPresent: false, count, hashes, isPlain: true };
 }
 

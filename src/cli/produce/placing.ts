@@ -5,11 +5,14 @@ import { type Copy, keptKeys } from "../../admin/records/originals.ts";
 import { followedPartitioner, hashIn, isCompacted } from "../../admin/records/partitioner.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { sampleKeys } from "../../client/key_placement.ts";
+import { outlast } from "../../client/outlast.ts";
 import { type PartitionerName, PARTITIONERS } from "../../client/partitioner.ts";
+import { defaultProducerOptions } from "../../client/producer/options.ts";
 import { UsageError } from "../../core/errors.ts";
 import { within } from "../../platform/time/within.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import { type Draft, placeOf } from "../shared/records/draft.ts";
+import type { Interrupts } from "../shared/terminal/interrupt.ts";
 import type { ProduceOptions } from "./command.ts";
 import { NewestCopies } from "./newest_copies.ts";
 
@@ -26,6 +29,7 @@ interface Target {
   readonly context: CliContext;
   /** Is called for each record that deserves a warning. */
   readonly onWarning: (text: string) => void;
+  readonly interrupts: Pick<Interrupts, "asked">;
 }
 
 export class Placing {
@@ -124,7 +128,8 @@ export class Placing {
     const comesWithin = (ms: number) => within(timers, Math.max(0, sinceMs + ms - clock.monotonicMs()), more);
     const soon = await comesWithin(HELD_MS);
     if (soon !== null) return soon;
-    const isInDoubt = await this.#copies.isInDoubt([...held].flatMap((one) => placeOf(one) ?? []));
+    const first = [...held].flatMap((one) => placeOf(one) ?? []);
+    const isInDoubt = await this.#patiently(() => this.#copies.isInDoubt(first));
     return isInDoubt && await comesWithin(HELD_IN_DOUBT_MS) === true;
   }
 
@@ -137,11 +142,21 @@ export class Placing {
       if (own.length > 0) this.#isOwnExport = (await keptKeys(cluster, topic, own)).size > 0;
     }
     if (partition !== undefined) return given;
-    const { records, unexplained } = await this.#copies.place(given);
+    const { records, unexplained } = await this.#patiently(() => this.#copies.place(given));
     unexplained.forEach(() => onWarning(this.#copies.warning));
     const hash = records.find(({ key, hash }) => key !== null && hash !== undefined)?.hash ?? "java";
     await this.#tell(hash, this.#copies.reason);
     return records;
+  }
+
+  /** Records that have been read wait for a broker as long as they would in the producer. */
+  #patiently<T>(step: () => Promise<T>): Promise<T> {
+    const { cluster, interrupts } = this.#target;
+    return outlast(cluster.options, step, {
+      what: "choose the partitions of copies",
+      timeoutMs: defaultProducerOptions.deliveryTimeoutMs,
+      isWanted: () => !interrupts.asked,
+    });
   }
 
   /** Whether a placed record must be left out, because it would replace a newer one. */

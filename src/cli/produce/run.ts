@@ -120,7 +120,7 @@ async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<bo
     const hasJson = options.format !== "line" || writer !== null;
     const maxLineBytes = maxRecordBytes * (hasJson ? JSON_GROWTH : 1);
     const onWarning = (text: string) => countWarning(oddities, text);
-    const placing = await interrupts.orAsked(Placing.open({ ...sending, onWarning }, configs));
+    const placing = await interrupts.orAsked(Placing.open({ ...sending, onWarning, interrupts }, configs));
     if (placing === undefined) return true;
     if (copies !== null && "read" in source) {
       const examined = copies.examineFile(recordMaker(options, schemas), maxLineBytes);

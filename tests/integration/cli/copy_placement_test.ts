@@ -115,7 +115,11 @@ async function check(given: Case, id: number): Promise<void> {
   }
   // Keys that were all edited show no hash.
   if (isAt(moved) || (edited === "all" && known === from && isAt(by("java")))) return;
-  assert.ok(isAt(named) && /warning.*partitioner/.test(said), "neither moved, nor kept with a warning");
+  const kept = (key: string) => named(key) < count ? named(key) : home("java", key, count);
+  assert.ok(
+    isAt(to === "custom" ? kept : named) && /warning.*partitioner/.test(said),
+    "neither moved, nor kept with a warning",
+  );
 }
 
 Deno.test("a copy puts each key where the producers of the target do, or says why it cannot", async () => {

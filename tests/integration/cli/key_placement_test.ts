@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { main } from "../../../src/cli/main.ts";
+import { Placing } from "../../../src/cli/produce/placing.ts";
+import { UnreachableError } from "../../../src/client/errors.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../src/client/partitioner.ts";
 import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { Partitioners } from "../../../src/http/rest/records/write/partitioners.ts";
@@ -412,4 +414,41 @@ Deno.test("a table whose older keys have Java's hash keeps that default, and tom
   assert.match((await sluice("produce eras --tombstone", keys.join("\n"))).stderr, /^warning: .* may miss /);
   const tombstones = (await recordsOf("eras")).filter(({ value }) => value === null);
   assert.deepEqual(tombstones.filter(({ key, partition }) => partition !== home("java", key, 2)), []);
+});
+
+Deno.test("the first copies of a pipe outlast brokers that cannot be reached", async () => {
+  await sluice("topic create mirror -p 6");
+  using cluster = clientOf([shared.address]);
+  await cluster.topic("mirror");
+  const refresh = cluster.refresh.bind(cluster);
+  let attempts = 0;
+  cluster.refresh = (...words) =>
+    ++attempts % 3 === 0 ? refresh(...words) : Promise.reject(new UnreachableError("down"));
+  const target = {
+    cluster,
+    options: { topic: "mirror" },
+    onWarning: assert.fail,
+    interrupts: { asked: false },
+  };
+  const placing = await Placing.open(target as never, new Map());
+  const copies = exportOf(60, (key) => home("java", key, 4)).map(({ key, ...origin }) => ({
+    ...{ key: encodeUtf8(key), value: null, partition: origin.partition },
+    origin: { ...origin, timestamp: undefined },
+  }));
+  assert.deepEqual(new Set((await placing.placed(copies)).map(({ hash }) => hash)), new Set(["java"]));
+});
+
+Deno.test("later copies keep their partitions if the first few had to", async () => {
+  const partitionOf = (key: string) => home("librdkafka", key, 4);
+  const records = exportOf(60, partitionOf);
+  await createWith("stepwise", 6, records.filter((_, at) => at % 12 === 0));
+  await sluice("produce stepwise --format json", asLines(records));
+  await assertPlaced("stepwise", partitionOf, 65);
+});
+
+Deno.test("the copy of a topic that has grown gets the hash of its keys", async () => {
+  await createWith("outgrown", 3, rowsBy(3));
+  await sluice("topic alter outgrown --partitions 6");
+  await createWith("regrown", 5, await linesOf("outgrown"));
+  await assertPlaced("regrown", (key) => home("librdkafka", key, 5), KEYS.length);
 });
