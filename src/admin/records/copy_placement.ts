@@ -32,7 +32,7 @@ export interface CopyTarget {
 export interface PlacedCopies<T> {
   /** A record that goes by its key has no partition, and has its hash if the copy has decided on one. */
   readonly records: T[];
-  /** Those of `records` that deserve {@link CopyPlacement.warning}. */
+  /** The given records that deserve {@link CopyPlacement.warning}. */
   readonly unexplained: ReadonlySet<T>;
 }
 

@@ -62,7 +62,7 @@ export class Partitioners {
     const inOrder = copies.values();
     const placed = records.map((given) => {
       const one = given.origin === undefined ? given : inOrder.next().value!;
-      if (!unexplained.has(one)) return one;
+      if (!unexplained.has(given)) return one;
       return { ...one, warning: one.warning ? `${one.warning}; ${placement.warning}` : placement.warning };
     });
     if (!placed.some(goesByKey)) return { records: placed, followed: null };
