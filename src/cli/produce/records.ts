@@ -45,6 +45,7 @@ export function recordMaker(
     ...(headers.length === 0 ? {} : { headers }),
     ...(partition === undefined ? {} : { partition }),
   };
+  const hasCommon = Object.keys(common).length > 0;
   const orNull = nullFor(format.nullMarker);
   const keyOf = bytesMaker(orNull, schemas.key);
   const valueOf = bytesMaker(orNull, schemas.value);
@@ -57,11 +58,12 @@ export function recordMaker(
       if (text === null) throw new UsageError("invalid UTF-8; expected JSON in UTF-8");
       if (text.trim() === "") return null;
       warnings.clear();
-      const { transaction, ...record } = jsonRecord(text, schemas, reading);
+      const record = jsonRecord(text, schemas, reading);
+      const { transaction } = record;
       if (transaction === "aborted" || transaction === "pending") oddities[transaction]++;
       if (transaction === "aborted") return null;
       for (const warning of warnings) countWarning(oddities, warning);
-      return { ...common, ...record, headers: [...headers, ...record.headers] };
+      return hasCommon ? { ...common, ...record, headers: [...headers, ...record.headers] } : record;
     };
   }
   if (format.tombstone) return (line) => ({ ...common, key: keyOf(line), value: null });
@@ -73,7 +75,7 @@ export function recordMaker(
     if (schemas.value) {
       return (line) => isBlank(line) ? null : { ...common, key: null, value: valueOf(line) };
     }
-    if (Object.keys(common).length === 0) return (line) => ({ key: null, value: orNull(line) });
+    if (!hasCommon) return (line) => ({ key: null, value: orNull(line) });
     return (line) => ({ ...common, key: null, value: orNull(line) });
   }
   const separator = encodeUtf8(format.keySeparator);

@@ -60,8 +60,9 @@ export function jsonRecord(text: string, schemas = NO_SCHEMAS, reading: Reading 
 
 function draftOf(given: NewRecord, schemas: WithSchemas, { onWarning, takesChoices }: Reading): JsonDraft {
   const partOf = (part: RecordPart) => {
-    const isNew = given[decodedField(part)] === undefined && given[`${part}Base64`] === undefined;
-    const choice = takesChoices && isNew && !schemas[part] ? given[`${part}Schema`] : undefined;
+    const named = part === "key" ? given.keySchema : given.valueSchema;
+    const isNew = named && given[decodedField(part)] === undefined && given[`${part}Base64`] === undefined;
+    const choice = takesChoices && isNew && !schemas[part] ? named : undefined;
     return schemas[part] || choice
       ? jsonPartOf(given, part, { choice, onWarning })
       : partBytes(given, part, onWarning);
@@ -81,16 +82,14 @@ function draftOf(given: NewRecord, schemas: WithSchemas, { onWarning, takesChoic
   }
   const { partition = null, timestamp = null, transaction } = given;
   const origin = originOf(given);
-  return {
-    key,
-    value,
-    headers,
-    ...partition !== null && { partition },
-    ...timestamp !== null && { timestamp },
-    ...origin && { origin },
-    ...copies.length > 0 && { copies },
-    ...transaction !== undefined && { transaction },
-  };
+  // Assignments take a fraction of the time of spreads, and this runs for every line.
+  const draft: { -readonly [K in keyof JsonDraft]: JsonDraft[K] } = { key, value, headers };
+  if (partition !== null) draft.partition = partition;
+  if (timestamp !== null) draft.timestamp = timestamp;
+  if (origin !== undefined) draft.origin = origin;
+  if (copies.length > 0) draft.copies = copies;
+  if (transaction !== undefined) draft.transaction = transaction;
+  return draft;
 }
 
 export const unusedDecoded = (part: RecordPart) =>
