@@ -19,7 +19,7 @@ export type KeeperWord =
   | { readonly routes: readonly LocalRoute[] }
   /** The broker must leave its cluster permanently. */
   | "leave"
-  /** Tells the first broker to apply the cluster file. Sent once all brokers are ready. */
+  /** Tells the first broker to apply the cluster file, if any. Sent once all brokers are ready. */
   | "apply";
 
 /**

@@ -25,8 +25,6 @@ import { routesTo } from "./routes.ts";
 /** The dependencies for running several brokers. */
 export interface MachineRun {
   readonly logger: Logger;
-  /** Whether the first broker has a cluster file to apply (`--apply`). */
-  readonly hasClusterFile: boolean;
   /** Reloads the configuration. Throws `UsageError` for invalid values. */
   load(): Promise<BrokerConfig>;
 }
@@ -70,7 +68,8 @@ export class Machine {
     const first = this.#add(1);
     await first.start();
     await this.#grow();
-    if (this.#run.hasClusterFile) await first.apply();
+    // Also without a cluster file: the response shows that the first broker has read the addresses of the others.
+    await first.apply();
     this.#isStarted = true;
   }
 

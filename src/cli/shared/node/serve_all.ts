@@ -20,7 +20,7 @@ export async function serveAll(
   context: CliContext,
 ): Promise<void> {
   const { process, platform } = context;
-  const machine = new Machine(config, { ...run, hasClusterFile: run.clusterFile !== undefined }, context);
+  const machine = new Machine(config, run, context);
   run.lastSteps.push(() => machine.kill());
   const endRelease = releaseCodeWhileIdle(process, platform);
   const releaseSignal = process.onSignal("SIGHUP", () => {

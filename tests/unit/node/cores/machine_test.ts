@@ -43,6 +43,7 @@ class FakeBroker implements ChildProcess {
 
   write(bytes: Uint8Array): Promise<void> {
     this.words.push(new TextDecoder().decode(bytes).trim());
+    if (this.words.at(-1) === '"apply"') this.say("applied null");
     return Promise.resolve();
   }
 
@@ -69,7 +70,7 @@ function machineOf(wish: { cores: number }, logger = silentLogger) {
       return started.at(-1)!;
     },
   });
-  const run = { logger, load: () => Promise.resolve(config()), hasClusterFile: false };
+  const run = { logger, load: () => Promise.resolve(config()) };
   const platform = { ...denoPlatform(), network: new MemoryNetwork() };
   const machine = new Machine(config(), run, { process, platform });
   const last = (core: number) => started.findLast((one) => one.core === core)!;
@@ -80,6 +81,7 @@ Deno.test("a broker that has left because there were to be fewer comes back when
   const wish = { cores: 3 };
   const { machine, last } = machineOf(wish);
   await machine.start();
+  assert.match(last(1).words.slice(-2).join(), /"neighbours".*"apply"/, "it has confirmed the addresses");
   wish.cores = 1;
   await machine.restart();
   await becomes(() => last(3).words.includes('"leave"'), true);
