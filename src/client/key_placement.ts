@@ -28,10 +28,14 @@ export interface PlacedKey {
 /** "other" stands for a partitioner of the producer's own, for several hashes, and for partitions that were added. */
 export type KeyPlacement = PartitionerName | "other";
 
+function groupedByKey(keys: readonly PlacedKey[]): PlacedKey[][] {
+  return [...Map.groupBy(keys, ({ key }) => key.join()).values()];
+}
+
 /** The hashes that explain where `keys` are, among `count` partitions. Without keys, all of them do. */
 export function fittingPartitioners(keys: readonly PlacedKey[], count: number): PartitionerName[] {
   // A key that comes often counts once.
-  const copies = [...Map.groupBy(keys, ({ key }) => key.join()).values()];
+  const copies = groupedByKey(keys);
   return PARTITIONER_NAMES.filter((name) => {
     const fitting = copies.filter((all) => {
       const home = PARTITIONERS[name](all[0]!.key, count);
@@ -43,7 +47,7 @@ export function fittingPartitioners(keys: readonly PlacedKey[], count: number): 
 
 /** Whether there are so many different keys that no hash explains their partitions by chance. */
 export function areEnoughKeys(keys: readonly PlacedKey[], count: number): boolean {
-  return count ** new Set(keys.map(({ key }) => key.join())).size >= MIN_ODDS;
+  return count ** groupedByKey(keys).length >= MIN_ODDS;
 }
 
 /** The keys to examine. The positions of a group stand for the last keys that it has read. */
@@ -72,7 +76,7 @@ export async function topicKeysOf(
 
 /** The one way in which keys are placed. A hash that explains them does not count if many are in other partitions too. */
 export function placementOf({ keys, hashes }: TopicKeys): KeyPlacement {
-  const copies = [...Map.groupBy(keys, ({ key }) => key.join()).values()];
+  const copies = groupedByKey(keys);
   const together = copies.filter((all) => all.every(({ partition }) => partition === all[0]!.partition));
   return together.length < FITTING_SHARE * copies.length ? "other" : hashes[0] ?? "other";
 }
