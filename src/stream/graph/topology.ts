@@ -62,8 +62,6 @@ export interface RepartitionTopic {
    * the writing subtopology.
    */
   readonly partitions: number | null;
-  /** Set if the program supplies its own partitioner for this topic. */
-  readonly hasPartitioner?: true;
 }
 
 export interface StoreDescription {

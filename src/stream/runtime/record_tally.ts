@@ -1,15 +1,11 @@
 /** Counts the records that have met one fate, and warns of them without flooding the log. */
 
-import type { Logger } from "../../core/logger.ts";
-import type { Clock } from "../../platform/platform.ts";
+import type { ClusterOptions } from "../../client/cluster.ts";
 
 /** The minimum time between two warnings, in milliseconds. */
 const INTERVAL_MS = 10_000;
 
-export interface TallyParts {
-  readonly clock: Clock;
-  readonly logger: Logger;
-}
+export type TallyParts = Pick<ClusterOptions, "clock" | "logger">;
 
 /** Describes one record: what was done with it, and its place and cause. */
 interface Example {

@@ -1,6 +1,5 @@
 /** Responds to queries of the stores of an instance, with their committed rows. */
 
-import { createMissingTopics } from "../../../client/admin/topics.ts";
 import { Cluster } from "../../../client/cluster.ts";
 import {
   type FoundRow,
@@ -24,6 +23,7 @@ import { endsTask } from "../../task/task_error.ts";
 import type { Subtopology, Topology } from "../../graph/topology.ts";
 import { storedText } from "../../serdes/values.ts";
 import { isDenied } from "./application.ts";
+import { createAndWait } from "../topics/internal_topics.ts";
 import { logFailure } from "../background.ts";
 import type { RunningTask } from "../running_task.ts";
 
@@ -58,13 +58,7 @@ export async function prepareQueries(cluster: Cluster, applicationId: string): P
   try {
     await cluster.refresh([name]);
     if (cluster.known(name) !== undefined) return true;
-    await createMissingTopics(cluster, [{
-      name,
-      partitions: 1,
-      replicationFactor: -1,
-      configs: topicConfigs,
-    }]);
-    await cluster.topic(name, { allowAutoCreate: true });
+    await createAndWait(cluster, [{ name, partitions: 1, replicationFactor: -1, configs: topicConfigs }]);
     return true;
   } catch (error) {
     if (!isDenied(error)) throw error;

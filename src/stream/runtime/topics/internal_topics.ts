@@ -102,7 +102,7 @@ export async function prepareTopics(
     }
   }
   await checkMissing(missing.map(({ name }) => name));
-  if (missing.length > 0) await create(cluster, await withSizeOfSources(cluster, topology, missing));
+  if (missing.length > 0) await createAndWait(cluster, await withSizeOfSources(cluster, topology, missing));
   return counts;
 }
 
@@ -163,7 +163,7 @@ export async function countExisting(cluster: Cluster, topology: Topology): Promi
  * Creates the topics and waits until they are visible. It is not an error if another instance creates them at the same
  * time.
  */
-async function create(cluster: Cluster, topics: readonly NewTopic[]): Promise<void> {
+export async function createAndWait(cluster: Cluster, topics: readonly NewTopic[]): Promise<void> {
   await createMissingTopics(cluster, topics);
   // Waits until the new topics appear in the brokers' metadata. `allowAutoCreate` makes the client wait for an unknown
   // topic instead of failing.
