@@ -33,7 +33,7 @@ function groupedByKey(keys: readonly PlacedKey[]): PlacedKey[][] {
 }
 
 /** The hashes that explain where `keys` are, among `count` partitions. Without keys, all of them do. */
-export function fittingPartitioners(keys: readonly PlacedKey[], count: number): PartitionerName[] {
+function fittingPartitioners(keys: readonly PlacedKey[], count: number): PartitionerName[] {
   // A key that comes often counts once.
   const copies = groupedByKey(keys);
   return PARTITIONER_NAMES.filter((name) => {
@@ -45,8 +45,20 @@ export function fittingPartitioners(keys: readonly PlacedKey[], count: number): 
   });
 }
 
+/** The keys that are in another partition than `hash` chooses. */
+export function straysOf(keys: readonly PlacedKey[], hash: PartitionerName, count: number): PlacedKey[] {
+  return keys.filter(({ key, partition }) => PARTITIONERS[hash](key, count) !== partition);
+}
+
+/** The hash that explains most keys. Java's if none explains two thirds, so that chance does not decide. */
+export function commonestPartitioner(keys: readonly PlacedKey[], count: number): PartitionerName {
+  const strays = PARTITIONER_NAMES.map((hash) => straysOf(keys, hash, count).length);
+  const fewest = Math.min(...strays);
+  return 3 * fewest <= keys.length ? PARTITIONER_NAMES[strays.indexOf(fewest)]! : "java";
+}
+
 /** Whether there are so many different keys that no hash explains their partitions by chance. */
-export function areEnoughKeys(keys: readonly PlacedKey[], count: number): boolean {
+function areEnoughKeys(keys: readonly PlacedKey[], count: number): boolean {
   return count ** groupedByKey(keys).length >= MIN_ODDS;
 }
 
@@ -70,8 +82,17 @@ export async function topicKeysOf(
 ): Promise<TopicKeys> {
   const count = cluster.known(topic)?.partitions.length ?? 0;
   const keys = count > 1 ? await sampleKeys(cluster, topic, part) : [];
-  if (keys.length === 0) return { keys, hashes: [], isPlain: false };
+  return keys.length === 0 ? { keys, hashes: [], isPlain: false } : judgedKeys(keys, count);
+}
+
+/** What `keys` show of a topic with `count` partitions. Without keys, all hashes explain them. */
+export function judgedKeys(keys: readonly PlacedKey[], count: number): TopicKeys {
   return { keys, hashes: fittingPartitioners(keys, count), isPlain: areEnoughKeys(keys, count) };
+}
+
+/** The hashes that explain the keys of all these topics. */
+export function sharedHashes(topics: readonly TopicKeys[]): PartitionerName[] {
+  return PARTITIONER_NAMES.filter((name) => topics.every(({ hashes }) => hashes.includes(name)));
 }
 
 /** The one way in which keys are placed. A hash that explains them does not count if many are in other partitions too. */

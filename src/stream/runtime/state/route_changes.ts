@@ -2,13 +2,12 @@
 
 import type { Cluster } from "../../../client/cluster.ts";
 import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
-import { placementOf, type TopicKeys, topicKeysOf } from "../../../client/key_placement.ts";
-import { PARTITIONER_NAMES } from "../../../client/partitioner.ts";
+import { placementOf, sharedHashes, topicKeysOf } from "../../../client/key_placement.ts";
 import { readEntries, writeEntry } from "../../../client/stream_application.ts";
 import { counted } from "../../../core/text/amounts.ts";
 import { type Move, movesOf, type Placement, placementInWords } from "../../graph/placements.ts";
 import type { KnownStore, StoreChanges } from "../../graph/store_changes.ts";
-import { internalTopics, type Topology } from "../../graph/topology.ts";
+import { internalTopics, joinedWith, type Topology } from "../../graph/topology.ts";
 import type { Remembered } from "./application.ts";
 import { hashEntry } from "./key_placements.ts";
 import { committedRecords, hasCommittedRecord, isUnread, rangesOf } from "./state_checks.ts";
@@ -89,7 +88,7 @@ export async function movedKeys(
   { former, topology, stores, positions }: Versions,
 ): Promise<StoreChanges> {
   const [conflicts, notes]: [string[], string[]] = [[], []];
-  const { applicationId } = topology;
+  const [{ applicationId }, internal] = [topology, internalTopics(topology)];
   const movesRows = ({ from }: Move) => !isOfSource(from) || !isUnread(positions, from.topic);
   for (const store of stores) {
     const { name, topic, placements: now = [] } = store;
@@ -97,19 +96,17 @@ export async function movedKeys(
     const moves = movesOf(before, now).filter(movesRows);
     if (moves.length === 0 || (cluster.known(topic)?.partitions.length ?? 0) <= 1) continue;
     if (!await hasCommittedRecord(cluster, topic)) continue;
-    const samples: TopicKeys[] = [];
-    for (const source of [...before, ...now].filter(isOfSource)) {
-      await cluster.refresh([source.topic]);
-      samples.push(await topicKeysOf(cluster, source.topic, before.includes(source) ? positions : undefined));
-    }
-    const shown = samples.filter(({ keys }) => keys.length > 0);
-    const hashes = PARTITIONER_NAMES.filter((hash) =>
-      shown.every((one) => placementOf(one) !== "other" && one.hashes.includes(hash))
-    );
+    const read = before.filter(isOfSource).map(({ topic }) => topic);
+    const met = now.flatMap((one) => joinedWith(topology, one.topic)).filter((one) => !internal.has(one));
+    await cluster.refresh([...read, ...met]);
+    const shown = (await Promise.all([
+      ...read.map((one) => topicKeysOf(cluster, one, positions)),
+      ...met.map((one) => topicKeysOf(cluster, one)),
+    ])).filter(({ keys }) => keys.length > 0);
+    const hashes = shown.some((one) => placementOf(one) === "other") ? [] : sharedHashes(shown);
     const noted = (await readEntries(cluster, applicationId)).get(hashEntry(store)) ?? "java";
-    const hash = shown.length > 0 && before.every(isOfSource) && now.some(isOfSource)
-      ? hashes[0]
-      : hashes.find((one) => one === noted);
+    const isFollowing = shown.length > 0 && before.every(isOfSource) && met.length > 0;
+    const hash = isFollowing ? hashes[0] : hashes.find((one) => one === noted);
     if (hash && hash !== noted) await writeEntry(cluster, applicationId, [hashEntry(store), hash]);
     const certain = moves.find(({ isCertain }) => isCertain) ?? (hash ? undefined : moves[0]);
     const { from, to } = certain ?? moves[0]!;
