@@ -5,6 +5,7 @@ import { javaProgram } from "../../scripts/testing/java.ts";
 import { hasProgram } from "../../scripts/runtimes.ts";
 import { javaAccess, kafkaJsAccess, librdkafkaAccess } from "../harness/client_access.ts";
 import { eventually } from "../harness/eventually.ts";
+import { spareKafkaJsWorkers } from "../harness/patient_clients.ts";
 import type { Secured } from "../harness/secured.ts";
 import { javaClassPath } from "../interop/clients/java.ts";
 import type { History } from "./history.ts";
@@ -268,6 +269,7 @@ export async function kafkaJsConsumer(target: Target, history: History): Promise
       await consumer.subscribe({ topic: target.topic, fromBeginning: true });
     });
     await consumer.run({
+      ...spareKafkaJsWorkers,
       autoCommitInterval: 500,
       eachMessage: ({ partition, message }) => {
         const value = new TextDecoder().decode(message.value!);

@@ -11,7 +11,7 @@ import {
 } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
-import { patientKafkaJs } from "../../harness/patient_clients.ts";
+import { patientKafkaJs, spareKafkaJsWorkers } from "../../harness/patient_clients.ts";
 import { overviewOf } from "../../harness/cluster_state.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";
 import { Secured } from "../../harness/secured.ts";
@@ -83,6 +83,7 @@ async function consume(broker: BrokerProcess, topic: string, count: number): Pro
   await consumer.subscribe({ topic, fromBeginning: true });
   const done = Promise.withResolvers<void>();
   await consumer.run({
+    ...spareKafkaJsWorkers,
     eachMessage: ({ message }) => {
       values.push(String(message.value));
       if (values.length === count) done.resolve();
