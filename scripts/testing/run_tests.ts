@@ -26,6 +26,11 @@ export function parseSummary(output: string): TestCounts | null {
   return counts;
 }
 
+/** Whether the reporter says that a test has run for so long that it will never end. It doubles the minutes from 1. */
+export function isHanging(output: string): boolean {
+  return output.includes("has been running for over (16m0s)");
+}
+
 /** The plain line that says how it went. */
 export function summaryLine({ passed, failed, skipped }: TestCounts): string {
   return `${passed} passed, ${failed} failed` + (skipped > 0 ? `, ${skipped} skipped` : "");
@@ -98,10 +103,14 @@ async function runOnce(args: readonly string[], options: RunOptions = {}): Promi
   runs.push(said);
   // The last part of the text has the summary.
   let tail = "";
+  let isStopped = false;
   for await (const chunk of child.stdout) {
     said.chunks.push(chunk);
     print();
     tail = (tail + decoder.decode(chunk, { stream: true })).slice(-65536);
+    if (IS_LONG || isStopped || !isHanging(tail)) continue;
+    isStopped = true;
+    stop();
   }
   said.isOver = true;
   print();
@@ -110,7 +119,8 @@ async function runOnce(args: readonly string[], options: RunOptions = {}): Promi
   Deno.removeSync(XDG_STATE_HOME, { recursive: true });
   const counts = parseSummary(tail) ?? NO_TESTS;
   if (!success) {
-    failures.push(tail.slice(Math.max(0, tail.lastIndexOf(" ERRORS "))).slice(0, FAILURE_CHARACTERS));
+    const errors = tail.lastIndexOf(" ERRORS ");
+    failures.push(tail.slice(errors < 0 ? -FAILURE_CHARACTERS : errors).slice(0, FAILURE_CHARACTERS));
   }
   // A file that cannot be loaded fails the run without failing a test.
   return success || counts.failed > 0 ? counts : { ...counts, failed: 1 };
