@@ -59,7 +59,9 @@ export function jsonRecord(text: string, schemas = NO_SCHEMAS, reading: Reading 
 }
 
 function draftOf(given: NewRecord, schemas: WithSchemas, { onWarning, takesChoices }: Reading): JsonDraft {
+  const origin = originOf(given);
   const partOf = (part: RecordPart) => {
+    if (origin !== undefined) checkEdit(given, part, schemas[part]);
     const named = part === "key" ? given.keySchema : given.valueSchema;
     const isNew = named && given[decodedField(part)] === undefined && given[`${part}Base64`] === undefined;
     const choice = takesChoices && isNew && !schemas[part] ? named : undefined;
@@ -81,7 +83,6 @@ function draftOf(given: NewRecord, schemas: WithSchemas, { onWarning, takesChoic
     } else onWarning?.(unusedDecoded(part));
   }
   const { partition = null, timestamp = null, transaction } = given;
-  const origin = originOf(given);
   // Assignments take a fraction of the time of spreads, and this runs for every line.
   const draft: { -readonly [K in keyof JsonDraft]: JsonDraft[K] } = { key, value, headers };
   if (partition !== null) draft.partition = partition;
@@ -90,6 +91,18 @@ function draftOf(given: NewRecord, schemas: WithSchemas, { onWarning, takesChoic
   if (copies.length > 0) draft.copies = copies;
   if (transaction !== undefined) draft.transaction = transaction;
   return draft;
+}
+
+/** An export has no `value` beside its bytes, and no null beside its decoded JSON. Such an edit would not be stored. */
+function checkEdit(given: NewRecord, part: RecordPart, hasSchema: boolean): void {
+  const [bytes, decoded] = [part === "key" ? "keyBase64" : "valueBase64", decodedField(part)] as const;
+  const isOverridden = given[bytes] === undefined
+    ? hasSchema && given[part] === null && given[decoded] !== undefined
+    : given[part] !== undefined;
+  if (!isOverridden) return;
+  const others = [bytes, decoded].filter((name) => given[name] !== undefined).map((name) => `"${name}"`);
+  throw new InvalidValue(`conflicts with the exported ${part}; to store it, remove ${others.join(" and ")}`)
+    .inside(part);
 }
 
 export const unusedDecoded = (part: RecordPart) =>
