@@ -36,7 +36,7 @@ export interface PlacedCopies<T> {
   readonly unexplained: ReadonlySet<T>;
 }
 
-/** Whose keys have shown the hash of copies. It is "unknown" if none have, and the target is compacted. */
+/** Whose keys have shown the hash of copies. It is "unknown" if none have, although it matters. */
 export type HashReason = "target" | "source" | "unknown";
 
 export class CopyPlacement {
@@ -48,7 +48,8 @@ export class CopyPlacement {
   #hash: PartitionerName | undefined;
   /** Whether the target has its keys by {@link #hash}, and all copies must join them. */
   #isBinding = false;
-  #hasMoved = false;
+  /** Whether copies have left partitions that were chosen in some way, or have gone by key into a compacted topic. */
+  #needsHash = false;
 
   constructor(target: CopyTarget) {
     this.#target = target;
@@ -64,7 +65,7 @@ export class CopyPlacement {
   }
 
   get reason(): HashReason {
-    if (this.#hash === undefined && this.#hasMoved && this.#target.isCompacted) return "unknown";
+    if (this.#hash === undefined && this.#needsHash) return "unknown";
     return this.#shown?.hashes.some((one) => one === this.#hash) ? "target" : "source";
   }
 
@@ -77,7 +78,7 @@ export class CopyPlacement {
   }
 
   async place<T extends Copy>(records: readonly T[]): Promise<PlacedCopies<T>> {
-    const { chosen } = this.#target;
+    const { chosen, isCompacted } = this.#target;
     const keyed = records.filter(({ key, partition, origin }) =>
       key?.length && (partition !== undefined || origin !== undefined)
     );
@@ -86,7 +87,7 @@ export class CopyPlacement {
       for (const all of Map.groupBy(keyed, ({ origin }) => origin?.topic).values()) {
         await this.#decide(all, moved, unexplained);
       }
-      this.#hasMoved ||= moved.size > 0;
+      this.#needsHash ||= [...moved].some(({ partition = 0 }) => isCompacted || partition > 0);
     }
     const placed = records.map((one) => {
       if (!moved.has(one) && (one.partition ?? 0) < this.#count) return one;

@@ -16,7 +16,11 @@ export interface Origin {
   readonly timestamp: ProducerRecord["timestamp"];
 }
 
-export type Copy = ProducerRecord & { readonly origin?: Origin };
+export type Copy = ProducerRecord & {
+  readonly origin?: Origin;
+  /** Further partitions in which a tombstone is stored, because they have its key. */
+  readonly alsoIn?: readonly number[];
+};
 
 /**
  * Tells for each copy whose original is in `topic` whether it still has that key. A record with another timestamp is not

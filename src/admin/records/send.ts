@@ -1,12 +1,13 @@
 /** Stores records for a caller, and says for each whether it is done, refused or unknown. */
 
 import type { Cluster } from "../../client/cluster.ts";
-import type { ProducerOptions, ProducerRecord, RecordResult } from "../../client/producer/options.ts";
+import type { ProducerOptions, RecordResult } from "../../client/producer/options.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { Transaction } from "../../client/transactions/transaction.ts";
 import { asError } from "../../core/errors.ts";
 import { PROGRAMS_TOPIC } from "../../protocol/records/stream_programs.ts";
 import { Problem, problemOf } from "../problem.ts";
+import type { Copy } from "./originals.ts";
 
 /** The transaction timeout in milliseconds, after which the brokers abort a transaction. */
 const TRANSACTION_TIMEOUT_MS = 30_000;
@@ -17,7 +18,7 @@ export type SendResult = RecordResult & { readonly outcome: "done" | "refused" |
 /** A record and the topic that it is for. */
 export interface Addressed {
   readonly topic: string;
-  readonly record: ProducerRecord;
+  readonly record: Copy;
 }
 
 /**
@@ -38,7 +39,7 @@ export function mustBeSendable(topic: string): void {
 export async function sendRecords(
   producer: Pick<Producer, "send">,
   topic: string,
-  records: readonly ProducerRecord[],
+  records: readonly Copy[],
 ): Promise<SendResult[]> {
   mustBeSendable(topic);
   const results = await Promise.all(records.map((record) => send(producer, { topic, record })));
@@ -77,7 +78,17 @@ export async function sendAtomically(
   }
 }
 
+/** The result is that of the record's own partition, unless another one fails. */
 function send(producer: Pick<Producer, "send">, { topic, record }: Addressed): Promise<SendResult> {
+  const own = sendOnce(producer, { topic, record });
+  if (record.alsoIn === undefined) return own;
+  const others = record.alsoIn.map((partition) =>
+    sendOnce(producer, { topic, record: { ...record, partition } })
+  );
+  return Promise.all([own, ...others]).then((all) => all.find(({ error }) => error !== null) ?? all[0]);
+}
+
+function sendOnce(producer: Pick<Producer, "send">, { topic, record }: Addressed): Promise<SendResult> {
   return new Promise((resolve) => {
     // `send` rejects when the topic is unavailable. That is the result of this record; earlier ones may be stored.
     producer.send(topic, record, (result) => resolve(withOutcome(result)))?.catch((error) =>

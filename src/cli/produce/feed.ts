@@ -145,8 +145,7 @@ function senderOf(
 ): (record: Copy) => Promise<void> | undefined {
   const { clock } = context.platform;
   const delays = new Delays(cluster);
-  return (record) => {
-    if (placing.isSuperseded(record)) return void oddities.superseded++;
+  const send = (record: Copy) => {
     const timed = delayMs === undefined ? record : delays.delayed(record, delayMs);
     tally.underWay++;
     if (timed.timestamp !== undefined && expiry.isExpired(timed.timestamp, clock.wallMs())) {
@@ -158,5 +157,14 @@ function senderOf(
       timed,
       placing.isRestored(record) ? countIfMoved(record.origin!, oddities) : undefined,
     );
+  };
+  const sendEverywhere = async (record: Copy) => {
+    await send(record);
+    for (const partition of record.alsoIn!) await send({ ...record, partition });
+  };
+  return (given) => {
+    if (placing.isSuperseded(given)) return void oddities.superseded++;
+    const record = placing.inTable(given);
+    return record.alsoIn === undefined ? send(record) : sendEverywhere(record);
   };
 }

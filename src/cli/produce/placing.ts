@@ -2,7 +2,7 @@
 
 import { CopyPlacement, type HashReason } from "../../admin/records/copy_placement.ts";
 import { type Copy, keptKeys } from "../../admin/records/originals.ts";
-import { followedPartitioner, hashIn, isCompacted } from "../../admin/records/partitioner.ts";
+import { hashIn, isCompacted, TablePlacement } from "../../admin/records/partitioner.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { sampleKeys } from "../../client/key_placement.ts";
 import { outlast } from "../../client/outlast.ts";
@@ -41,8 +41,7 @@ export class Placing {
   #hash: PartitionerName;
   /** Whether the keys of the topic all begin with a zero byte, as those with a schema do. Only tombstones ask. */
   #hasBinaryKeys = false;
-  /** Whether the topic is compacted, and no hash finds all its keys. */
-  #isMixed = false;
+  #table = TablePlacement.JAVA;
   /** Whether the input was exported from this very topic; undefined until a record names it. */
   #isOwnExport: boolean | undefined;
   #isHashTold = false;
@@ -63,8 +62,8 @@ export class Placing {
     const { cluster, options: { topic, partitioner, partition, tombstone } } = target;
     const placing = new Placing(target, isCompacted(configs));
     if ((hashIn(partitioner) ?? partition) !== undefined) return placing;
-    const { hash, isMixed } = await followedPartitioner(cluster, topic, configs);
-    [placing.#hash, placing.#isMixed] = [hash ?? "java", isMixed];
+    placing.#table = await TablePlacement.of(cluster, topic, configs);
+    placing.#hash = placing.#table.hash ?? "java";
     await placing.#tell(placing.#hash, "target");
     const keys = tombstone && isCompacted(configs) ? await sampleKeys(cluster, topic) : [];
     placing.#hasBinaryKeys = keys.length > 0 && keys.every(({ key }) => key[0] === 0);
@@ -72,19 +71,13 @@ export class Placing {
   }
 
   /** The option `partitioner` of the producer. */
-  readonly partitionOf = (
-    { key, value, hash, origin }: Copy,
-    topic: string,
-    count: number,
-  ): number | null => {
-    if (this.#isMixed && value === null && origin?.topic !== topic) {
-      this.#target.onWarning(
-        `the tombstone may miss its key, because no single hash has placed the keys of "${topic}"; ` +
-          '"sluice help scripting" shows how to delete it wherever it is',
-      );
-    }
-    return key === null ? null : PARTITIONERS[hash ?? this.#hash](key, count);
-  };
+  readonly partitionOf = ({ key, hash }: Copy, _topic: string, count: number): number | null =>
+    key === null ? null : PARTITIONERS[hash ?? this.#hash](key, count);
+
+  /** The record as it must be sent to find its key in a compacted topic. */
+  inTable(record: Copy): Copy {
+    return this.#table.placed(record, this.#target.onWarning);
+  }
 
   /** Says once that keys go by another hash than Java's, or that the keys of a copy may have had another. */
   async #tell(hash: PartitionerName, reason: HashReason): Promise<void> {
@@ -95,7 +88,7 @@ export class Placing {
       target: `${hash}'s hash, like those that "${topic}" has`,
       source: `${hash}'s hash, like those of the input`,
       unknown:
-        `Java's hash, because the input shows none; pass --partitioner if other clients will write "${topic}"`,
+        "Java's hash, because the input shows none; pass --partitioner to name another, or to keep the partitions",
     }[reason];
     await sayLine(context, `keys are placed by ${text}`);
   }

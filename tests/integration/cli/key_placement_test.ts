@@ -29,6 +29,8 @@ async function sluice(line: string, input: CommandOptions["input"] = "", isTermi
 
 const KEYS = Array.from({ length: 30 }, (_, n) => `c${n}`);
 const FOLLOWS_INPUT = "keys are placed by librdkafka's hash, like those of the input\n";
+const SHOWS_NONE =
+  "keys are placed by Java's hash, because the input shows none; pass --partitioner to name another, or to keep the partitions\n";
 const home = (name: PartitionerName, key: string, count: number) =>
   PARTITIONERS[name](encodeUtf8(key), count);
 const exported = async (topic: string) => (await sluice(`consume ${topic} --exit --format json`)).stdout;
@@ -97,7 +99,7 @@ Deno.test("a copy keeps its partitions only if the topics have the same number",
   const elsewhere = (await exported("hashed")).replaceAll('"topic":"hashed"', '"topic":"elsewhere"');
   const cases = [
     [await exported("by-hand"), 3, byHand, ""],
-    [await exported("by-hand"), 6, (key: string) => home("java", key, 6), ""],
+    [await exported("by-hand"), 6, (key: string) => home("java", key, 6), SHOWS_NONE],
     [elsewhere, 3, (key: string) => home("librdkafka", key, 3), ""],
     // The producers of the original must find its keys in the copy.
     [await exported("hashed"), 6, (key: string) => home("librdkafka", key, 6), FOLLOWS_INPUT],
@@ -141,6 +143,12 @@ Deno.test("a tombstone with a text key is refused where all keys have a schema",
 type Line = { key: string; value: string | null; partition: number };
 const recordsOf = async (topic: string): Promise<Line[]> =>
   (await exported(topic)).trim().split("\n").map((line) => JSON.parse(line));
+/** What compaction would leave, as `key=value`. */
+async function rowsOf(topic: string): Promise<string[]> {
+  const last = new Map((await recordsOf(topic)).map((one) => [`${one.partition} ${one.key}`, one]));
+  return [...last.values()].flatMap(({ key, value }) => value === null ? [] : `${key}=${value}`).sort();
+}
+
 const COMPACTED = "-c cleanup.policy=compact";
 
 /** The ways to store copies. The command returns what it has said. */
@@ -345,15 +353,67 @@ Deno.test("a table with two hashes is described as such, and its rows can be del
   await fill("twice", (key) => home("librdkafka", key, 3), `-p 3 ${COMPACTED}`);
   await sluice("produce twice -k : --partitioner java", KEYS.map((key) => `${key}:new`).join("\n"));
   assert.equal((await rest().done("GET", "/topics/twice")).partitioner, "other");
-  const rows = await recordsOf("twice");
-  const { stderr } = await sluice("produce twice --tombstone", KEYS.join("\n"));
-  assert.match(stderr, /^warning: in 30 records, the tombstone may miss /);
-  const tombstones = rows.map((one) => ({ ...one, value: null }));
-  assert.equal((await sluice("produce twice --format json", asLines(tombstones))).stderr, "");
-  const last = new Map(
-    (await recordsOf("twice")).map(({ key, partition, value }) => [key + partition, value]),
+  assert.equal((await sluice("produce twice --tombstone", KEYS.join("\n"))).stderr, "");
+  assert.deepEqual(await rowsOf("twice"), []);
+  const unseen = { key: "unseen", value: null };
+  assert.match(
+    await senders.command!("twice", [unseen]) ?? "",
+    /^warning: in 1 record, the tombstone may miss /,
   );
-  assert.deepEqual(new Set(last.values()), new Set([null]));
+  assert.match(
+    (await rest().done("POST", "/topics/twice/produce", unseen)).warning,
+    /^the tombstone may miss /,
+  );
+});
+
+for (const [way, send] of Object.entries(senders)) {
+  const strays = ["admin", "root", "guest", "demo", "support"];
+  const pasts = {
+    "were seeded with Java's hash": ["java", 6],
+    "were written before it grew": ["librdkafka", 3],
+  } as const;
+  for (const [past, [hash, count]] of Object.entries(pasts)) {
+    Deno.test(`${way}: a few keys of a table that ${past} are deleted`, async () => {
+      const topic = `${way}-past-${hash}`;
+      await sluice(`topic create ${topic} -p 6 ${COMPACTED}`);
+      const seeds = strays.map((key) => ({ key, value: "old", partition: home(hash, key, count) }));
+      await sluice(`produce ${topic} --format json --partitioner keep`, asLines(seeds));
+      await sluice(`produce ${topic} -k : -n 300 --template user{{n}}:v --partitioner librdkafka`);
+      const ofStrays = async () => (await rowsOf(topic)).filter((row) => !row.startsWith("user"));
+      if (hash === "java") {
+        await send(topic, strays.map((key) => ({ key, value: "new" })));
+        assert.deepEqual(await ofStrays(), strays.map((key) => `${key}=new`).sort());
+      }
+      await send(topic, [...strays.map((key) => ({ key, value: null })), { key: "guest", value: "back" }]);
+      assert.deepEqual(await ofStrays(), ["guest=back"]);
+    });
+  }
+}
+
+Deno.test("an export whose value was edited beside its bytes is refused, and the manual's way deletes", async () => {
+  await sluice(`topic create binary ${COMPACTED}`);
+  const record = { key: "eve", value: 1000, valueSchema: { schema: '"long"' } };
+  await sluice("produce binary --format json", JSON.stringify(record));
+  const [row] = await recordsOf("binary");
+  const edits = [[{ value: null }, ""], [{ value: "7" }, ""], [
+    { value: null, valueBase64: undefined },
+    " --schema binary-value",
+  ]] as const;
+  for (const [edit, flag] of edits) {
+    const line = `produce binary --format json -b ${bootstrapOf(shared.address)}${flag}`;
+    const { code, stderr } = await runCommand(line.split(" "), { input: asLines([{ ...row, ...edit }]) });
+    assert.equal(code, 1);
+    assert.match(
+      stderr,
+      /field "value" conflicts with the exported value; to store it, remove .*"decodedValue"/,
+    );
+  }
+  const tombstone = { key: row!.key, partition: row!.partition, value: null };
+  assert.equal(
+    (await sluice("produce binary --format json --partitioner keep", asLines([tombstone]))).stderr,
+    "",
+  );
+  assert.deepEqual((await recordsOf("binary")).map(({ value }) => value), [undefined, null]);
 });
 
 Deno.test("the first copy into a table says so if nothing shows the hash of its keys", async () => {
@@ -410,7 +470,8 @@ Deno.test("a table whose older keys have Java's hash keeps that default, and tom
   for (const hash of ["java", "librdkafka"]) {
     await sluice(`produce eras -k : -n 500 --template ${hash}{{n}}:v --partitioner ${hash}`);
   }
-  const keys = KEYS.map((_, n) => `java${n + 1}`);
+  // The oldest and the newest keys are seen, and these are between them.
+  const keys = KEYS.map((_, n) => `java${500 - n}`);
   assert.match((await sluice("produce eras --tombstone", keys.join("\n"))).stderr, /^warning: .* may miss /);
   const tombstones = (await recordsOf("eras")).filter(({ value }) => value === null);
   assert.deepEqual(tombstones.filter(({ key, partition }) => partition !== home("java", key, 2)), []);

@@ -3,7 +3,7 @@
 import { readableTopicConfigs } from "../../../../admin/configs/operations.ts";
 import { CopyPlacement } from "../../../../admin/records/copy_placement.ts";
 import type { Copy } from "../../../../admin/records/originals.ts";
-import { followedPartitioner, hashIn, isCompacted } from "../../../../admin/records/partitioner.ts";
+import { hashIn, isCompacted, TablePlacement } from "../../../../admin/records/partitioner.ts";
 import type { Cluster } from "../../../../client/cluster.ts";
 import type { PartitionerChoice, PartitionerName } from "../../../../client/partitioner.ts";
 import { TopicRight } from "../../../../security/acl/rights.ts";
@@ -24,8 +24,8 @@ interface Placed<T> {
 
 export class Partitioners {
   readonly #cluster: () => Cluster;
-  /** `followed` is a promise while the topic is examined. Requests wait for the same one, and so keep their order. */
-  readonly #topics = new Map<string, { untilMs: number; followed: Followed | Promise<Followed> }>();
+  /** `table` is a promise while the topic is examined. Requests wait for the same one, and so keep their order. */
+  readonly #topics = new Map<string, { untilMs: number; table: TablePlacement | Promise<TablePlacement> }>();
 
   constructor(cluster: () => Cluster) {
     this.#cluster = cluster;
@@ -43,9 +43,12 @@ export class Partitioners {
     if (records.some(({ origin }) => origin !== undefined)) {
       return this.#placeCopies(topic, withoutHiddenSources(records, sender), chosen);
     }
-    const found = hashIn(chosen) ?? this.#followedBy(topic, records);
-    if (found instanceof Promise) return found.then((hash) => withHash(records, hash, chosen));
-    return withHash(records, found, chosen);
+    const hash = hashIn(chosen);
+    if (hash !== undefined) return { records: withHash(records, hash), followed: null };
+    const table = this.#tableOf(topic, records);
+    return table instanceof Promise
+      ? table.then((found) => inTable(records, found))
+      : inTable(records, table);
   }
 
   async #placeCopies<T extends Sent>(
@@ -53,41 +56,39 @@ export class Partitioners {
     records: readonly T[],
     chosen: PartitionerChoice | undefined,
   ): Promise<Placed<T>> {
-    const cluster = this.#cluster();
+    const [cluster, hash] = [this.#cluster(), hashIn(chosen) ?? null];
     const [configs] = await Promise.all([readableTopicConfigs(cluster, topic), cluster.refresh([topic])]);
-    if (cluster.known(topic) === undefined) return withHash(records, hashIn(chosen) ?? null, chosen);
+    if (cluster.known(topic) === undefined) return { records: withHash(records, hash), followed: null };
     const target = { cluster, topic, isCompacted: isCompacted(configs), chosen, flag: "?partitioner=" };
     const placement = new CopyPlacement(target);
     const { records: copies, unexplained } = await placement.place(records.filter(({ origin }) => origin));
     const inOrder = copies.values();
     const placed = records.map((given) => {
       const one = given.origin === undefined ? given : inOrder.next().value!;
-      if (!unexplained.has(given)) return one;
-      return { ...one, warning: one.warning ? `${one.warning}; ${placement.warning}` : placement.warning };
+      return unexplained.has(given) ? withWarning(one, placement.warning) : one;
     });
-    if (!placed.some(goesByKey)) return { records: placed, followed: null };
+    if (hash !== null || !placed.some(goesByKey)) return { records: withHash(placed, hash), followed: null };
+    const table = await TablePlacement.of(cluster, topic, configs);
     const own = placed.find((one) => one.origin !== undefined && goesByKey(one))?.hash;
-    const hash = hashIn(chosen) ?? own ?? (await followedPartitioner(cluster, topic, configs)).hash;
-    return withHash(placed, hash === "java" ? null : hash, chosen);
+    return inTable(placed, table, own === "java" ? null : own);
   }
 
-  /** The hash to use in place of Java's for new `records`, or null. */
-  #followedBy(topic: string, records: readonly Copy[]): Followed | Promise<Followed> {
-    if (!records.some(goesByKey)) return null;
+  #tableOf(topic: string, records: readonly Copy[]): TablePlacement | Promise<TablePlacement> {
+    if (!records.some(goesByKey)) return TablePlacement.JAVA;
     const cluster = this.#cluster();
     const { clock } = cluster.options;
     const known = this.#topics.get(topic);
-    if (known !== undefined && clock.monotonicMs() < known.untilMs) return known.followed;
+    if (known !== undefined && clock.monotonicMs() < known.untilMs) return known.table;
     if (this.#topics.size >= MAX_TOPICS) this.#topics.clear();
-    const entry = { untilMs: Infinity, followed: null as Followed | Promise<Followed> };
-    this.#topics.set(topic, entry);
-    return entry.followed = examine(cluster, topic).then((followed) => {
-      entry.untilMs = clock.monotonicMs() + KNOWN_MS;
-      return entry.followed = followed;
+    const table = examine(cluster, topic).then((found) => {
+      this.#topics.set(topic, { untilMs: clock.monotonicMs() + KNOWN_MS, table: found });
+      return found;
     }, (error) => {
       this.#topics.delete(topic);
       throw error;
     });
+    this.#topics.set(topic, { untilMs: Infinity, table });
+    return table;
   }
 }
 
@@ -101,18 +102,28 @@ function withoutHiddenSources<T extends Copy>(records: readonly T[], sender: Pic
 
 const goesByKey = ({ key, partition }: Copy) => key !== null && partition === undefined;
 
-function withHash<T extends Copy>(
+const withHash = <T extends Copy>(records: readonly T[], hash: Followed) =>
+  hash === null ? records : records.map((one) => ({ ...one, hash }));
+
+const withWarning = <T extends Sent>(record: T, text: string): T => ({
+  ...record,
+  warning: record.warning ? `${record.warning}; ${text}` : text,
+});
+
+function inTable<T extends Sent>(
   records: readonly T[],
-  hash: Followed,
-  chosen: PartitionerChoice | undefined,
+  table: TablePlacement,
+  followed = table.hash,
 ): Placed<T> {
-  return {
-    records: hash === null ? records : records.map((one) => ({ ...one, hash })),
-    followed: hashIn(chosen) === undefined ? hash : null,
-  };
+  const placed = withHash(records, followed).map((given) => {
+    let warned: T | undefined;
+    const record = table.placed(given, (text) => warned = withWarning(given, text));
+    return warned ?? record;
+  });
+  return { records: placed, followed };
 }
 
-async function examine(cluster: Cluster, topic: string): Promise<Followed> {
+async function examine(cluster: Cluster, topic: string): Promise<TablePlacement> {
   const [configs] = await Promise.all([readableTopicConfigs(cluster, topic), cluster.refresh([topic])]);
-  return (await followedPartitioner(cluster, topic, configs)).hash;
+  return await TablePlacement.of(cluster, topic, configs);
 }
