@@ -1,8 +1,7 @@
 /**
  * The audit log: one line for each request that changed something. A line contains the names of the changed items.
  * Values may be secrets, so a line has only those that the plan of an operation shows. Requests of anonymous clients
- * are logged only if an authorizer is configured. Stream programs trim their repartition topics twice a minute, so only
- * the first such trim of each user and partition is logged.
+ * are logged only if an authorizer is configured.
  */
 
 import { BoundedLog } from "../../core/bounded_log.ts";
@@ -108,8 +107,6 @@ const MAX_LINES_PER_SECOND = 20;
 const MAX_NAMES = 10;
 const MAX_NAME_LENGTH = 200;
 const MAX_CHANGE_LENGTH = 2_000;
-/** How many trims are remembered. Any further ones are logged each time. */
-const MAX_TRIMS = 10_000;
 
 function listed(texts: readonly string[], maxLength: number, separator: string): string {
   const shown = texts.slice(0, MAX_NAMES).map((text) => text.slice(0, maxLength)).join(separator);
@@ -119,7 +116,6 @@ function listed(texts: readonly string[], maxLength: number, separator: string):
 export class AuditLog {
   readonly #access: Access;
   readonly #lines: BoundedLog;
-  readonly #trims = new Set<string>();
 
   constructor(access: Access, { logger, clock }: { readonly logger: Logger; readonly clock: Clock }) {
     this.#access = access;
@@ -132,9 +128,7 @@ export class AuditLog {
     if (changed === undefined) return entry;
     const onAnswer = (context: RequestContext, request: Changes, response: unknown) => {
       if (!this.#isOfInterest(context) || request.validateOnly === true) return;
-      const names = changed(request, response);
-      const isTrim = entry.api.name === "DeleteRecords";
-      this.#write(entry.api.name, context, names.filter((name) => !isTrim || this.#isNewTrim(context, name)));
+      this.#write(entry.api.name, context, changed(request, response));
     };
     return {
       ...entry,
@@ -153,13 +147,6 @@ export class AuditLog {
 
   #isOfInterest({ connection: { principal } }: Asker): boolean {
     return principal !== NODE && (this.#access.isRestricted || principal.name !== ANONYMOUS.name);
-  }
-
-  #isNewTrim({ connection: { principal } }: Asker, partition: string): boolean {
-    const trim = `${principalText(principal)} ${partition}`;
-    if (this.#trims.has(trim)) return false;
-    if (/-repartition-\d+$/.test(partition) && this.#trims.size < MAX_TRIMS) this.#trims.add(trim);
-    return true;
   }
 
   #write(

@@ -30,12 +30,7 @@ Deno.test("the log says what of records, groups, positions and tokens was change
     await answerOf(audit.watched(entry), request, { connection });
   };
   const partitions = [{ partitionIndex: 0, errorCode: 0 }, { partitionIndex: 1, errorCode: 3 }];
-  const topics = ["t", "app-x-repartition"].map((name) => ({ name, partitions }));
-  for (const name of ["bob", "bob", "alice"]) {
-    connection.principal.name = name;
-    await ask(deleteRecords, {}, { topics });
-  }
-  await ask(deleteRecords, {}, { topics: topics.slice(1) });
+  await ask(deleteRecords, {}, { topics: [{ name: "t", partitions }] });
   await ask(deleteGroups, {}, { results: [{ groupId: "g", errorCode: 0 }, { groupId: "h", errorCode: 69 }] });
   await ask(offsetDelete, { groupId: "g" }, { errorCode: 0, topics: [{ name: "t", partitions }] });
   const token = { errorCode: 0, tokenId: "id", principalType: "User", principalName: "bob", hmac: "secret" };
@@ -43,9 +38,7 @@ Deno.test("the log says what of records, groups, positions and tokens was change
   await ask(renewDelegationToken, { hmac: "secret" }, { errorCode: 0 });
   await ask(renewDelegationToken, { hmac: "secret" }, { errorCode: 62 });
   assert.deepEqual(lines, [
-    ["User:bob", "DeleteRecords", "t-0, app-x-repartition-0"],
-    ["User:bob", "DeleteRecords", "t-0"],
-    ["User:alice", "DeleteRecords", "t-0, app-x-repartition-0"],
+    ["User:alice", "DeleteRecords", "t-0"],
     ["User:alice", "DeleteGroups", "g"],
     ["User:alice", "OffsetDelete", "t-0 of g"],
     ["User:alice", "CreateDelegationToken", "id of User:bob"],
