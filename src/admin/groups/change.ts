@@ -40,6 +40,7 @@ import {
 import { partitionsOf } from "../topics/partitions.ts";
 import { type Change } from "../change.ts";
 import { batch, changesIn, errorOf, needing, planOf, type Step, step } from "../plan.ts";
+import { nextTimestamp } from "./next_timestamp.ts";
 import { subtractLongs } from "../../core/bytes/long.ts";
 
 const chosenTopic = struct({ topic: topicName, partitions: partitionIndexes });
@@ -132,6 +133,9 @@ export const resetGroup = changeOperation({
     }).sort(comparePlaces);
     const planned = moves.map(({ topic, partition, after }) => ({ topic, partition, offset: after }));
     const ranges = new Map(moves.map((one) => [keyOf(one), one]));
+    for (const one of moves) {
+      if (await skipsNoRecord(cluster, one)) ranges.set(keyOf(one), { ...one, startOffset: one.after });
+    }
     const caveat = topics === undefined && (committed.length < stored.length || await mayMissTopics(cluster))
       ? `the reset of group "${group}" may be incomplete: it covers only the topics that this user is authorized to see`
       : undefined;
@@ -150,6 +154,16 @@ export const resetGroup = changeOperation({
     };
   },
 });
+
+/** The most offsets that a reset looks through. Each partition costs a fetch, and a longer gap has records. */
+const MAX_GAP = 100;
+
+/** Whether a move forward passes only markers and aborted records, as it does for a group that has read everything. */
+async function skipsNoRecord(cluster: Cluster, one: Infer<typeof move>): Promise<boolean> {
+  const offset = Math.max(one.startOffset, Number(one.before ?? Infinity));
+  if (one.after <= offset || one.after > offset + MAX_GAP) return false;
+  return (await nextTimestamp(cluster, one, { offset, endOffset: one.after })).timestamp === Infinity;
+}
 
 const KEEPS_STATE =
   "the stores of the application keep their contents, so records that are read again count twice; " +

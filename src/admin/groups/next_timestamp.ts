@@ -36,6 +36,7 @@ export async function nextTimestamp(
       const options = { offset, maxBytes, isolation: "read_uncommitted" } as const;
       const { fetched, stateAt } = await fetchWithStates(cluster, place, options);
       for (const record of fetched.records()) {
+        if (record.offset >= endOffset) break;
         const state = stateAt(record.offset);
         if (state !== "aborted") return found(Number(record.timestamp), state !== "pending");
         firstAborted ??= Number(record.timestamp);

@@ -162,7 +162,13 @@ const MAX_NAMED = 10;
 async function sayRisks(results: readonly Result[], context: CliContext): Promise<void> {
   const risky = results.filter(({ change, outcome }) => change.risk !== undefined && outcome === "planned");
   for (const [risk, same] of Map.groupBy(risky, ({ change }) => change.risk!)) {
-    const names = [...new Set(same.map(({ change }) => `${change.kind} ${change.name}`))];
+    const names = [
+      ...new Set(
+        same.map(({ change: { action, kind, name, details } }) =>
+          `${kind} ${name}${kind === "offset" && action === "change" ? ` (${details.at(-1)})` : ""}`
+        ),
+      ),
+    ];
     await sayLine(context, `warning: ${RISK_TEXTS[risk]}: ${firstOf(names, MAX_NAMED)}`);
   }
 }

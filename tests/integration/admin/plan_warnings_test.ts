@@ -211,6 +211,28 @@ Deno.test("a reset claims no loss of records that are deleted already", async ()
   assert.deepEqual(await planned("latest"), [["1 skipped", "data"]]);
 });
 
+Deno.test("a reset says how much it skips, and claims no loss of transaction markers", async () => {
+  const rest = new Rest(shared.broker.httpUrl);
+  await sluice("topic create marked");
+  for (const value of ["a", "b"]) {
+    await rest.done("POST", "/transactions", { topics: { marked: [{ value }] } });
+    await until(
+      async () => (await sluice("consume marked --committed --exit")).stdout.includes(value),
+      "the marker",
+    );
+  }
+  const preview = async (from: number, to: string) => {
+    await sluice(`group reset marking --topic marked --to ${from}`);
+    return (await sluice(`group reset marking --topic marked --to ${to} --dry-run`)).stderr;
+  };
+  const unchanged = "dry run: nothing was changed\n";
+  assert.deepEqual([await preview(3, "end"), await preview(1, "2")], [unchanged, unchanged]);
+  assert.equal(
+    await preview(1, "3"),
+    `warning: loses data: offset marking marked-0 (2 skipped)\n${unchanged}`,
+  );
+});
+
 Deno.test("a topic that returns to a default is compared with the default that the same file sets", async () => {
   await sluice("topic create inheriting -c retention.ms=30d");
   const plan = (days: number) =>
