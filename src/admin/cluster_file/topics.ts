@@ -6,6 +6,7 @@ import { listTopics } from "../../client/admin/topics.ts";
 import type { TopicMetadata } from "../../client/cluster.ts";
 import { topicTable } from "../../config/table.ts";
 import { programOf, programsAmong } from "../../core/topic_names.ts";
+import { PROGRAM_LOGS_TOPIC } from "../../protocol/records/stream_programs.ts";
 import { topicName } from "../fields.ts";
 import { createTopic, growStep, planCreation } from "../topics/change.ts";
 import { exportedConfigs, ownConfigs, planConfigs, WantedConfigs } from "./configs.ts";
@@ -13,8 +14,9 @@ import type { Field } from "./field.ts";
 import type { Sources } from "./secrets.ts";
 import { forEach, isPruned, type PlanOptions, type Section, type Target, tellBeyond } from "./section.ts";
 import { mustBeAccepted, type Step } from "../plan.ts";
-import { deleteTopic } from "../topics/delete.ts";
+import { planDeletion } from "../topics/delete.ts";
 import { holdsOwnState } from "../topics/own_state.ts";
+import { usesOf } from "../topics/readers.ts";
 
 type WantedTopic = ReturnType<typeof readTopic>;
 
@@ -30,10 +32,16 @@ function readTopic(name: string, field: Field, sources: Sources) {
   };
 }
 
-/** Returns false for the internal topics that brokers and schema registries manage themselves. */
-function isUsersTopic({ name, isInternal }: TopicMetadata): boolean {
-  return !isInternal && !name.startsWith("__") && !holdsOwnState(name);
+/** Leaves out the topics that brokers, schema registries and stream programs create for themselves. */
+function usersTopics(all: readonly TopicMetadata[]): TopicMetadata[] {
+  const programs = programsAmong(all.map(({ name }) => name));
+  return all.filter(({ name, isInternal }) =>
+    !isInternal && !holdsOwnState(name) && name !== PROGRAM_LOGS_TOPIC &&
+    programOf(name, programs) === undefined
+  );
 }
+
+const isReserved = (name: string) => name.startsWith("__");
 
 async function notedFactors(topics: readonly TopicMetadata[], target: Target) {
   const { factors, warning } = await replicationFactors(target.cluster, topics);
@@ -110,22 +118,24 @@ export const topicsSection: Section = {
         }
         return await wanted.field.requested(planChange(wanted, now, options));
       });
-      // A stream program creates its topics itself, so a file does not name them.
-      const programs = programsAmong(existing.keys());
-      const unnamed = [...existing.values()].filter(isUsersTopic).map(({ name }) => name)
-        .filter((name) => !entries.has(name) && programOf(name, programs) === undefined);
+      const unnamed = usersTopics([...existing.values()]).map(({ name }) => name)
+        .filter((name) => !entries.has(name) && !isReserved(name));
       tellBeyond(options, "topic", unnamed);
       const others = unnamed.filter((name) => isPruned(options, name));
-      const deletions = await forEach(others, (topic) => deleteTopic.plan(cluster, { topic }));
+      if (others.length === 0) return steps.flat();
+      const uses = await usesOf(cluster);
+      const deletions = await forEach(
+        others,
+        async (topic) => await planDeletion(cluster, [topic], { force: false, uses: await uses(topic) }),
+      );
       return [...steps.flat(), ...deletions.flatMap((one) => one.steps)];
     };
   },
   async export(target, variables) {
     const { cluster } = target;
-    const all = await listTopics(cluster);
-    const topics = all.filter(isUsersTopic);
-    for (const { name, isInternal } of all) {
-      if (isInternal || holdsOwnState(name) || !name.startsWith("__")) continue;
+    const all = usersTopics(await listTopics(cluster));
+    const topics = all.filter(({ name }) => !isReserved(name));
+    for (const { name } of all.filter(({ name }) => isReserved(name))) {
       target.note(`topic "${name}" is not exported, because its name begins with "__"`);
     }
     const own = await forEach(topics, ({ name }) => ownConfigs(cluster, { type: ResourceType.TOPIC, name }));

@@ -31,10 +31,11 @@ import { force, guardOwnState } from "./own_state.ts";
 import { partitionsOf } from "./partitions.ts";
 import { leftOutText } from "../cluster/brokers.ts";
 
-async function planDeletion(
+/** `uses` are further details of each change. */
+export async function planDeletion(
   cluster: Cluster,
   names: readonly string[],
-  options: { readonly force: boolean },
+  options: { readonly force: boolean; readonly uses?: readonly string[] },
 ): Promise<Plan> {
   for (const name of names) guardOwnState("delete", name, options);
   const { topics } = await cluster.refresh(names);
@@ -47,7 +48,7 @@ async function planDeletion(
     }));
     return errorsByName(names, told, (name) => `delete topic "${name}"`);
   };
-  const details = ["with all its records"];
+  const details = ["with all its records", ...options.uses ?? []];
   const changes = names.map((name): Change => ({
     action: "delete",
     kind: "topic",

@@ -2,6 +2,7 @@
 
 import { describeLogDirs } from "../../client/admin/cluster.ts";
 import { listTopics } from "../../client/admin/topics.ts";
+import { listTransactions } from "../../client/admin/transactions.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError, isConnectionError, UnreachableError } from "../../client/errors.ts";
 import { describeGroups, listGroups } from "../../client/group/group_admin.ts";
@@ -13,7 +14,8 @@ import type { RetentionLimits } from "../../config/changes/losses.ts";
 import { firstOf } from "../../core/text/amounts.ts";
 import { programOf, programsAmong } from "../../core/topic_names.ts";
 import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
-import type { Caller } from "../operation.ts";
+import { anybody, type Caller } from "../operation.ts";
+import { listProducers } from "./describe.ts";
 
 const MAX_NAMED = 5;
 
@@ -69,6 +71,38 @@ export async function endedPrograms(cluster: Cluster, topic: string, caller: Cal
     ? null
     : `this ends the ${named("stream program", ended)}, whose state is kept by partition; only ` +
       '"sluice stream reset", which deletes that state, lets it run again';
+}
+
+/**
+ * Returns a function that names the groups which read a topic now, and the stream programs which have written to it. A
+ * program is known by its transactional ids, which are the name of its group and a UUID.
+ */
+export async function usesOf(cluster: Cluster): Promise<(topic: string) => Promise<string[]>> {
+  const groups = await listGroups(cluster, { onUnreachable: () => {} }).catch(unseen);
+  const active = await describeGroups(cluster, groups.filter(({ state }) => state !== "Empty"))
+    .then((described) => [...described.values()], unseen);
+  const ids = new Set(groups.map(({ groupId }) => groupId));
+  const programs = new Map<string, string>();
+  for (const { transactionalId, producerId } of await listTransactions(cluster).catch(unseen)) {
+    const id = /^(.+)-[\w-]{22}$/.exec(transactionalId)?.[1];
+    if (id !== undefined && ids.has(id)) programs.set(String(producerId), id);
+  }
+  const phrase = (verb: string, kind: string, names: readonly string[]) =>
+    names.length === 0 ? [] : [`${verb} by ${named(kind, [...new Set(names)].sort())}`];
+  return async (topic) => {
+    const producers = programs.size === 0
+      ? []
+      : await listProducers.run(cluster, { topic }, anybody).then((one) => one.producers, unseen);
+    const readers = active.filter(({ members }) => members.some(({ assigned }) => assigned?.has(topic)));
+    return [
+      ...phrase(
+        "written",
+        "stream program",
+        producers.flatMap((one) => programs.get(String(one.producerId)) ?? []),
+      ),
+      ...phrase("read", "group", readers.map(({ groupId }) => groupId)),
+    ];
+  };
 }
 
 /** The first offset that stays, for each partition that loses records. It is null where the brokers do not tell. */

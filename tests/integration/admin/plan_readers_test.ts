@@ -50,6 +50,12 @@ Deno.test("pruning spares the topics of a stream program, and more partitions na
   const pruned = await sluice("apply - --prune --scope shop-* --yes", { input });
   assert.equal(pruned.stdout, "delete\ttopic\tshop-old-changelog\twith all its records\n");
   await countsTo(2);
+  assert.deepEqual(
+    (await sluice("export --only topics")).stdout.match(/shop-[\w-]+/g)!.sort(),
+    ["shop-in", "shop-other", "shop-out"],
+  );
+  const olderExport = "topics: { shop-count-sluice-application: { configs: { cleanup.policy: compact } } }";
+  assert.deepEqual(await sluice("apply -", { input: olderExport }), { code: 0, stdout: "", stderr: "" });
 
   const ends = /^warning: topic shop-in: this ends the stream program "shop-count", .*"sluice stream reset"/;
   assert.match((await sluice("topic alter shop-in -p 4 --dry-run")).stderr, ends);
@@ -75,6 +81,10 @@ Deno.test("more partitions name a program that joins the topic, and none that ha
     (await sluice("topic alter sales -p 4 --dry-run")).stderr,
     /^warning: topic sales: this ends the stream program "billing", /,
   );
+  const { stdout } = await sluice("apply - --prune --plan", { input: "topics:" });
+  assert.match(stdout, /\tinvoices\twith all its records, written by stream program "billing"\n/);
+  assert.match(stdout, /\tsales\twith all its records, read by group "billing"\n/);
+  assert.match(stdout, /\ttaxes\twith all its records\n/);
   await assert.rejects(async () => {
     await using refused = await startInstance([shared.address], "taxing", joining("taxes"));
     await refused.ended;
