@@ -49,6 +49,10 @@ function readUser(name: string, field: Field, sources: Sources) {
 
 const iterationsOf = ({ mechanisms }: UserSummary) => Math.max(...mechanisms.map((one) => one.iterations));
 
+const NOT_COMPARED =
+  "existing passwords are not changed, because only a listener with SCRAM can compare them; " +
+  'run "sluice apply --reset-secrets" to overwrite them';
+
 /** Whether a user's stored passwords differ from the file. Each mechanism has a password of its own. */
 async function needsPassword(password: Secret, now: UserSummary, options: PlanOptions): Promise<boolean> {
   if (password.value === null) return password.overwrites(options);
@@ -58,7 +62,11 @@ async function needsPassword(password: Secret, now: UserSummary, options: PlanOp
   for (const { name } of now.mechanisms) {
     results.push(await options.hasPassword(now.name, password.value, name));
   }
-  return results.includes(false) || (results.includes(null) && password.overwrites(options));
+  if (results.includes(false)) return true;
+  if (!results.includes(null)) return false;
+  // The text is the same for all users, so that it is printed once.
+  if (!options.resetSecrets) options.note(NOT_COMPARED);
+  return options.resetSecrets;
 }
 
 async function planUser(

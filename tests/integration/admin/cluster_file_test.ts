@@ -92,10 +92,7 @@ Deno.test("a file is applied once, refused as a whole, pruned on request, and ex
     assert.match(exported, /^groups:\n {2}workers:\n[^]*share.retry.backoff.ms: 2000\n/m);
     assert.match((await run("apply", saved("\n"))).stderr, /the file is empty/);
     const { stderr } = await run("apply", saved(FILE));
-    assert.match(
-      stderr,
-      /:21: users.alice.password: the existing secret is not changed, because it cannot be read for comparison/,
-    );
+    assert.match(stderr, /^existing passwords are not changed, .*SCRAM.*--reset-secrets.*\n$/);
   });
 
   await t.step("a broker that starts with the export has the same export", async () => {
