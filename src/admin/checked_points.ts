@@ -4,16 +4,15 @@ import type { Cluster } from "../client/cluster.ts";
 import { type Position, startingPoints } from "../client/consumer/positions.ts";
 import type { TopicPartition } from "../client/leaders.ts";
 import type { Isolation } from "../client/offsets.ts";
-import { parseMoment } from "../core/text/moment.ts";
 import { OperationError } from "./errors.ts";
-import { FIRST_MS, LAST_MS } from "./positions.ts";
+import { compactDate, FIRST_MS, LAST_MS } from "./positions.ts";
 
 /** An offset that is at most this far beyond the end may be meant as one. */
 const NEAR_OFFSETS = 1_000_000;
 
 /** The recent time that a number is in seconds, microseconds or nanoseconds, or as a date such as 20260131. */
 function mistakenTime(number: number, nowMs: number): number | undefined {
-  const date = parseMoment(String(number).replace(/^(\d{4})(\d\d)(\d\d)$/, "$1-$2-$3")) ?? 0;
+  const date = compactDate(String(number)) ?? 0;
   return [number * 1e3, number / 1e3, number / 1e6, date].map(Math.floor)
     .find((ms) => ms >= FIRST_MS && ms <= nowMs + 86_400_000);
 }

@@ -1,11 +1,12 @@
 /** Input and output fields that several operations share. */
 
 import type { Long } from "../core/bytes/long.ts";
+import { UsageError } from "../core/errors.ts";
 import { longOf } from "../core/text/exact_json.ts";
 import { MOMENT_PATTERN, parseMoment } from "../core/text/moment.ts";
 import type { ConfigChange } from "../client/admin/configs.ts";
 import type { Position } from "../client/consumer/positions.ts";
-import { POSITION_FORMS, positionOf, type Time, timeOf } from "./positions.ts";
+import { parseTime, POSITION_FORMS, positionOf, type Time } from "./positions.ts";
 import { NO_TIMESTAMP } from "../records/batch.ts";
 import {
   boolean,
@@ -129,13 +130,11 @@ export const timestamp: Schema<Long> = either("Unix milliseconds or a time such 
 /** Creates the schema of a time in a URL query: Unix milliseconds, or text. */
 export function timeParameter(description: string): Schema<Time> {
   const parse = (text: string) => {
-    const time = timeOf(text);
-    if (time !== null && (time.at === "ago" || time.timestampMs >= 0)) return time;
-    throw new InvalidValue(
-      `${
-        quoted(text)
-      } is not a time from 1970 on; expected Unix milliseconds or a time such as 2026-01-31T12:00:00Z`,
-    );
+    try {
+      return parseTime(text);
+    } catch (error) {
+      throw error instanceof UsageError ? new InvalidValue(error.message) : error;
+    }
   };
   const json = {
     type: ["string", "integer"],

@@ -34,10 +34,36 @@ export function positionOf(text: string): Position | null {
 }
 
 /** Parses a date, `-15m` before now, or Unix milliseconds, also as `@MS` or kcat's `s@MS`; null for any other text. */
-export function timeOf(text: string): Time | null {
+function timeOf(text: string): Time | null {
   const ms = /^-.*\D$/.test(text) ? parseDuration(text.slice(1)) : null;
   if (ms !== null) return { at: "ago", ms };
   const time = text.replace(/^s?@/, "");
   const timestampMs = /^\d+$/.test(time) ? parseLong(time) : parseMoment(time);
   return timestampMs === null ? null : { at: "time", timestampMs };
+}
+
+/** The time that a number is as a date, such as 20260131; null if it is no date from 2008 on. */
+export function compactDate(text: string): number | null {
+  const ms = parseMoment(text.replace(/^(\d{4})(\d\d)(\d\d)$/, "$1-$2-$3"));
+  return /^\d{8}$/.test(text) && ms !== null && ms >= FIRST_MS && ms < LAST_MS ? ms : null;
+}
+
+/** Parses a time where no offset is possible, so that a number is Unix milliseconds. Throws {@link UsageError}. */
+export function parseTime(text: string): Time {
+  const [time, date] = [timeOf(text), compactDate(text)];
+  if (date !== null) {
+    const day = new Date(date).toISOString().slice(0, 10);
+    throw new UsageError(
+      `${text} looks like a date; for that time write ${day}, or @${text} for milliseconds`,
+    );
+  }
+  if (time !== null && (time.at === "ago" || time.timestampMs >= 0)) return time;
+  throw new UsageError(
+    `"${text}" is not a time from 1970 on; expected Unix milliseconds or a time such as 2026-01-31T12:00:00Z`,
+  );
+}
+
+/** The Unix milliseconds of an optional time. */
+export function millisecondsOf(time: Time | undefined, nowMs: number): number | undefined {
+  return time && (time.at === "ago" ? nowMs - time.ms : Number(time.timestampMs));
 }

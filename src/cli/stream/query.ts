@@ -1,5 +1,6 @@
 /** `sluice stream query`. */
 
+import { millisecondsOf, parseTime } from "../../admin/positions.ts";
 import { jsonOfRow, MAX_QUERY_ROWS, QueryError, queryStore } from "../../client/stream_queries.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../shared/connection/connect.ts";
@@ -13,12 +14,13 @@ import {
   option,
   optional,
   string,
+  valueOf,
   withDefault,
 } from "../shared/values/options.ts";
 import { printTable, tableOf } from "../shared/terminal/output.ts";
 
 const key = string({ metavar: "KEY" });
-const time = integer({ metavar: "MS", min: 0 });
+const time = valueOf("TIME", parseTime);
 
 export const queryCommand = defineCommand({
   options: {
@@ -28,7 +30,8 @@ export const queryCommand = defineCommand({
     from: optional(option("--from", key, { description: message`The first key of a range.` })),
     to: optional(option("--to", key, { description: message`The last key of a range.` })),
     since: optional(option("--since", time, {
-      description: message`Only windows that start at this time or later, in Unix milliseconds.`,
+      description:
+        message`Only windows that start at this time or later: a date, -15m, or Unix milliseconds.`,
     })),
     until: optional(option("--until", time, {
       description:
@@ -56,7 +59,10 @@ export const queryCommand = defineCommand({
   ],
   async run(options, context) {
     const { application, store, key, from, to, since, until, limit, wait } = options;
-    const query = { store, key, from, to, sinceMs: since, untilMs: until, limit: limit + 1, timeoutMs: wait };
+    const [sinceMs, untilMs] = [since, until].map((one) =>
+      millisecondsOf(one, context.platform.clock.wallMs())
+    );
+    const query = { store, key, from, to, sinceMs, untilMs, limit: limit + 1, timeoutMs: wait };
     const found = await withCluster(options, context, (cluster) => queryStore(cluster, application, query))
       .catch((error) => {
         throw error instanceof QueryError ? new CommandError(error.message) : error;

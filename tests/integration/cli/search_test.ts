@@ -148,6 +148,10 @@ Deno.test("since and until take times as text", async () => {
     const { detail } = await rest().refused(400, "GET", `/topics/timed/records?since=${since}`);
     assert.match(detail, /"since": .* is not a time/);
   }
+  for (const name of ["since", "until"]) {
+    const { detail } = await rest().refused(400, "GET", `/topics/timed/records?${name}=20261230`);
+    assert.match(detail, /looks like a date; for that time write 2026-12-30/);
+  }
 });
 
 Deno.test("records of aborted and open transactions are marked", async () => {

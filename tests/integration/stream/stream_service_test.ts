@@ -278,6 +278,11 @@ Deno.test("stores of two instances are queried by either, by the command and ove
   const response = await fetch(`${shared.broker.httpUrl}/streams/${w.id}/stores/sets?from=b&limit=1`);
   const { rows: [row], hasMore } = await response.json();
   assert.deepEqual([row.key, row.value, hasMore], ["b", [1, 2], true]);
+  for (const since of ["2000", "1970-01-01T00:00:02Z"]) {
+    const { stdout } = await w.command("query", w.id, "windows", "a", "--since", since, "-o", "json");
+    const found = await fetch(`${shared.broker.httpUrl}/streams/${w.id}/stores/windows?key=a&since=${since}`);
+    assert.deepEqual([stdout.match(/"value"/g)?.length, (await found.json()).rows.length], [1, 1], since);
+  }
   await Promise.all([one.app.stop(), two.app.stop()]);
   assert.match(
     (await w.command("query", w.id, "sets", "--wait", "100ms")).stderr,

@@ -8,6 +8,8 @@ import {
   queryStore,
 } from "../../../client/stream_queries.ts";
 import { TopicRight } from "../../../security/acl/rights.ts";
+import { timeParameter } from "../../../admin/fields.ts";
+import { millisecondsOf } from "../../../admin/positions.ts";
 import { Problem } from "../../../admin/problem.ts";
 import { route } from "../route.ts";
 import {
@@ -25,8 +27,7 @@ const TIMEOUT_MS = 10_000;
 const statuses = { unknown: 404, invalid: 422, unavailable: 503 } as const;
 
 const key = (description: string) => optional(string({ description, maxLength: 32_768 }));
-const time = (description: string) =>
-  optional(integer({ description, minimum: 0, maximum: Number.MAX_SAFE_INTEGER }));
+const time = (description: string) => optional(timeParameter(description));
 
 export const queryStoreRoute = route({
   method: "GET",
@@ -57,7 +58,7 @@ export const queryStoreRoute = route({
     key: key("One key."),
     from: key("The first key of a range."),
     to: key("The last key of a range."),
-    since: time("Only windows that start at this time or later, in Unix milliseconds."),
+    since: time("Only windows that start at this time or later."),
     until: time(
       "Only windows that start at this time or earlier; for a store with a history, the time to look at.",
     ),
@@ -85,8 +86,13 @@ export const queryStoreRoute = route({
   problems: [404, 422],
   async handle({ params: { application, store }, query: { since, until, limit, ...keys }, sender }, rest) {
     for (const right of [TopicRight.READ, TopicRight.WRITE]) sender.demand(right, queriesTopic(application));
-    const query = { store, ...keys, sinceMs: since, untilMs: until, limit: limit + 1, timeoutMs: TIMEOUT_MS };
-    const rows = await rest.alone((cluster) => queryStore(cluster, application, query), rest.waiting).catch(
+    const query = { store, ...keys, limit: limit + 1, timeoutMs: TIMEOUT_MS };
+    const rows = await rest.alone((cluster) => {
+      const [sinceMs, untilMs] = [since, until].map((one) =>
+        millisecondsOf(one, cluster.options.clock.wallMs())
+      );
+      return queryStore(cluster, application, { ...query, sinceMs, untilMs });
+    }, rest.waiting).catch(
       (error) => {
         throw error instanceof QueryError ? new Problem(statuses[error.kind], error.message) : error;
       },
