@@ -26,11 +26,6 @@ export function parseSummary(output: string): TestCounts | null {
   return counts;
 }
 
-/** Whether the reporter says that a test has run for so long that it will never end. It doubles the minutes from 1. */
-export function isHanging(output: string): boolean {
-  return output.includes("has been running for over (16m0s)");
-}
-
 /** The plain line that says how it went. */
 export function summaryLine({ passed, failed, skipped }: TestCounts): string {
   return `${passed} passed, ${failed} failed` + (skipped > 0 ? `, ${skipped} skipped` : "");
@@ -79,6 +74,9 @@ const LATE_OPTIMISER = {
   BUN_JSC_thresholdForFTLOptimizeAfterWarmUp: "1000000",
 };
 
+/** The reporter says this of a test that will never end. It doubles the minutes, from 1 on. */
+const HANGING = "has been running for over (16m0s)";
+
 /** One `deno test`. Types are checked by the gate, not here. */
 async function runOnce(args: readonly string[], options: RunOptions = {}): Promise<TestCounts> {
   // Stream programs keep their stores there.
@@ -108,7 +106,7 @@ async function runOnce(args: readonly string[], options: RunOptions = {}): Promi
     said.chunks.push(chunk);
     print();
     tail = (tail + decoder.decode(chunk, { stream: true })).slice(-65536);
-    if (IS_LONG || isStopped || !isHanging(tail)) continue;
+    if (IS_LONG || isStopped || !tail.includes(HANGING)) continue;
     isStopped = true;
     stop();
   }

@@ -357,7 +357,7 @@ Deno.test("a table with two hashes is described as such, and its rows can be del
   assert.deepEqual(await rowsOf("twice"), []);
   const unseen = { key: "unseen", value: null };
   assert.match(
-    await senders.command!("twice", [unseen]) ?? "",
+    (await sluice("produce twice --tombstone", unseen.key)).stderr,
     /^warning: in 1 record, the tombstone may miss /,
   );
   assert.match(
