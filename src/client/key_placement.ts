@@ -45,14 +45,11 @@ function fittingPartitioners(keys: readonly PlacedKey[], count: number): Partiti
   });
 }
 
-/** The keys that are in another partition than `hash` chooses. */
-export function straysOf(keys: readonly PlacedKey[], hash: PartitionerName, count: number): PlacedKey[] {
-  return keys.filter(({ key, partition }) => PARTITIONERS[hash](key, count) !== partition);
-}
-
 /** The hash that explains most keys. Java's if none explains two thirds, so that chance does not decide. */
 export function commonestPartitioner(keys: readonly PlacedKey[], count: number): PartitionerName {
-  const strays = PARTITIONER_NAMES.map((hash) => straysOf(keys, hash, count).length);
+  const strays = PARTITIONER_NAMES.map((hash) =>
+    keys.filter(({ key, partition }) => PARTITIONERS[hash](key, count) !== partition).length
+  );
   const fewest = Math.min(...strays);
   return 3 * fewest <= keys.length ? PARTITIONER_NAMES[strays.indexOf(fewest)]! : "java";
 }

@@ -361,28 +361,24 @@ Deno.test("sources with different hashes are refused, unless they are repartitio
   assert.deepEqual(await run(() => stream("a").repartition().join(table("b"), () => 1).to("out")), ALL);
 });
 
-interface Steps {
-  readonly write: (
-    topic: string,
-    hash?: typeof partitionOfKey,
-    keyOf?: (at: number) => string,
-  ) => Promise<void>;
-  readonly during: (declare: () => unknown, work?: () => Promise<unknown>) => Promise<void>;
-  readonly lab: StreamLab;
-}
-
 /** Runs `act` with functions that write all keys to a topic with a hash, and that run a program until it is done. */
-async function inSteps(act: (steps: Steps) => Promise<void>) {
+async function inSteps(
+  act: (steps: {
+    readonly write: (topic: string, hash?: typeof partitionOfKey) => Promise<void>;
+    readonly during: (declare: () => unknown, work?: () => Promise<unknown>) => Promise<void>;
+    readonly lab: StreamLab;
+  }) => Promise<void>,
+) {
   const lab = new StreamLab(realHost, 1);
   let timestamp = 0;
   return await lab.run(async () => {
     await lab.createTopics(["a", "b", "out"], 4);
     await act({
       lab,
-      write: (topic, hash = partitionOfKey, keyOf = String) =>
+      write: (topic, hash = partitionOfKey) =>
         lab.produce(
           topic,
-          texts(keyOf).map((key) => ({
+          texts(String).map((key) => ({
             key,
             value: key,
             timestamp: timestamp++,
@@ -422,16 +418,11 @@ Deno.test("state that Java's hash has placed goes on, and each start says what t
   const leftJoined = () =>
     newKeys().groupByKey().count({ store: "n" }).leftJoin(table("b"), (count) => count).to("out");
   const { keys, values, warnings } = await inSteps(async ({ write, during, lab }) => {
-    // The program has read the table, as one of an earlier release has.
+    // The program has read enough of the table to count as long running, as one of an earlier release has.
     const row = { value: encodeUtf8("1"), timestamp: 0, headers: [] };
     await lab.produce("b", [..."uvwxyz"].map((key) => ({ ...row, key: encodeUtf8(key) })));
     await during(leftJoined, () => write("a"));
     await write("b", crcPartitionOfKey);
-    const topology = topologyOf(await declared(leftJoined), "app");
-    const { instance } = lab.start({ topology, acceptsStateChanges: true });
-    await lab.untilDone(topology, 300);
-    await instance.stop();
-    lab.warnings.length = 0;
     for (let start = 0; start < 2; start++) await during(leftJoined, () => write("a"));
   });
   assert.deepEqual([keys, values], [KEYS, ["3"]]);
@@ -470,49 +461,15 @@ for (const [kind, join] of Object.entries(joinsWith)) {
   });
 }
 
-const lookUp = () => stream("a").leftJoin(table("b"), (_, row) => row === null ? 0 : 1).to("out");
-/** A record that librdkafka puts into another partition than Java does. */
-function strayAmong(keys: readonly Uint8Array[], value: Uint8Array | null) {
-  const key = keys.find((one) => crcPartitionOfKey(one, 4) !== partitionOfKey(one, 4))!;
-  return { key, value, timestamp: 999, headers: [], partition: crcPartitionOfKey(key, 4) };
-}
-
-/** Lets a program read "b" and "a" as Java places them, and then `disturb`. Returns why it and its next start end. */
-async function refusalsAfter(
-  { write, lab }: Steps,
-  declare: () => unknown,
-  disturb: () => Promise<void>,
-): Promise<string[]> {
-  const start = async () =>
-    lab.start({ topology: topologyOf(await declared(declare), "app") }, { mayFail: true }).ended;
-  for (const topic of ["b", "a"]) await write(topic);
-  const running = start();
-  await lab.sleep(4_000);
-  await disturb();
-  return [String(await running), String(await start())];
-}
-
-Deno.test("a join ends before a second producer's records miss their rows, and goes on without a reset", async () => {
-  for (const isOne of [true, false]) {
-    const found = await inSteps(async (steps) => {
-      const { write, during, lab } = steps;
-      const disturb = () =>
-        isOne
-          ? lab.produce("a", [strayAmong(texts(String), encodeUtf8("1"))])
-          : write("a", crcPartitionOfKey);
-      for (const refusal of await refusalsAfter(steps, lookUp, disturb)) {
-        assert.match(
-          refusal,
-          /read "a" with stream\(topic\).repartition\(\)[^;]*; to go on .*--accept-state-changes$/,
-        );
-      }
-      await during(() =>
-        stream("a").repartition().leftJoin(table("b"), (_, row) => row === null ? 0 : 1).to("out")
-      );
-      assert.equal((await lab.read("out")).length, KEYS + (isOne ? 1 : KEYS));
-    });
-    assert.deepEqual(found, { keys: KEYS, values: ["1"], warnings: "" });
-  }
+Deno.test("keys that a second producer misplaces later are counted", async () => {
+  const { warnings } = await inSteps(async ({ write, during }) => {
+    for (const topic of ["b", "a"]) await write(topic);
+    await during(
+      () => stream("a").leftJoin(table("b"), () => 1).to("out"),
+      () => write("a", crcPartitionOfKey),
+    );
+  });
+  assert.match(warnings, /^a key is not in the partition/);
 });
 
 Deno.test("an aggregate keeps its rows behind a new repartition topic that follows the joined table", async () => {
@@ -527,29 +484,6 @@ Deno.test("an aggregate keeps its rows behind a new repartition topic that follo
   assert.deepEqual(found, { keys: KEYS, values: ["2"], warnings: "" });
 });
 
-Deno.test("a join ends before a tombstone that misses its row, unless the user accepts that", async () => {
-  const { warnings } = await inSteps(async (steps) => {
-    const disturb = () => steps.lab.produce("b", [strayAmong(texts(String), null)]);
-    for (const refusal of await refusalsAfter(steps, lookUp, disturb)) {
-      assert.match(refusal, /read "b" with .*stream reset app/);
-    }
-    const topology = topologyOf(await declared(lookUp), "app");
-    steps.lab.start({ topology, acceptsStateChanges: true });
-    await steps.lab.untilDone(topology, 300);
-  });
-  assert.match(warnings, /^equal keys of "a" and "b" do not meet/);
-});
-
-Deno.test("a join with new keys ends when a second producer fills its table", async () => {
-  const declare = () => newKeys().join(table("b"), () => 1).to("out");
-  await inSteps(async (steps) => {
-    const disturb = () => steps.write("b", crcPartitionOfKey, (at) => `${KEYS + at}`);
-    for (const refusal of await refusalsAfter(steps, declare, disturb)) {
-      assert.match(refusal, /read "b" with/);
-    }
-  });
-});
-
 Deno.test("new keys keep the hash of most rows when a table has got a second one", async () => {
   const declare = () => newKeys().leftJoin(table("b"), (_, row) => row === null ? 0 : 1).to("out");
   const { values } = await inSteps(async ({ write, during, lab }) => {
@@ -558,28 +492,7 @@ Deno.test("new keys keep the hash of most rows when a table has got a second one
       "b",
       texts((at) => `${KEYS + at}`).slice(20).map((key) => ({ key, value: key, timestamp: 0, headers: [] })),
     );
-    await write("a");
-    const topology = topologyOf(await declared(declare), "app");
-    lab.start({ topology, acceptsStateChanges: true });
-    await lab.untilDone(topology, 300);
+    await during(declare, () => write("a"));
   });
   assert.deepEqual(values, ["1"]);
-});
-
-Deno.test("a join goes on while a second producer's keys miss nothing", async () => {
-  const others = (at: number) => `${KEYS + at}`;
-  const alone = await inSteps(async ({ write, during, lab }) => {
-    for (const topic of ["b", "a"]) await write(topic);
-    await during(lookUp, () => lab.produce("a", [strayAmong(texts(others), encodeUtf8("1"))]));
-  });
-  assert.match(alone.warnings, /^a key is not in the partition/);
-  const { keys, values } = await inSteps(async ({ write, during, lab }) => {
-    for (const topic of ["b", "a"]) await write(topic);
-    await during(lookUp, async () => {
-      for (const topic of ["b", "a"]) {
-        await write(topic, crcPartitionOfKey, others).then(() => lab.sleep(1_000));
-      }
-    });
-  });
-  assert.deepEqual([keys, values], [2 * KEYS, ["1"]]);
 });

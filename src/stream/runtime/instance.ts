@@ -213,10 +213,7 @@ export class StreamInstance {
     this.#firstTopics ??= this.#options.startAt === "end"
       ? await firstTopicsOf(cluster, topology, this.#options.topology)
       : new Map();
-    const keys = new KeyRouting(cluster, topology, (problem, isAhead) => {
-      if (!isAhead || this.#options.acceptsStateChanges) return this.#warnOnce(problem);
-      throw new UsageError(`${problem}; to go on with wrong results, pass --accept-state-changes`);
-    });
+    const keys = new KeyRouting(cluster, topology, (text) => this.#warnOnce(text));
     const session = this.#session = await Session.open(this.#clusters, { ...this.#options, topology }, {
       limits: await this.#readLimits(),
       ...this.#tallies,

@@ -1,7 +1,7 @@
 /**
  * Brings equal keys to one task. The program places its new keys with the hash of the sources that they meet. If these
- * disagree among their first keys, or a later key would miss an equal one, it ends before the record that shows this. One
- * that already has that fault goes on with its state, and is told at each start. Each record is checked against the hash.
+ * disagree among their first keys, it ends before the record that shows this. One that has read many keys, or already has
+ * that fault, goes on with its state, and is told at each start. Each record of such a source is checked against the hash.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -22,36 +22,30 @@ import { unprocessedIn } from "../state/route_changes.ts";
 import { isUnread, positionsOf, rangesOf } from "../state/state_checks.ts";
 import { countExisting } from "./internal_topics.ts";
 import { countPartitions, type PartitionCounts } from "./partition_counts.ts";
-import { adviceOn, mixedSourceOf, type Placed, type SourceKeys, splitOf } from "./split_keys.ts";
+import { adviceOn, type Placed, type SourceKeys, splitOf } from "./split_keys.ts";
 
 /** The pause between two looks at the topics: while several hashes fit them, and later. */
 const REVIEW_MS = { open: 1_000, settled: 30_000 };
-/** So many looks in a row that find nothing new need no pause. */
+/** While a source has few keys, so many looks in a row that find nothing new need no pause. */
 const PROMPT_REVIEWS = 50;
 
 const MISPLACED =
   "a key is not in the partition that the partitioner of the other keys chooses, so it misses " +
   "equal keys in a join or an aggregate; let all producers use one partitioner, or call repartition()";
 
-/** What the reviews of a group of topics have found. */
-class Findings {
-  hash: PartitionerName | null = null;
+interface Routing extends KeyGroup {
+  hash: PartitionerName | null;
   /** The hashes that explain all sources. */
-  fitting: readonly PartitionerName[] = [];
+  fitting: readonly PartitionerName[];
   /** Whether further keys may still change the hash. */
-  isOpen = false;
+  isOpen: boolean;
   /** Whether a key in another partition than its hash chooses is a problem that has not been told. */
-  isChecked = false;
+  isChecked: boolean;
   /** The sources that had no keys. */
-  readonly empty = new Set<string>();
-  reviewedMs = -Infinity;
-  promptReviews = 0;
+  readonly empty: Set<string>;
+  reviewedMs: number;
+  promptReviews: number;
 }
-
-type Routing = KeyGroup & Findings;
-
-/** Gets the keys that do not meet. `isAhead` is set if the program can still end before it misses them. */
-type Report = (problem: string, isAhead: boolean) => void;
 
 /** Throws if the sources are missing or do not fit together. Call it first, so that a refused start creates no topic. */
 export async function checkSources(cluster: Cluster, topology: Topology): Promise<void> {
@@ -64,15 +58,23 @@ export async function checkSources(cluster: Cluster, topology: Topology): Promis
 export class KeyRouting {
   readonly #cluster: Cluster;
   readonly #topology: Topology;
-  readonly #report: Report;
+  readonly #warn: (warning: string) => void;
   /** Set for a check before the internal topics exist. */
   readonly #planned: PartitionCounts | undefined;
   readonly #routings: readonly Routing[];
   readonly #byTopic: ReadonlyMap<string, Routing>;
 
-  constructor(cluster: Cluster, topology: Topology, report: Report, planned?: PartitionCounts) {
-    [this.#cluster, this.#topology, this.#report, this.#planned] = [cluster, topology, report, planned];
-    this.#routings = keyGroupsOf(topology).map((group) => ({ ...group, ...new Findings() }));
+  constructor(cluster: Cluster, topology: Topology, warn: (text: string) => void, planned?: PartitionCounts) {
+    [this.#cluster, this.#topology, this.#warn, this.#planned] = [cluster, topology, warn, planned];
+    const unseen = {
+      hash: null,
+      fitting: [],
+      isOpen: false,
+      isChecked: false,
+      reviewedMs: -Infinity,
+      promptReviews: 0,
+    };
+    this.#routings = keyGroupsOf(topology).map((group) => ({ ...group, ...unseen, empty: new Set() }));
     this.#byTopic = new Map(
       this.#routings.flatMap((one) => [...one.sources, ...one.own].map((topic) => [topic, one])),
     );
@@ -99,14 +101,14 @@ export class KeyRouting {
     }
     const count = this.#countOf(topic);
     if (routing === undefined || count === 1 || routing.sources.length + routing.own.length === 1) return;
-    if (routing.empty.has(topic)) await this.#review(routing, { topic, keys: [] });
+    if (routing.empty.has(topic)) await this.#review(routing, topic);
     if (routing.own.includes(topic) || (routing.hash === null && routing.promptReviews <= 0)) return;
     let mayReview = this.#mayReview(routing);
     for (const record of fetched.records()) {
-      const { key, headers } = record;
+      const { key } = record;
       const fits = (hash: PartitionerName) => PARTITIONERS[hash](key!, count) === partition;
       if (!key?.length || (routing.fitting.length > 0 && routing.fitting.every(fits))) continue;
-      if (mayReview) await this.#review(routing, { topic, keys: [{ key, partition, headers }] });
+      if (mayReview) await this.#review(routing);
       mayReview = false;
       if (routing.isChecked && !fits(routing.hash!)) {
         problems.add({ topic, record, problem: MISPLACED }, partition);
@@ -123,14 +125,12 @@ export class KeyRouting {
     return this.#planned?.get(topic) ?? this.#cluster.known(topic)?.partitions.length ?? 1;
   }
 
-  /** `next` is a source that has got records. Its `keys` count beside the newest ones of that source. */
-  async #review(routing: Routing, next?: Pick<SourceKeys, "topic" | "keys">): Promise<void> {
+  /** `filled` is a source that has got its first records. They may have no keys. */
+  async #review(routing: Routing, filled?: string): Promise<void> {
     const { own, empty, hasState } = routing;
     const count = Math.max(...[...routing.sources, ...own].map((topic) => this.#countOf(topic)));
     const isFirst = routing.reviewedMs === -Infinity;
-    const sources = (await Promise.all(routing.sources.map((topic) => this.#keysOf(topic)))).map((one) =>
-      one.topic === next?.topic ? { ...one, ...judgedKeys([...next.keys, ...one.keys], count) } : one
-    );
+    const sources = await Promise.all(routing.sources.map((topic) => this.#keysOf(topic)));
     const message = sources.flatMap(({ examples }) => examples)[0]?.message;
     const { schemas } = this.#topology;
     if (isFirst && message !== undefined) {
@@ -140,9 +140,9 @@ export class KeyRouting {
     const fitting = sharedHashes(sources);
     const wanted = fitting[0] ?? commonestPartitioner(sources.flatMap(({ keys }) => keys), count);
     const hash = own.length === 0 || count === 1 ? fitting[0] ?? null : await this.#keptHash(own, wanted);
-    const isNews = isFirst || empty.has(next?.topic ?? "") || fitting.length !== routing.fitting.length;
+    const isNews = isFirst || filled !== undefined || fitting.length !== routing.fitting.length;
     const prompt = isNews ? PROMPT_REVIEWS : routing.promptReviews - 1;
-    routing.promptReviews = fitting.length === 0 && sources.every(({ isPlain }) => isPlain) ? 0 : prompt;
+    routing.promptReviews = sources.every(({ isPlain }) => isPlain) ? 0 : prompt;
     [routing.hash, routing.fitting] = [hash, fitting];
     routing.isOpen = own.length > 0 && sources.length > 0 && count > 1 && fitting.length > 1;
     routing.reviewedMs = this.#cluster.options.clock.monotonicMs();
@@ -150,12 +150,12 @@ export class KeyRouting {
     if (count > 1 && hasState) await this.#judge(routing, { sources, own, count, hash, isEarly });
     // A refused source stays empty here, so that no record of it passes the check.
     for (const { topic, keys } of sources) {
-      if (keys.length > 0 || topic === next?.topic) empty.delete(topic);
+      if (keys.length > 0 || topic === filled) empty.delete(topic);
       else if (isFirst) empty.add(topic);
     }
   }
 
-  /** Throws if equal keys do not meet. Only reports that if the program has long been running, or already has that fault. */
+  /** Throws if equal keys do not meet. Warns instead if the program has long been running, or already has that fault. */
   async #judge(routing: Routing, placed: Placed): Promise<void> {
     const { sources, own, count, hash } = placed;
     const topics = [...routing.sources, ...own];
@@ -170,25 +170,22 @@ export class KeyRouting {
     const read = await Promise.all(routing.sources.map((topic) => this.#keysOf(topic, positions)));
     const isHeld = own.length > 0 && routing.fitting.length > 0 && !routing.fitting.includes(hash!);
     const before = { ...placed, sources: read, hash: isHeld ? hash : sharedHashes(read)[0] ?? hash };
-    const isJoined = ({ topic }: SourceKeys) => joinedIn(topology).flat().includes(topic);
     const isYoung = ({ topic, keys, isPlain }: SourceKeys, at: number) =>
-      isJoined(sources[at]!) && sources[at]!.keys.length > keys.length &&
+      joinedIn(topology).flat().includes(topic) && sources[at]!.keys.length > keys.length &&
       (keys.length === 0 ? isUnread(positions, topic) : !isPlain);
     // State for each partition of one topic may be intended, and merged topics may have no key in common.
     const isRefused = split.cause === "schemas" || (topics.length > 1 && positions.length === 0) ||
       (read.some(isYoung) && await splitOf(topology, before) === null);
-    const mixed = !isRefused && sources.every(isJoined) ? mixedSourceOf(placed, before) : undefined;
-    const judged = { ...placed, sources: sources.map((one) => one === mixed ? { ...one, hashes: [] } : one) };
-    const { advice, losesRows } = adviceOn(split, judged, { read, stores: knownStores(topology) });
+    const { advice, losesRows } = adviceOn(split, placed, { read, stores: knownStores(topology) });
     // Records on their way were placed with the hash of a source, which the corrected program no longer follows.
     const waiting = await Promise.all(own.map((topic) => unprocessedIn(this.#cluster, topic, positions)));
-    const needsReset = losesRows || !(isRefused || mixed) || waiting.some(Boolean);
+    const needsReset = losesRows || !isRefused || waiting.some(Boolean);
     const reset = `run "sluice stream reset ${topology.applicationId}"`;
     const end = isHeld ? `, or only ${reset}` : needsReset ? `; then ${reset}` : "";
     const problem = `equal keys of "${topics.join('" and "')}" do not meet: ${split.reason}; ${advice}${end}`;
     if (isRefused) throw new UsageError(problem);
-    this.#report(problem, mixed !== undefined);
     routing.promptReviews = 0;
+    this.#warn(problem);
   }
 
   /** The newest keys of a source, or the last ones that the program has read up to its `positions`. */

@@ -1,6 +1,6 @@
 /** Says why the topics of a group have equal keys in different partitions, judging by samples of their keys. */
 
-import { type PlacedKey, placementOf, straysOf, type TopicKeys } from "../../../client/key_placement.ts";
+import { type PlacedKey, placementOf, type TopicKeys } from "../../../client/key_placement.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../client/partitioner.ts";
 import type { KnownStore } from "../../graph/store_changes.ts";
 import { placingSerdeOf, type Topology } from "../../graph/topology.ts";
@@ -33,24 +33,6 @@ export interface Split {
 
 export async function splitOf(topology: Topology, placed: Placed): Promise<Split | null> {
   return differingSchemas(placed) ?? differingHashes(placed) ?? await differingBytes(topology, placed);
-}
-
-/**
- * Finds a source that gets keys with a second hash, which miss equal keys. Such keys alone prove nothing: their producer
- * may write all topics of the join. `before` has the keys that the program has read.
- */
-export function mixedSourceOf({ sources, own }: Placed, before: Placed): SourceKeys | undefined {
-  const { hash, count } = before;
-  if (hash === null || differingHashes(before) !== null) return undefined;
-  return sources.find((one, at) => {
-    const strays = straysOf(one.keys, hash, count);
-    if (strays.length <= straysOf(before.sources[at]!.keys, hash, count).length) return false;
-    if (own.length > 0 && !one.hashes.includes(hash)) return true;
-    const others = Map.groupBy(sources.toSpliced(at, 1).flatMap(({ keys }) => keys), ({ key }) => key.join());
-    return strays.some(({ key, partition }) =>
-      others.get(key.join())?.every((it) => it.partition !== partition)
-    );
-  });
 }
 
 /** Says which sources to repartition. `losesRows` is set if no choice keeps the rows of all that the program has `read`. */
