@@ -3,6 +3,7 @@
 import { createHash } from "node:crypto";
 import type { Cluster, TopicMetadata } from "../../client/cluster.ts";
 import { sum } from "../../core/collections/lists.ts";
+import { refuseMistakenTime } from "../checked_points.ts";
 import { partitionIndex, positionOr, timeParameter } from "../fields.ts";
 import { Problem } from "../problem.ts";
 import { boolean, integer, oneOf, optional, type ShapeOf, string, struct, withDefault } from "../schema.ts";
@@ -74,6 +75,10 @@ export async function searchTopic(
   const ranges = continuation === undefined
     ? await searchRanges(cluster, topic, { from, partitions, isolation })
     : rangesOf(continuation);
+  if (until !== undefined && continuation === undefined) {
+    const places = ranges.map(({ partition }) => ({ topic, partition }));
+    await refuseMistakenTime(cluster, places, { at: "time", timestampMs: until }, isolation);
+  }
   const mark = markOf(await (continuation === undefined ? cluster.topic(topic) : freshTopic(cluster, topic)));
   if ((MARK.exec(continuation ?? "")?.[0] ?? mark) !== mark) {
     throw new Problem(

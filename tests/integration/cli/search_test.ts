@@ -152,6 +152,12 @@ Deno.test("since and until take times as text", async () => {
     const { detail } = await rest().refused(400, "GET", `/topics/timed/records?${name}=20261230`);
     assert.match(detail, /looks like a date; for that time write 2026-12-30/);
   }
+  await rest().done("POST", "/topics/recent/produce", { value: "now" });
+  const seconds = Math.ceil(Date.now() / 1000) + 60;
+  for (const name of ["since", "until"]) {
+    const { detail } = await rest().refused(422, "GET", `/topics/recent/records?${name}=${seconds}`);
+    assert.match(detail, /looks like a time that is not in milliseconds/);
+  }
 });
 
 Deno.test("records of aborted and open transactions are marked", async () => {
