@@ -321,6 +321,11 @@ export function struct<F extends Shape>(
   const known = new Set(names);
   const required = names.filter((name) => !isOptional(fields[name]!));
   const properties = Object.fromEntries(names.map((name) => [name, fields[name]!.json]));
+  // Records have many optional fields and come by the million, so only the given ones are read and assigned.
+  const omitted = Object.fromEntries(
+    names.map((name) => [name, required.includes(name) ? undefined : fields[name]!.read(undefined)]),
+  );
+  const readers = names.map((name) => ({ name, schema: fields[name]!, isRequired: required.includes(name) }));
   return {
     fields,
     json: {
@@ -341,8 +346,11 @@ export function struct<F extends Shape>(
       if (atLeastOne !== undefined && atLeastOne.every((name) => given[name] === undefined)) {
         throw new InvalidValue(`is missing; expected ${atLeastOne.join(" or ")}`).inside(atLeastOne[0]!);
       }
-      const result: Record<string, unknown> = {};
-      for (const name of names) result[name] = readAt(name, fields[name]!, given[name]);
+      const result = { ...omitted };
+      for (const { name, schema, isRequired } of readers) {
+        const field = given[name];
+        if (field !== undefined || isRequired) result[name] = readAt(name, schema, field);
+      }
       return result as ShapeOf<F>;
     },
   };

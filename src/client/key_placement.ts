@@ -1,6 +1,7 @@
 /** Tells by which client's hash the keys of a topic are placed. Commands, REST and stream programs all ask here. */
 
 import { DecodeError } from "../core/errors.ts";
+import { latin1Of } from "../core/text/text_file.ts";
 import type { Cluster } from "./cluster.ts";
 import { fetchOnce } from "./consumer/fetch_once.ts";
 import type { FetchedRecord } from "./consumer/fetched.ts";
@@ -29,20 +30,7 @@ export interface PlacedKey {
 export type KeyPlacement = PartitionerName | "other";
 
 function groupedByKey(keys: readonly PlacedKey[]): PlacedKey[][] {
-  return [...Map.groupBy(keys, ({ key }) => key.join()).values()];
-}
-
-/** The hashes that explain where `keys` are, among `count` partitions. Without keys, all of them do. */
-function fittingPartitioners(keys: readonly PlacedKey[], count: number): PartitionerName[] {
-  // A key that comes often counts once.
-  const copies = groupedByKey(keys);
-  return PARTITIONER_NAMES.filter((name) => {
-    const fitting = copies.filter((all) => {
-      const home = PARTITIONERS[name](all[0]!.key, count);
-      return all.some(({ partition }) => partition === home);
-    });
-    return fitting.length >= FITTING_SHARE * copies.length;
-  });
+  return [...Map.groupBy(keys, ({ key }) => latin1Of(key)).values()];
 }
 
 /** The hash that explains most keys. Java's if none explains two thirds, so that chance does not decide. */
@@ -52,11 +40,6 @@ export function commonestPartitioner(keys: readonly PlacedKey[], count: number):
   );
   const fewest = Math.min(...strays);
   return 3 * fewest <= keys.length ? PARTITIONER_NAMES[strays.indexOf(fewest)]! : "java";
-}
-
-/** Whether there are so many different keys that no hash explains their partitions by chance. */
-function areEnoughKeys(keys: readonly PlacedKey[], count: number): boolean {
-  return count ** groupedByKey(keys).length >= MIN_ODDS;
 }
 
 /** The keys to examine. The positions of a group stand for the last keys that it has read. */
@@ -84,7 +67,16 @@ export async function topicKeysOf(
 
 /** What `keys` show of a topic with `count` partitions. Without keys, all hashes explain them. */
 export function judgedKeys(keys: readonly PlacedKey[], count: number): TopicKeys {
-  return { keys, hashes: fittingPartitioners(keys, count), isPlain: areEnoughKeys(keys, count) };
+  // A key that comes often counts once.
+  const copies = groupedByKey(keys);
+  const hashes = PARTITIONER_NAMES.filter((name) => {
+    const fitting = copies.filter((all) => {
+      const home = PARTITIONERS[name](all[0]!.key, count);
+      return all.some(({ partition }) => partition === home);
+    });
+    return fitting.length >= FITTING_SHARE * copies.length;
+  });
+  return { keys, hashes, isPlain: count ** copies.length >= MIN_ODDS };
 }
 
 /** The hashes that explain the keys of all these topics. */

@@ -8,7 +8,8 @@ import { javaUuid } from "../core/bytes/uuid.ts";
 import { type Schema, SchemaError, type SchemaType } from "./schema.ts";
 
 /** The parts of a record that can have a schema. */
-export type RecordPart = "key" | "value";
+export const RECORD_PARTS = ["key", "value"] as const;
+export type RecordPart = typeof RECORD_PARTS[number];
 
 /** A schema's id or its GUID. An id is valid in one registry, but a GUID is the same in all registries. */
 export type SchemaName = number | string;

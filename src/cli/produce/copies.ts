@@ -5,7 +5,8 @@ import type { Copy } from "../../admin/records/originals.ts";
 import { misreadings } from "../../admin/records/schema_ids.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import type { ReadableRecords } from "../../registry/reading/readable_records.ts";
-import { textOf } from "../../core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { indexOfBytes } from "../../core/collections/lists.ts";
 import { UsageError } from "../../core/errors.ts";
 import type { CliContext } from "../context.ts";
 import { CommandError } from "../exit.ts";
@@ -22,6 +23,7 @@ import type { RecordMaker } from "./records.ts";
 const MAX_TOGETHER = 5_000;
 /** The most lines of a file that show how its keys are placed. */
 const MAX_SAMPLE = 1_000;
+const [DECODED, KEY] = [encodeUtf8("decoded"), encodeUtf8("key")];
 
 export class CopyCheck {
   readonly #options: ProduceOptions;
@@ -75,10 +77,10 @@ export class CopyCheck {
           number++;
           if (!(line instanceof Uint8Array)) continue;
           // A transaction is aborted, and needs no check.
-          const decoded = this.#options.transaction ? null : draftWith("decoded", line, make);
+          const decoded = this.#options.transaction ? null : draftWith(DECODED, line, make);
           if (decoded !== null) places.set(decoded, `${lines.unit} ${number}`);
           if (places.size === MAX_TOGETHER) await this.#check(places);
-          const keyed = number % step === 0 ? decoded ?? draftWith("key", line, make) : null;
+          const keyed = number % step === 0 ? decoded ?? draftWith(KEY, line, make) : null;
           const copy = keyed && placeOf(keyed);
           if (copy === null || sample.push({ number, copy }) < MAX_SAMPLE) continue;
           step *= 2;
@@ -105,10 +107,10 @@ export class CopyCheck {
   }
 }
 
-/** Parses a line only if it may have a field that begins with `name`. An invalid line is reported when its turn comes. */
-function draftWith(name: string, line: Uint8Array, make: RecordMaker): Draft | null {
+/** Parses a line only if it has the bytes of `name`. An invalid line is reported when its turn comes. */
+function draftWith(name: Uint8Array, line: Uint8Array, make: RecordMaker): Draft | null {
   try {
-    return textOf(line)?.includes(`"${name}`) ? make(line) : null;
+    return indexOfBytes(line, name) >= 0 ? make(line) : null;
   } catch (error) {
     if (error instanceof UsageError) return null;
     throw error;

@@ -9,7 +9,13 @@ import { decodeUtf8 } from "../../core/bytes/utf8.ts";
 import { WrittenJson } from "../../core/text/exact_json.ts";
 import { RecordCursor } from "../../records/record.ts";
 import { Pairs } from "../../schemas/pairs.ts";
-import { mayNameSchema, type RecordPart, type SchemaData, schemaDataOf } from "../../schemas/wire_format.ts";
+import {
+  mayNameSchema,
+  RECORD_PARTS,
+  type RecordPart,
+  type SchemaData,
+  schemaDataOf,
+} from "../../schemas/wire_format.ts";
 import { SchemaError } from "../../schemas/schema.ts";
 import type { FencedSchema } from "../fence/fenced_schema.ts";
 import { HelperError } from "../fence/helper.ts";
@@ -26,7 +32,6 @@ import {
 import { KnownSchemas } from "./known_schemas.ts";
 import { type PlainType, readPlain } from "./plain_types.ts";
 
-const PARTS = ["key", "value"] as const;
 const SAMPLE = 64;
 /** The most records that are decoded together. Larger groups leave the processor's cache, and survive collections. */
 const GROUP_RECORDS = 512;
@@ -221,16 +226,18 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     topic: string,
     { readAs = {}, maySee = () => true, known }: GroupReading<Found>,
   ): Promise<Pending<Found>[]> {
-    const named = PARTS.map((part) => records.map((one) => schemaDataOf(part, one[part], one.headers)));
+    const named = RECORD_PARTS.map((part) =>
+      records.map((one) => schemaDataOf(part, one[part], one.headers))
+    );
     const [keys, values] = await Promise.all(
-      PARTS.map((part, at) =>
+      RECORD_PARTS.map((part, at) =>
         this.#schemas.find(typeof readAs[part] === "string" ? [] : named[at]!, { topic, part, maySee })
       ),
     );
     const pending: Pending<Found>[] = [];
     records.forEach((held, record) => {
-      for (let at = 0; at < PARTS.length; at++) {
-        const part = PARTS[at]!;
+      for (let at = 0; at < RECORD_PARTS.length; at++) {
+        const part = RECORD_PARTS[at]!;
         const bytes = held[part];
         if (bytes === null) continue;
         const chosen = readAs[part];

@@ -18,7 +18,7 @@ import type { ProducerRecord } from "../../../client/producer/options.ts";
 import { isFields, parseGiven, printExact } from "../../../core/text/exact_json.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { notJson } from "../../../core/text/text_file.ts";
-import { type RecordPart, SCHEMA_HEADERS, schemaDataOf } from "../../../schemas/wire_format.ts";
+import { RECORD_PARTS, type RecordPart, SCHEMA_HEADERS, schemaDataOf } from "../../../schemas/wire_format.ts";
 import { type Draft, JsonPart, NO_SCHEMAS, type WithSchemas } from "./draft.ts";
 
 type JsonDraft = Draft & {
@@ -71,11 +71,13 @@ function draftOf(given: NewRecord, schemas: WithSchemas, { onWarning, takesChoic
   };
   const [key, value] = [partOf("key"), partOf("value")];
   // The schema id in a header is obsolete when the key or value is encoded again.
-  const headers = headersOf(given, onWarning).filter((one) =>
-    !(schemas.key && one.key === SCHEMA_HEADERS.key) && !(schemas.value && one.key === SCHEMA_HEADERS.value)
-  );
+  const all = headersOf(given, onWarning);
+  const headers = schemas.key || schemas.value
+    ? all.filter((one) => !RECORD_PARTS.some((part) => schemas[part] && one.key === SCHEMA_HEADERS[part]))
+    : all;
   const copies: CopiedBytes[] = [];
-  for (const [part, bytes] of [["key", key], ["value", value]] as const) {
+  for (const part of RECORD_PARTS) {
+    const bytes = part === "key" ? key : value;
     const decoded = given[decodedField(part)];
     if (decoded === undefined || bytes instanceof JsonPart || isPlainReading(decoded, bytes)) continue;
     if (bytes !== null && schemaDataOf(part, bytes, headers) !== null) {

@@ -20,7 +20,7 @@ import { plainSchema } from "../../../../registry/changes/sent.ts";
 import type { RegistryState } from "../../../../registry/state.ts";
 import { contextOf, isValidSubject, parseSubject, subjectText } from "../../../../registry/subjects.ts";
 import { SchemaError } from "../../../../schemas/schema.ts";
-import { type RecordPart, SCHEMA_HEADERS } from "../../../../schemas/wire_format.ts";
+import { RECORD_PARTS, type RecordPart, SCHEMA_HEADERS } from "../../../../schemas/wire_format.ts";
 import { demandChange, maySee, maySeeSchema } from "../../../registry/rights.ts";
 import type { Sender } from "../../../sender.ts";
 import type { RestContext } from "../../context.ts";
@@ -42,7 +42,6 @@ import {
 
 /** The maximum number of different schemas that the records of one request may use. */
 const MAX_SCHEMAS = 100;
-const PARTS = ["key", "value"] as const;
 
 /** The target topic of a produce request, and the sender of the request. */
 export interface Destination {
@@ -60,7 +59,7 @@ export type Write = (record: NewRecord) => ReadyRecord;
  */
 export function writerFor(records: readonly NewRecord[], to: Destination): Promise<Write> | null {
   const hasSchemas = records.some((one) =>
-    PARTS.some((part) => one[`${part}Schema`] !== undefined || decodedOf(one, part) !== undefined)
+    RECORD_PARTS.some((part) => one[`${part}Schema`] !== undefined || decodedOf(one, part) !== undefined)
   );
   return hasSchemas ? openWriter(records, to) : null;
 }
@@ -105,7 +104,7 @@ async function openWriter(records: readonly NewRecord[], to: Destination): Promi
   }
   return (record) => {
     let written = withWarnings(record, warnings.get(record) ?? []);
-    for (const part of PARTS) {
+    for (const part of RECORD_PARTS) {
       const refusal = refused[part].get(record);
       if (refusal !== undefined) {
         const advice = `to store the JSON, add ${part}Schema; to store the bytes, remove ${
@@ -142,7 +141,7 @@ function* partsOf(records: readonly NewRecord[], to: Destination): Steps<Parts> 
   const writerOf = writerCache(to);
   const originalWriterOf = writerCache(to);
   for (const record of records) {
-    for (const part of PARTS) {
+    for (const part of RECORD_PARTS) {
       const choice = record[`${part}Schema`];
       const copied = copiedBytesOf(record, part);
       if (copied !== null) parts.unencoded.push({ ...copied, record });
