@@ -545,3 +545,17 @@ for (
     },
   );
 }
+
+test("a join says once that its keys have stopped matching", () => {
+  stream("a").join(table("b"), () => 1).to("out", json);
+}, async ({ lab, produce, start, results }) => {
+  await produce("b", rows(30, (at) => [`c${at}`, 1, OLD_MS]));
+  start();
+  const warnings = [];
+  for (const [count, prefix] of [[10_000, "c"], [20, "C"], [10_000, "C"], [10_000, "C"]] as const) {
+    await produce("a", rows(count, (at) => [`${prefix}${at % 30}`, 1, OLD_MS + 1]));
+    await results();
+    warnings.push(lab.warnings.filter((text) => text.includes("has dropped")).length);
+  }
+  assert.deepEqual(warnings, [0, 0, 1, 1]);
+});

@@ -5,12 +5,12 @@ import type { JoinCounts } from "../task/task_parts.ts";
 
 const MIN_RECORDS = 10;
 const DROPPED_SHARE = 0.95;
-/** A join is judged when its input pauses, or after this many records. The first few may all be unknown by chance. */
+/** A join is judged each time after this many records, and at first whenever its input pauses. */
 const ENOUGH_RECORDS = 10_000;
 
 export class DroppingJoins {
   readonly #logger: Logger;
-  readonly #joins = new Map<string, JoinCounts & { recordsAtLook: number; isTold: boolean }>();
+  readonly #joins = new Map<string, JoinCounts & { recordsAtLook: number; least: number }>();
 
   constructor(logger: Logger) {
     this.#logger = logger;
@@ -18,7 +18,7 @@ export class DroppingJoins {
 
   countsOf(join: string): JoinCounts {
     if (!this.#joins.has(join)) {
-      this.#joins.set(join, { records: 0, dropped: 0, recordsAtLook: 0, isTold: false });
+      this.#joins.set(join, { records: 0, dropped: 0, recordsAtLook: 0, least: MIN_RECORDS });
     }
     return this.#joins.get(join)!;
   }
@@ -26,11 +26,14 @@ export class DroppingJoins {
   /** Call it a few times a second, and with `isLast` when the instance stops. Each join gets one warning. */
   tell({ isLast = false } = {}): void {
     for (const [join, counts] of this.#joins) {
-      const { records, dropped, recordsAtLook, isTold } = counts;
+      const { records, dropped, recordsAtLook, least } = counts;
       counts.recordsAtLook = records;
       const isDue = isLast || records === recordsAtLook || records >= ENOUGH_RECORDS;
-      if (isTold || !isDue || records < MIN_RECORDS || dropped < DROPPED_SHARE * records) continue;
-      counts.isTold = true;
+      if (!isDue || records < least) continue;
+      // Earlier matches must not hide that the keys have stopped matching.
+      if (records >= ENOUGH_RECORDS) Object.assign(counts, { records: 0, dropped: 0, least: ENOUGH_RECORDS });
+      if (dropped < DROPPED_SHARE * records) continue;
+      counts.least = Infinity;
       this.#logger.warn(
         `${join} has dropped ${dropped} of ${records} records, because it found no row for them`,
         {
