@@ -19,6 +19,9 @@ const FETCH_BYTES = 65_536;
 const FITTING_SHARE = 0.9;
 /** The odds against a hash that explains keys by chance, from which on it is taken as known. */
 const MIN_ODDS = 1_000;
+/** The memory of {@link SeenKeys}, and what a key takes beside its bytes. */
+const MAX_SEEN_BYTES = 1024 * 1024;
+const ENTRY_BYTES = 100;
 
 export interface PlacedKey {
   readonly key: Uint8Array;
@@ -40,6 +43,23 @@ export function commonestPartitioner(keys: readonly PlacedKey[], count: number):
   );
   const fewest = Math.min(...strays);
   return 3 * fewest <= keys.length ? PARTITIONER_NAMES[strays.indexOf(fewest)]! : "java";
+}
+
+/** Remembers where the first keys were seen. That shows a key which has moved, also if no known hash has placed it. */
+export class SeenKeys {
+  readonly #partitions = new Map<string, number>();
+  #bytes = 0;
+
+  /** Returns the partition in which `key` was seen first. That is `partition` for a new key. */
+  note(key: Uint8Array, partition: number): number {
+    const name = latin1Of(key);
+    const first = this.#partitions.get(name);
+    if (first === undefined && this.#bytes < MAX_SEEN_BYTES) {
+      this.#partitions.set(name, partition);
+      this.#bytes += ENTRY_BYTES + name.length;
+    }
+    return first ?? partition;
+  }
 }
 
 /** The keys to examine. The positions of a group stand for the last keys that it has read. */

@@ -364,7 +364,7 @@ Deno.test("sources with different hashes are refused, unless they are repartitio
 /** Runs `act` with functions that write all keys to a topic with a hash, and that run a program until it is done. */
 async function inSteps(
   act: (steps: {
-    readonly write: (topic: string, hash?: typeof partitionOfKey) => Promise<void>;
+    readonly write: (topic: string, hash?: typeof partitionOfKey, times?: number) => Promise<void>;
     readonly during: (declare: () => unknown, work?: () => Promise<unknown>) => Promise<void>;
     readonly lab: StreamLab;
   }) => Promise<void>,
@@ -375,10 +375,10 @@ async function inSteps(
     await lab.createTopics(["a", "b", "out"], 4);
     await act({
       lab,
-      write: (topic, hash = partitionOfKey) =>
+      write: (topic, hash = partitionOfKey, times = 1) =>
         lab.produce(
           topic,
-          texts(String).map((key) => ({
+          Array.from({ length: times }, () => texts(String)).flat().map((key) => ({
             key,
             value: key,
             timestamp: timestamp++,
@@ -461,16 +461,39 @@ for (const [kind, join] of Object.entries(joinsWith)) {
   });
 }
 
-Deno.test("keys that a second producer misplaces later are counted", async () => {
-  const { warnings } = await inSteps(async ({ write, during }) => {
-    for (const topic of ["b", "a"]) await write(topic);
-    await during(
-      () => stream("a").leftJoin(table("b"), () => 1).to("out"),
-      () => write("a", crcPartitionOfKey),
-    );
-  });
-  assert.match(warnings, /^a key is not in the partition/);
-});
+const PLACEMENTS: Record<string, typeof partitionOfKey> = {
+  ...PARTITIONERS,
+  "by hand": (key) => key.at(-1)! % 4,
+  "before the topics grew": (key) => crcPartitionOfKey(key, 2),
+};
+
+for (
+  const [kind, declare] of Object.entries({
+    "an aggregate": () => stream("a").groupByKey().count().to("out"),
+    "a join": () => stream("a").leftJoin(table("b"), () => 1).to("out"),
+  })
+) {
+  for (const isEmpty of [false, true]) {
+    const topics = isEmpty ? "empty" : "filled";
+    Deno.test(`${kind} that began with ${topics} topics warns exactly if keys move to other partitions`, async () => {
+      for (const [first, before] of Object.entries(PLACEMENTS)) {
+        for (const second of new Set([first, "librdkafka", "by hand"])) {
+          const { warnings } = await inSteps(async ({ write, during, lab }) => {
+            const fill = () => write("b", before).then(() => write("a", before));
+            if (!isEmpty) await fill();
+            await during(declare, async () => {
+              if (isEmpty) await fill();
+              await lab.sleep(40_000);
+              // A busy producer leaves none of the earlier records among the newest.
+              await write("a", PLACEMENTS[second], 30);
+            });
+          });
+          assert.match(warnings, first === second ? /^$/ : /repartition\(/, `${first}, then ${second}`);
+        }
+      }
+    });
+  }
+}
 
 Deno.test("an aggregate keeps its rows behind a new repartition topic that follows the joined table", async () => {
   const summed = (source: KStream<string, unknown>) =>

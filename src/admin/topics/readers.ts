@@ -67,10 +67,10 @@ export async function endedPrograms(cluster: Cluster, topic: string, caller: Cal
     ),
   );
   const ended = found.flat().sort();
-  return ended.length === 0
-    ? null
-    : `this ends the ${named("stream program", ended)}, whose state is kept by partition; only ` +
-      '"sluice stream reset", which deletes that state, lets it run again';
+  if (ended.length === 0) return null;
+  const moved = owner === undefined ? "; keys move, so it must then read this topic with repartition()" : "";
+  return `this ends the ${named("stream program", ended)}, whose state is kept by partition; only ` +
+    `"sluice stream reset", which deletes that state, lets it run again${moved}`;
 }
 
 /**

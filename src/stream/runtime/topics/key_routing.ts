@@ -1,13 +1,20 @@
 /**
  * Brings equal keys to one task. The program places its new keys with the hash of the sources that they meet. If these
  * disagree among their first keys, it ends before the record that shows this. One that has read many keys, or already has
- * that fault, goes on with its state, and is told at each start. Each record of such a source is checked against the hash.
+ * that fault, goes on with its state, and is told at each start. Each record of such a source is checked against the hash,
+ * and against the partition in which its key was seen before.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
 import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
-import { commonestPartitioner, judgedKeys, sampleKeys, sharedHashes } from "../../../client/key_placement.ts";
+import {
+  commonestPartitioner,
+  judgedKeys,
+  sampleKeys,
+  SeenKeys,
+  sharedHashes,
+} from "../../../client/key_placement.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../client/partitioner.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { type KeyGroup, keyGroupsOf } from "../../graph/key_groups.ts";
@@ -30,8 +37,8 @@ const REVIEW_MS = { open: 1_000, settled: 30_000 };
 const PROMPT_REVIEWS = 50;
 
 const MISPLACED =
-  "a key is not in the partition that the partitioner of the other keys chooses, so it misses " +
-  "equal keys in a join or an aggregate; let all producers use one partitioner, or call repartition()";
+  "a key is not in the expected partition, so it misses equal keys in a join or an aggregate; producers " +
+  "use different partitioners, or the topic has grown; read it with repartition()";
 
 interface Routing extends KeyGroup {
   hash: PartitionerName | null;
@@ -39,8 +46,11 @@ interface Routing extends KeyGroup {
   fitting: readonly PartitionerName[];
   /** Whether further keys may still change the hash. */
   isOpen: boolean;
-  /** Whether a key in another partition than its hash chooses is a problem that has not been told. */
+  /** Whether so many keys fit the hash that all must. */
+  isPlain: boolean;
+  /** Whether a key in an unexpected partition is a problem that has not been told. */
   isChecked: boolean;
+  readonly seen: SeenKeys;
   /** The sources that had no keys. */
   readonly empty: Set<string>;
   reviewedMs: number;
@@ -66,15 +76,11 @@ export class KeyRouting {
 
   constructor(cluster: Cluster, topology: Topology, warn: (text: string) => void, planned?: PartitionCounts) {
     [this.#cluster, this.#topology, this.#warn, this.#planned] = [cluster, topology, warn, planned];
-    const unseen = {
-      hash: null,
-      fitting: [],
-      isOpen: false,
-      isChecked: false,
-      reviewedMs: -Infinity,
-      promptReviews: 0,
-    };
-    this.#routings = keyGroupsOf(topology).map((group) => ({ ...group, ...unseen, empty: new Set() }));
+    this.#routings = keyGroupsOf(topology).map((group) => ({
+      ...group,
+      ...{ hash: null, fitting: [], isOpen: false, isPlain: false, isChecked: false },
+      ...{ seen: new SeenKeys(), empty: new Set(), reviewedMs: -Infinity, promptReviews: 0 },
+    }));
     this.#byTopic = new Map(
       this.#routings.flatMap((one) => [...one.sources, ...one.own].map((topic) => [topic, one])),
     );
@@ -100,19 +106,19 @@ export class KeyRouting {
       if (other !== routing && other.isOpen && this.#mayReview(other)) await this.#review(other);
     }
     const count = this.#countOf(topic);
-    if (routing === undefined || count === 1 || routing.sources.length + routing.own.length === 1) return;
+    if (routing === undefined || count === 1) return;
     if (routing.empty.has(topic)) await this.#review(routing, topic);
-    if (routing.own.includes(topic) || (routing.hash === null && routing.promptReviews <= 0)) return;
-    let mayReview = this.#mayReview(routing);
+    let mayReview = this.#mayReview(routing) && (routing.hash !== null || routing.promptReviews > 0);
+    if (routing.own.includes(topic) || !(mayReview || routing.isChecked)) return;
     for (const record of fetched.records()) {
       const { key } = record;
       const fits = (hash: PartitionerName) => PARTITIONERS[hash](key!, count) === partition;
       if (!key?.length || (routing.fitting.length > 0 && routing.fitting.every(fits))) continue;
       if (mayReview) await this.#review(routing);
       mayReview = false;
-      if (routing.isChecked && !fits(routing.hash!)) {
-        problems.add({ topic, record, problem: MISPLACED }, partition);
-      }
+      const isStray = (routing.isPlain && !fits(routing.hash!)) ||
+        routing.seen.note(key, partition) !== partition;
+      if (routing.isChecked && isStray) problems.add({ topic, record, problem: MISPLACED }, partition);
     }
   }
 
@@ -144,12 +150,14 @@ export class KeyRouting {
     const prompt = isNews ? PROMPT_REVIEWS : routing.promptReviews - 1;
     routing.promptReviews = sources.every(({ isPlain }) => isPlain) ? 0 : prompt;
     [routing.hash, routing.fitting] = [hash, fitting];
+    routing.isPlain = hash !== null && (own.length > 0 || sources.some(({ isPlain }) => isPlain));
     routing.isOpen = own.length > 0 && sources.length > 0 && count > 1 && fitting.length > 1;
     routing.reviewedMs = this.#cluster.options.clock.monotonicMs();
     const isEarly = !!this.#planned && own.some((one) => placingSerdeOf(this.#topology, one)?.beforeWriting);
     if (count > 1 && hasState) await this.#judge(routing, { sources, own, count, hash, isEarly });
     // A refused source stays empty here, so that no record of it passes the check.
     for (const { topic, keys } of sources) {
+      for (const { key, partition } of keys) routing.seen.note(key, partition);
       if (keys.length > 0 || topic === filled) empty.delete(topic);
       else if (isFirst) empty.add(topic);
     }
@@ -163,8 +171,7 @@ export class KeyRouting {
     const split = topics.some((topic) => this.#countOf(topic) !== count)
       ? { reason: "their numbers of partitions differ", cause: "counts" } as const
       : await splitOf(topology, placed);
-    routing.isChecked = split === null && hash !== null &&
-      (own.length > 0 || sources.some(({ isPlain }) => isPlain));
+    routing.isChecked = split === null;
     if (split === null) return;
     const positions = await positionsOf(this.#cluster, topology.applicationId);
     const read = await Promise.all(routing.sources.map((topic) => this.#keysOf(topic, positions)));

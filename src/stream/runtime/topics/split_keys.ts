@@ -107,7 +107,7 @@ async function differingBytes(
         const isAlone = sources.length + own.length === 1;
         if (first.partition !== partition && (isAlone || first.topic !== topic)) {
           return apart(
-            `"${first.topic}" has it in partition ${first.partition}`,
+            `${isAlone ? "also" : `"${first.topic}" has it`} in partition ${first.partition}`,
             first.key.join() === bytes.join() ? "hashes" : "bytes",
           );
         }
