@@ -123,7 +123,6 @@ async function printTopic(
     SIZE: (one) => sizeCell(one.sizeBytes, context),
     "IN REMOTE STORAGE": isTiered && ((one) => sizeCell(one.remote?.sizeBytes, context)),
     "NOT COPIED YET": isTiered && ((one) => sizeCell(one.remote?.copyLagBytes, context)),
-    PARTITIONER: !isTerminal && partitioner !== null && partitioner !== "java" && (() => partitioner),
   });
   await printTable(context, table);
   if (isTerminal && partitioner !== null) {
