@@ -10,6 +10,7 @@ import { withTails } from "../../client/consumer/tail.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
+import { PROGRAM_TOPIC, programOf } from "../../core/topic_names.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
 import { type Change, offsetsText } from "../change.ts";
@@ -29,6 +30,7 @@ import { batch, errorsByName, mustBeDone, type Plan, planOf, type Result } from 
 import { integer, list, optional, string, struct } from "../schema.ts";
 import { force, guardOwnState } from "./own_state.ts";
 import { partitionsOf } from "./partitions.ts";
+import { listPrograms } from "./readers.ts";
 import { leftOutText } from "../cluster/brokers.ts";
 
 /** `uses` are further details of each change. */
@@ -48,14 +50,20 @@ export async function planDeletion(
     }));
     return errorsByName(names, told, (name) => `delete topic "${name}"`);
   };
-  const details = ["with all its records", ...options.uses ?? []];
-  const changes = names.map((name): Change => ({
-    action: "delete",
-    kind: "topic",
-    name,
-    details,
-    risk: "data",
-  }));
+  const programs = names.some((name) => PROGRAM_TOPIC.test(name)) ? await listPrograms(cluster) : [];
+  const changes = names.map((name): Change => {
+    const owner = programOf(name, programs);
+    const uses = owner === undefined
+      ? options.uses ?? []
+      : [`part of the state of stream program "${owner}"`];
+    return {
+      action: "delete",
+      kind: "topic",
+      name,
+      details: ["with all its records", ...uses],
+      risk: "data",
+    };
+  });
   const ids = names.map((name) => cluster.known(name)?.topicId ?? null);
   const steps = batch(changes, async () => errorsOf(await client.deleteTopics(cluster, names, ids)), {
     check: () => Promise.resolve(errorsOf(topics)),

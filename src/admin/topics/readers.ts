@@ -57,9 +57,14 @@ async function keepsStateBy(cluster: Cluster, program: string, topic: string): P
   }
 }
 
+/** The stream programs that have topics of their own. */
+export async function listPrograms(cluster: Cluster): Promise<string[]> {
+  return programsAmong((await listTopics(cluster).catch(unseen)).map(({ name }) => name));
+}
+
 /** Warns of the stream programs whose state is divided like a topic that gets more partitions; null if there is none. */
 export async function endedPrograms(cluster: Cluster, topic: string, caller: Caller): Promise<string | null> {
-  const programs = programsAmong((await listTopics(cluster).catch(unseen)).map(({ name }) => name));
+  const programs = await listPrograms(cluster);
   const owner = programOf(topic, programs);
   const found = await Promise.all(
     programs.filter((id) => caller.has(TopicRight.DESCRIBE, applicationTopic(id))).map((id) =>

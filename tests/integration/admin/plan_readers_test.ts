@@ -63,6 +63,14 @@ Deno.test("pruning spares the topics of a stream program, and more partitions na
     (await sluice("apply - --plan", { input: "topics: { shop-in: { partitions: 4 } }" })).stderr,
     ends,
   );
+  assert.match(
+    (await sluice("topic alter shop-in -p 4 --dry-run")).stderr,
+    /read this topic with repartition/,
+  );
+  assert.match(
+    (await sluice("topic delete shop-count-*-changelog --dry-run")).stdout,
+    /with all its records, part of the state of stream program "shop-count"\n/,
+  );
   assert.equal((await sluice("topic alter shop-out -p 4 --dry-run")).stderr, "");
   const stranger = { ...anybody, has: () => false };
   const plan = await alterTopic.plan(cluster, { topic: "shop-in", partitions: 4 }, stranger);
