@@ -40,13 +40,13 @@ export function isPlainReading(decoded: unknown, bytes: Uint8Array | null): bool
 }
 
 /**
- * Names the first number that `stored` has in other digits than `sent`, which has the same structure; null if there is
- * none. The text continues "the value".
+ * Names the first number that `stored` has in other significant digits than `sent`, which has the same structure; null
+ * if there is none. The text continues "the value".
  */
 export function keptNumber(stored: string, sent: string): string | null {
   if (stored === sent) return null;
   const [kept, given] = [numbersIn(stored), numbersIn(sent)];
-  const at = given.findIndex((text, index) => text !== kept[index]);
+  const at = given.findIndex((text, index) => digitsOf(text) !== digitsOf(kept[index] ?? ""));
   return at < 0
     ? null
     : `keeps the stored number ${kept[at]} in place of ${given[at]}, which counts as rounded`;

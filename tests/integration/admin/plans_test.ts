@@ -406,6 +406,12 @@ Deno.test("a parsed value that was edited is stored in place of its old text", a
   assert.equal((await done("consume edited --exit")).stdout, '{"a":2}\n{ "a": 1.0 }\n');
 });
 
+Deno.test("a copy whose JSON library has dropped a trailing zero gets no warning", async () => {
+  const record = { value: { price: 8.5, note: "b" }, valueText: '{"price":8.50,"note":"a"}' };
+  assert.equal((await node.rest.done("POST", "/topics/zeros/produce", record)).warning, undefined);
+  assert.equal((await done("consume zeros --exit")).stdout, '{"price":8.50,"note":"b"}\n');
+});
+
 Deno.test("a copy keeps the digits that a JSON library has rounded, also when another field is edited", async () => {
   const value = '{"id":1712238412889623553,"prices":[10.50],"note":"a"}';
   for (const [topic, field] of [["rounded", "value"], ["rounded-typed", "decodedValue"]] as const) {
