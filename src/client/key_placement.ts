@@ -19,6 +19,8 @@ const FETCH_BYTES = 65_536;
 const FITTING_SHARE = 0.9;
 /** The odds against a hash that explains keys by chance, from which on it is taken as known. */
 const MIN_ODDS = 1_000;
+/** How many keys tell the hash of a topic that has grown. Each has two partitions that fit, so chance does more. */
+const GROWN_KEYS = { least: 30, most: 200 };
 /** The memory of {@link SeenKeys}, and what a key takes beside its bytes. */
 const MAX_SEEN_BYTES = 1024 * 1024;
 const ENTRY_BYTES = 100;
@@ -97,6 +99,26 @@ export function judgedKeys(keys: readonly PlacedKey[], count: number): TopicKeys
     return fitting.length >= FITTING_SHARE * copies.length;
   });
   return { keys, hashes, isPlain: count ** copies.length >= MIN_ODDS };
+}
+
+/** The hash of a topic that has grown to `count` partitions, whose older keys it has placed among fewer. */
+export function hashOfGrown(keys: readonly PlacedKey[], count: number): PartitionerName | undefined {
+  const different = groupedByKey(keys).map(([first]) => first!).filter((_, at, all) =>
+    at % Math.ceil(all.length / GROWN_KEYS.most) === 0
+  );
+  if (different.length < GROWN_KEYS.least) return undefined;
+  return PARTITIONER_NAMES.find((hash) => {
+    // A partition is the remainder of this number, so each key is read once.
+    const older = different.map(({ key, partition }) =>
+      [PARTITIONERS[hash](key, 2 ** 32), partition] as const
+    )
+      .filter(([number, partition]) => number % count !== partition);
+    for (let former = 2; former < count; former++) {
+      const strays = older.filter(([number, partition]) => number % former !== partition).length;
+      if (different.length - strays >= FITTING_SHARE * different.length) return true;
+    }
+    return false;
+  });
 }
 
 /** The hashes that explain the keys of all these topics. */

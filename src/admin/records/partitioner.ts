@@ -1,7 +1,7 @@
 /** Chooses the hash with which commands, REST and the dashboard place keys. */
 
 import type { Cluster } from "../../client/cluster.ts";
-import { placementOf, type TopicKeys, topicKeysOf } from "../../client/key_placement.ts";
+import { hashOfGrown, placementOf, type TopicKeys, topicKeysOf } from "../../client/key_placement.ts";
 import {
   PARTITIONER_CHOICES,
   type PartitionerChoice,
@@ -36,7 +36,10 @@ export class TablePlacement {
 
   private constructor(topic: string, count: number, ends: readonly TopicKeys[]) {
     const plain = ends.filter(({ isPlain }) => isPlain);
-    const [hash = "java"] = plain.some(({ hashes }) => hashes[0] === "java") ? [] : ends[0]?.hashes ?? [];
+    const [newest] = ends;
+    const hash = newest === undefined || plain.some(({ hashes }) => hashes[0] === "java")
+      ? "java"
+      : newest.hashes[0] ?? hashOfGrown(newest.keys, count) ?? "java";
     [this.#topic, this.#count, this.hash] = [topic, count, hash === "java" ? null : hash];
     this.#isMixed = plain.some((one) => !one.hashes.includes(hash) || placementOf(one) === "other");
     const keys = ends.flatMap(({ keys }) => keys);
