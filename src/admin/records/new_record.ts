@@ -7,7 +7,7 @@ import type { ProducerRecord } from "../../client/producer/options.ts";
 import { fromBase64 } from "../../core/bytes/base64.ts";
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { isFields, membersOf, plainNumber, printExact } from "../../core/text/exact_json.ts";
-import type { RecordPart } from "../../schemas/wire_format.ts";
+import { type RecordPart, SCHEMA_HEADERS } from "../../schemas/wire_format.ts";
 import { partitionIndex, timestamp } from "../fields.ts";
 import {
   anyJson,
@@ -26,7 +26,7 @@ import {
   struct,
 } from "../schema.ts";
 import type { Origin } from "./originals.ts";
-import { keptInText, unlessEdited } from "./same_json.ts";
+import { isSameJson, keptInText, unlessEdited } from "./same_json.ts";
 import { schemaChoice } from "./schema_choice.ts";
 
 /** A field of exported records. Nothing depends on it being valid, so it is described, but not checked. */
@@ -188,6 +188,26 @@ export function headersOf({ headers }: ReadyRecord, onWarning?: OnWarning): type
       throw error instanceof InvalidValue ? error.inside(index).inside("headers") : error;
     }
   }) ?? NO_HEADERS;
+}
+
+/** Throws `InvalidValue` for an export whose key or value was edited in a field that its other fields would override. */
+export function checkEdit(given: ReadyRecord, part: RecordPart, hasSchema: boolean): void {
+  const [bytes, decoded] = [part === "key" ? "keyBase64" : "valueBase64", decodedField(part)] as const;
+  if (given[part] === undefined) return;
+  const isOverridden = given[bytes] !== undefined || (hasSchema && isReplaced(given, part));
+  if (!isOverridden || originOf(given) === undefined) return;
+  const others = [bytes, decoded].filter((name) => given[name] !== undefined).map((name) => `"${name}"`);
+  throw new InvalidValue(`conflicts with the exported ${part}; to store it, remove ${others.join(" and ")}`)
+    .inside(part);
+}
+
+/** Beside its decoded JSON, an export has the stored bytes: as text, or parsed if they are that JSON. */
+function isReplaced(given: ReadyRecord, part: RecordPart): boolean {
+  const [value, decoded] = [given[part], given[decodedField(part)]];
+  if (decoded === undefined || typeof value === "string") return false;
+  if (value === null) return true;
+  const isParsed = given.headers?.some(({ key }) => key === SCHEMA_HEADERS[part]);
+  return !isParsed && !isSameJson(printExact(decoded), printExact(value));
 }
 
 /** The warning about a key or value that is encoded from its decoded JSON, although its other fields differ; or null. */

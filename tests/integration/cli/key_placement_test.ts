@@ -66,6 +66,7 @@ for (const name of PARTITIONER_NAMES) {
       (await sluice(`topic describe ${name}`, "", true)).stdout,
       new RegExp(`placed by ${name}`, "i"),
     );
+    assert.match((await sluice(`topic describe ${name}`)).stdout, /^(\w+(\t\d+){7}\n){3}$/);
 
     const { stderr } = await sluice(`produce ${name} --tombstone`, KEYS.join("\n"));
     assert.equal(
@@ -390,23 +391,43 @@ for (const [way, send] of Object.entries(senders)) {
   }
 }
 
+for (const hash of PARTITIONER_NAMES) {
+  Deno.test(`a table with the hash of ${hash} keeps it after it has grown`, async () => {
+    const topic = `growing-${hash}`;
+    const write = (prefix: string, flag = "") =>
+      sluice(`produce ${topic} -k : -n 100 --template ${prefix}{{n}}:v${flag}`);
+    await sluice(`topic create ${topic} -p 6 ${COMPACTED}`);
+    await write("old", ` --partitioner ${hash}`);
+    await sluice(`topic alter ${topic} -p 8`);
+    // The second run finds keys of both numbers of partitions.
+    for (const prefix of ["new", "newer"]) await write(prefix);
+    await assertPlaced(topic, (key) => home(hash, key, key.startsWith("old") ? 6 : 8), 300);
+  });
+}
+
 Deno.test("an export whose value was edited beside its bytes is refused, and the manual's way deletes", async () => {
   await sluice(`topic create binary ${COMPACTED}`);
   const record = { key: "eve", value: 1000, valueSchema: { schema: '"long"' } };
   await sluice("produce binary --format json", JSON.stringify(record));
   const [row] = await recordsOf("binary");
-  const edits = [[{ value: null }, ""], [{ value: "7" }, ""], [
-    { value: null, valueBase64: undefined },
-    " --schema binary-value",
-  ]] as const;
-  for (const [edit, flag] of edits) {
+  const valueSchema = { subject: "binary-value" };
+  const edits = [
+    [{ value: null }, false],
+    [{ value: "7" }, false],
+    [{ value: 7 }, true],
+    [{ value: null, valueBase64: undefined }, true],
+    // Small numbers give bytes that are exported as text, in the field that is edited here.
+    [{ value: 7, valueBase64: undefined }, true],
+  ] as const;
+  const conflict = /conflicts with the exported value; to store it, remove .*"decodedValue"/;
+  for (const [edit, hasSchema] of edits) {
+    const flag = hasSchema ? " --schema binary-value" : "";
     const line = `produce binary --format json -b ${bootstrapOf(shared.address)}${flag}`;
     const { code, stderr } = await runCommand(line.split(" "), { input: asLines([{ ...row, ...edit }]) });
     assert.equal(code, 1);
-    assert.match(
-      stderr,
-      /field "value" conflicts with the exported value; to store it, remove .*"decodedValue"/,
-    );
+    assert.match(stderr, conflict);
+    const body = { ...row, ...edit, ...hasSchema && { valueSchema } };
+    assert.match((await rest().refused(422, "POST", "/topics/binary/produce", { body })).detail, conflict);
   }
   const tombstone = { key: row!.key, partition: row!.partition, value: null };
   assert.equal(

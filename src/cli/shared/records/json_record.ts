@@ -1,6 +1,7 @@
 /** Makes a record of a line of JSON, in the form that `sluice consume --format json` prints. */
 
 import {
+  checkEdit,
   decodedField,
   headersOf,
   type NewRecord,
@@ -61,7 +62,7 @@ export function jsonRecord(text: string, schemas = NO_SCHEMAS, reading: Reading 
 function draftOf(given: NewRecord, schemas: WithSchemas, { onWarning, takesChoices }: Reading): JsonDraft {
   const origin = originOf(given);
   const partOf = (part: RecordPart) => {
-    if (origin !== undefined) checkEdit(given, part, schemas[part]);
+    checkEdit(given, part, schemas[part]);
     const named = part === "key" ? given.keySchema : given.valueSchema;
     const isNew = named && given[decodedField(part)] === undefined && given[`${part}Base64`] === undefined;
     const choice = takesChoices && isNew && !schemas[part] ? named : undefined;
@@ -93,18 +94,6 @@ function draftOf(given: NewRecord, schemas: WithSchemas, { onWarning, takesChoic
   if (copies.length > 0) draft.copies = copies;
   if (transaction !== undefined) draft.transaction = transaction;
   return draft;
-}
-
-/** An export has no `value` beside its bytes, and no null beside its decoded JSON. Such an edit would not be stored. */
-function checkEdit(given: NewRecord, part: RecordPart, hasSchema: boolean): void {
-  const [bytes, decoded] = [part === "key" ? "keyBase64" : "valueBase64", decodedField(part)] as const;
-  const isOverridden = given[bytes] === undefined
-    ? hasSchema && given[part] === null && given[decoded] !== undefined
-    : given[part] !== undefined;
-  if (!isOverridden) return;
-  const others = [bytes, decoded].filter((name) => given[name] !== undefined).map((name) => `"${name}"`);
-  throw new InvalidValue(`conflicts with the exported ${part}; to store it, remove ${others.join(" and ")}`)
-    .inside(part);
 }
 
 export const unusedDecoded = (part: RecordPart) =>

@@ -7,6 +7,7 @@ import { TRANSACTION_STATES } from "../../../admin/records/fetch_with_states.ts"
 import { recordFields } from "../../../admin/records/record_fields.ts";
 import {
   base64,
+  checkEdit,
   decodedField,
   header,
   headersOf,
@@ -18,6 +19,7 @@ import {
 import { isPlainReading } from "../../../admin/records/same_json.ts";
 import type { Long } from "../../../core/bytes/long.ts";
 import { SCHEMA_TYPES } from "../../../schemas/schema.ts";
+import { RECORD_PARTS } from "../../../schemas/wire_format.ts";
 import { partitionIndex } from "../../../admin/fields.ts";
 import {
   anyJson,
@@ -53,7 +55,8 @@ export function recordOf(given: ReadyRecord, nowMs: number): SentRecord {
   if (transaction === "aborted" || transaction === "pending") {
     warnings.push(`the original is ${transaction}, but readers of committed records see this copy`);
   }
-  for (const part of ["key", "value"] as const) {
+  for (const part of RECORD_PARTS) {
+    checkEdit(given, part, false);
     const field = decodedField(part);
     const decoded = given[field];
     if (decoded === undefined || given[`${part}Schema`] || isPlainReading(decoded, record[part])) continue;

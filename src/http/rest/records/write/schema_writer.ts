@@ -29,7 +29,12 @@ import { type CopiedBytes, misreadings } from "../../../../admin/records/schema_
 import { compareCopies, type Copy } from "../../../../admin/records/copies.ts";
 import { InvalidValue } from "../../../../admin/schema.ts";
 import { remoteSchema, type SchemaChoice } from "../../../../admin/records/schema_choice.ts";
-import { decodedField, type NewRecord, type ReadyRecord } from "../../../../admin/records/new_record.ts";
+import {
+  checkEdit,
+  decodedField,
+  type NewRecord,
+  type ReadyRecord,
+} from "../../../../admin/records/new_record.ts";
 import {
   checkedCopy,
   copiedBytesOf,
@@ -105,6 +110,7 @@ async function openWriter(records: readonly NewRecord[], to: Destination): Promi
   return (record) => {
     let written = withWarnings(record, warnings.get(record) ?? []);
     for (const part of RECORD_PARTS) {
+      checkEdit(record, part, record[`${part}Schema`] !== undefined);
       const refusal = refused[part].get(record);
       if (refusal !== undefined) {
         const advice = `to store the JSON, add ${part}Schema; to store the bytes, remove ${
