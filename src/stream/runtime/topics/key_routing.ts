@@ -38,7 +38,7 @@ const PROMPT_REVIEWS = 50;
 
 const MISPLACED =
   "a key is not in the expected partition, so it misses equal keys in a join or an aggregate; producers " +
-  "use different partitioners, or the topic has grown; read it with repartition()";
+  'use different partitioners, or the topic has grown; read it with repartition(), and run "sluice stream reset"';
 
 interface Routing extends KeyGroup {
   hash: PartitionerName | null;
