@@ -103,19 +103,16 @@ export function judgedKeys(keys: readonly PlacedKey[], count: number): TopicKeys
 
 /** The hash of a topic that has grown to `count` partitions, whose older keys it has placed among fewer. */
 export function hashOfGrown(keys: readonly PlacedKey[], count: number): PartitionerName | undefined {
-  const different = groupedByKey(keys).map(([first]) => first!).filter((_, at, all) =>
-    at % Math.ceil(all.length / GROWN_KEYS.most) === 0
-  );
-  if (different.length < GROWN_KEYS.least) return undefined;
+  const all = groupedByKey(keys).map(([first]) => first!);
+  if (all.length < GROWN_KEYS.least) return undefined;
+  const some = all.filter((_, at) => at % Math.ceil(all.length / GROWN_KEYS.most) === 0);
   return PARTITIONER_NAMES.find((hash) => {
     // A partition is the remainder of this number, so each key is read once.
-    const older = different.map(({ key, partition }) =>
-      [PARTITIONERS[hash](key, 2 ** 32), partition] as const
-    )
-      .filter(([number, partition]) => number % count !== partition);
+    const hashed = some.map(({ key, partition }) => ({ whole: PARTITIONERS[hash](key, 2 ** 32), partition }));
+    const older = hashed.filter(({ whole, partition }) => whole % count !== partition);
     for (let former = 2; former < count; former++) {
-      const strays = older.filter(([number, partition]) => number % former !== partition).length;
-      if (different.length - strays >= FITTING_SHARE * different.length) return true;
+      const strays = older.filter(({ whole, partition }) => whole % former !== partition);
+      if (some.length - strays.length >= FITTING_SHARE * some.length) return true;
     }
     return false;
   });
