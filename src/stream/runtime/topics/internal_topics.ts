@@ -86,10 +86,13 @@ export async function prepareTopics(
     else if (found !== partitions) {
       const grown = sources.find((topic) => !internal.has(topic) && counts.get(topic)! > found);
       const cause = grown === undefined ? "" : `, because source topic "${grown}" has grown or is new to it`;
+      const moved = grown === undefined
+        ? ""
+        : ". The keys of a grown topic move, so read it with repartition()";
       throw new UsageError(
         `internal topic "${name}" has ${found} partitions, but the program needs ${partitions}${cause}. To ` +
           `recreate the topic, run "sluice stream reset ${topology.applicationId}". The reset deletes all ` +
-          "state, and the program then writes all results again",
+          `state, and the program then writes all results again${moved}`,
       );
     }
   };
