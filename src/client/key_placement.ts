@@ -19,8 +19,8 @@ const FETCH_BYTES = 65_536;
 const FITTING_SHARE = 0.9;
 /** The odds against a hash that explains keys by chance, from which on it is taken as known. */
 const MIN_ODDS = 1_000;
-/** How many keys tell the hash of a topic that has grown. Each has two partitions that fit, so chance does more. */
-const GROWN_KEYS = { least: 30, most: 200 };
+/** How many keys are tried with each number of partitions that a topic may have had. */
+const MAX_TRIED_KEYS = 200;
 /** The memory of {@link SeenKeys}, and what a key takes beside its bytes. */
 const MAX_SEEN_BYTES = 1024 * 1024;
 const ENTRY_BYTES = 100;
@@ -51,9 +51,25 @@ export function commonestPartitioner(keys: readonly PlacedKey[], count: number):
 export class SeenKeys {
   readonly #partitions = new Map<string, number>();
   #bytes = 0;
+  /** While a hash has placed all keys, none can have moved, and most keys need no look-up. */
+  #areAllHashed = true;
 
-  /** Returns the partition in which `key` was seen first. That is `partition` for a new key. */
-  note(key: Uint8Array, partition: number): number {
+  /** Notes a sample. `hash` is the one that explains most of it, among `count` partitions. */
+  add(keys: readonly PlacedKey[], hash: PartitionerName | null, count: number): void {
+    for (const { key, partition } of keys) {
+      const isHashed = hash !== null && PARTITIONERS[hash](key, count) === partition;
+      // A sample may show a new hash, by which known keys have moved.
+      if (this.#firstPartitionOf(key, partition) !== partition || !isHashed) this.#areAllHashed = false;
+    }
+  }
+
+  /** Whether `key` was seen in another partition. `isHashed` says that the hash of the other keys chooses this one. */
+  hasMoved(key: Uint8Array, partition: number, isHashed: boolean): boolean {
+    this.#areAllHashed &&= isHashed;
+    return !this.#areAllHashed && this.#firstPartitionOf(key, partition) !== partition;
+  }
+
+  #firstPartitionOf(key: Uint8Array, partition: number): number {
     const name = latin1Of(key);
     const first = this.#partitions.get(name);
     if (first === undefined && this.#bytes < MAX_SEEN_BYTES) {
@@ -104,15 +120,17 @@ export function judgedKeys(keys: readonly PlacedKey[], count: number): TopicKeys
 /** The hash of a topic that has grown to `count` partitions, whose older keys it has placed among fewer. */
 export function hashOfGrown(keys: readonly PlacedKey[], count: number): PartitionerName | undefined {
   const all = groupedByKey(keys).map(([first]) => first!);
-  if (all.length < GROWN_KEYS.least) return undefined;
-  const some = all.filter((_, at) => at % Math.ceil(all.length / GROWN_KEYS.most) === 0);
+  const some = all.filter((_, at) => at % Math.ceil(all.length / MAX_TRIED_KEYS) === 0);
   return PARTITIONER_NAMES.find((hash) => {
     // A partition is the remainder of this number, so each key is read once.
     const hashed = some.map(({ key, partition }) => ({ whole: PARTITIONERS[hash](key, 2 ** 32), partition }));
     const older = hashed.filter(({ whole, partition }) => whole % count !== partition);
     for (let former = 2; former < count; former++) {
-      const strays = older.filter(({ whole, partition }) => whole % former !== partition);
-      if (some.length - strays.length >= FITTING_SHARE * some.length) return true;
+      const fitting = some.length -
+        older.filter(({ whole, partition }) => whole % former !== partition).length;
+      // Each key has two partitions that fit, and each former number is another try.
+      const chance = count * (1 / count + 1 / former) ** fitting;
+      if (fitting >= FITTING_SHARE * some.length && chance * MIN_ODDS <= 1) return true;
     }
     return false;
   });

@@ -464,6 +464,7 @@ for (const [kind, join] of Object.entries(joinsWith)) {
 const PLACEMENTS: Record<string, typeof partitionOfKey> = {
   ...PARTITIONERS,
   "by hand": (key) => key.at(-1)! % 4,
+  "with one key pinned": (key) => (crcPartitionOfKey(key, 4) + Number(textOf(key) === "7")) % 4,
   "before the topics grew": (key) => crcPartitionOfKey(key, 2),
 };
 

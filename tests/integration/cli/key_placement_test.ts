@@ -395,13 +395,13 @@ for (const hash of PARTITIONER_NAMES) {
   Deno.test(`a table with the hash of ${hash} keeps it after it has grown`, async () => {
     const topic = `growing-${hash}`;
     const write = (prefix: string, flag = "") =>
-      sluice(`produce ${topic} -k : -n 100 --template ${prefix}{{n}}:v${flag}`);
+      sluice(`produce ${topic} -k : -n 15 --template ${prefix}{{n}}:v${flag}`);
     await sluice(`topic create ${topic} -p 6 ${COMPACTED}`);
     await write("old", ` --partitioner ${hash}`);
     await sluice(`topic alter ${topic} -p 8`);
     // The second run finds keys of both numbers of partitions.
     for (const prefix of ["new", "newer"]) await write(prefix);
-    await assertPlaced(topic, (key) => home(hash, key, key.startsWith("old") ? 6 : 8), 300);
+    await assertPlaced(topic, (key) => home(hash, key, key.startsWith("old") ? 6 : 8), 45);
   });
 }
 

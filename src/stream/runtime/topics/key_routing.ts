@@ -1,8 +1,8 @@
 /**
  * Brings equal keys to one task. The program places its new keys with the hash of the sources that they meet. If these
  * disagree among their first keys, it ends before the record that shows this. One that has read many keys, or already has
- * that fault, goes on with its state, and is told at each start. Each record of such a source is checked against the hash,
- * and against the partition in which its key was seen before.
+ * that fault, goes on with its state, and is told at each start. Each record of such a source must be in the
+ * partition in which its key was seen before, and in which the program places that key.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -46,8 +46,6 @@ interface Routing extends KeyGroup {
   fitting: readonly PartitionerName[];
   /** Whether further keys may still change the hash. */
   isOpen: boolean;
-  /** Whether so many keys fit the hash that all must. */
-  isPlain: boolean;
   /** Whether a key in an unexpected partition is a problem that has not been told. */
   isChecked: boolean;
   readonly seen: SeenKeys;
@@ -78,7 +76,7 @@ export class KeyRouting {
     [this.#cluster, this.#topology, this.#warn, this.#planned] = [cluster, topology, warn, planned];
     this.#routings = keyGroupsOf(topology).map((group) => ({
       ...group,
-      ...{ hash: null, fitting: [], isOpen: false, isPlain: false, isChecked: false },
+      ...{ hash: null, fitting: [], isOpen: false, isChecked: false },
       ...{ seen: new SeenKeys(), empty: new Set(), reviewedMs: -Infinity, promptReviews: 0 },
     }));
     this.#byTopic = new Map(
@@ -113,12 +111,16 @@ export class KeyRouting {
     for (const record of fetched.records()) {
       const { key } = record;
       const fits = (hash: PartitionerName) => PARTITIONERS[hash](key!, count) === partition;
-      if (!key?.length || (routing.fitting.length > 0 && routing.fitting.every(fits))) continue;
-      if (mayReview) await this.#review(routing);
-      mayReview = false;
-      const isStray = (routing.isPlain && !fits(routing.hash!)) ||
-        routing.seen.note(key, partition) !== partition;
-      if (routing.isChecked && isStray) problems.add({ topic, record, problem: MISPLACED }, partition);
+      if (!key?.length) continue;
+      if (mayReview && !(routing.fitting.length > 0 && routing.fitting.every(fits))) {
+        await this.#review(routing);
+        mayReview = false;
+      }
+      const isHashed = routing.hash !== null && fits(routing.hash);
+      const hasMoved = routing.seen.hasMoved(key, partition, isHashed);
+      if (routing.isChecked && (hasMoved || (routing.own.length > 0 && !isHashed))) {
+        problems.add({ topic, record, problem: MISPLACED }, partition);
+      }
     }
   }
 
@@ -150,14 +152,13 @@ export class KeyRouting {
     const prompt = isNews ? PROMPT_REVIEWS : routing.promptReviews - 1;
     routing.promptReviews = sources.every(({ isPlain }) => isPlain) ? 0 : prompt;
     [routing.hash, routing.fitting] = [hash, fitting];
-    routing.isPlain = hash !== null && (own.length > 0 || sources.some(({ isPlain }) => isPlain));
     routing.isOpen = own.length > 0 && sources.length > 0 && count > 1 && fitting.length > 1;
     routing.reviewedMs = this.#cluster.options.clock.monotonicMs();
     const isEarly = !!this.#planned && own.some((one) => placingSerdeOf(this.#topology, one)?.beforeWriting);
     if (count > 1 && hasState) await this.#judge(routing, { sources, own, count, hash, isEarly });
     // A refused source stays empty here, so that no record of it passes the check.
     for (const { topic, keys } of sources) {
-      for (const { key, partition } of keys) routing.seen.note(key, partition);
+      routing.seen.add(keys, hash, count);
       if (keys.length > 0 || topic === filled) empty.delete(topic);
       else if (isFirst) empty.add(topic);
     }
