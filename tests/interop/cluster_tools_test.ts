@@ -279,8 +279,8 @@ Deno.test({
       form: "controllers",
       nodes: 4,
       voters: 3,
-      // Moves are asked for here, and nobody else may make any.
-      configs: { "auto.leader.rebalance.enable": false },
+      // Moves are asked for here, and nobody else may make any. Gossip would fence a node that a busy machine stalls.
+      configs: { "auto.leader.rebalance.enable": false, "gossip.enable": false },
       node: (id) => ({ args: ["--rack", id === 4 ? "r1" : `r${id}`] }),
     });
     await using kafka = await startKafkaAdmin(nodes.bootstrap);
