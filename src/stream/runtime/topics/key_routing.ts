@@ -110,13 +110,16 @@ export class KeyRouting {
     if (routing.own.includes(topic) || !(mayReview || routing.isChecked)) return;
     for (const record of fetched.records()) {
       const { key } = record;
-      const fits = (hash: PartitionerName) => PARTITIONERS[hash](key!, count) === partition;
       if (!key?.length) continue;
-      if (mayReview && !(routing.fitting.length > 0 && routing.fitting.every(fits))) {
+      const fits = (hash: PartitionerName | null) =>
+        hash !== null && PARTITIONERS[hash](key, count) === partition;
+      let isHashed = fits(routing.hash);
+      const stillFits = (hash: PartitionerName) => hash === routing.hash ? isHashed : fits(hash);
+      if (mayReview && !(routing.fitting.length > 0 && routing.fitting.every(stillFits))) {
         await this.#review(routing);
         mayReview = false;
+        isHashed = fits(routing.hash);
       }
-      const isHashed = routing.hash !== null && fits(routing.hash);
       const hasMoved = routing.seen.hasMoved(key, partition, isHashed);
       if (routing.isChecked && (hasMoved || (routing.own.length > 0 && !isHashed))) {
         problems.add({ topic, record, problem: MISPLACED }, partition);
