@@ -1,5 +1,6 @@
 /** Tells by which client's hash the keys of a topic are placed. Commands, REST and stream programs all ask here. */
 
+import { spread } from "../core/collections/lists.ts";
 import { DecodeError } from "../core/errors.ts";
 import { latin1Of } from "../core/text/text_file.ts";
 import type { Cluster } from "./cluster.ts";
@@ -119,8 +120,7 @@ export function judgedKeys(keys: readonly PlacedKey[], count: number): TopicKeys
 
 /** The hash of a topic that has grown to `count` partitions, whose older keys it has placed among fewer. */
 export function hashOfGrown(keys: readonly PlacedKey[], count: number): PartitionerName | undefined {
-  const all = groupedByKey(keys).map(([first]) => first!);
-  const some = all.filter((_, at) => at % Math.ceil(all.length / MAX_TRIED_KEYS) === 0);
+  const some = spread(groupedByKey(keys).map(([first]) => first!), MAX_TRIED_KEYS);
   return PARTITIONER_NAMES.find((hash) => {
     // A partition is the remainder of this number, so each key is read once.
     const hashed = some.map(({ key, partition }) => ({ whole: PARTITIONERS[hash](key, 2 ** 32), partition }));

@@ -3,6 +3,7 @@
 import type { Cluster } from "../../client/cluster.ts";
 import { type PlacedKey, topicKeysOf } from "../../client/key_placement.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../client/partitioner.ts";
+import { spread } from "../../core/collections/lists.ts";
 import { type Copy, keptKeys, type Origin } from "./originals.ts";
 
 /** How many originals are looked for. Compaction may have removed some. */
@@ -80,11 +81,6 @@ export async function uneditedKeys(
     for (const { origin } of found) kept.set(origin!, true);
   }
   return kept;
-}
-
-function spread<T>(all: readonly T[], most: number): T[] {
-  const step = Math.ceil(all.length / most);
-  return all.filter((_, at) => at % step === 0);
 }
 
 /** Finds the hashes and the number of partitions, up to `most`, that explain most of these different keys. */
