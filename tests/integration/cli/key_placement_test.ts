@@ -425,7 +425,7 @@ Deno.test("an export whose value was edited beside its bytes is refused, and the
     const line = `produce binary --format json -b ${bootstrapOf(shared.address)}${flag}`;
     const { code, stderr } = await runCommand(line.split(" "), { input: asLines([{ ...row, ...edit }]) });
     assert.equal(code, 1);
-    assert.match(stderr, conflict);
+    assert.match(stderr, new RegExp(`field "value" ${conflict.source}`));
     const body = { ...row, ...edit, ...hasSchema && { valueSchema } };
     assert.match((await rest().refused(422, "POST", "/topics/binary/produce", { body })).detail, conflict);
   }
