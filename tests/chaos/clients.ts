@@ -210,9 +210,10 @@ export async function kafkaJsProducer(target: Target, history: History, name = "
     producer = null;
   };
   let number = 0;
+  let requests = 0;
   const sendSome = async () => {
     producer ??= await open();
-    const partition = Math.floor(Math.random() * partitions);
+    const partition = requests++ % partitions;
     const values = Array.from({ length: 10 }, () => `${name}:${number++}`);
     for (const value of values) history.onSent(name, partition, value);
     const messages = values.map((value) => ({ value, partition }));

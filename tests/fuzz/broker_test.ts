@@ -28,8 +28,9 @@ import { damagedBytes, damagedMessage } from "../harness/mutate.ts";
 import { whileOthersWork } from "../harness/others.ts";
 import { createTopic, freshTopic, produceTo, tryProduce } from "../harness/requests.ts";
 import { encodeRequest, framed, WireClient } from "../harness/wire.ts";
+import { TEST_SEED } from "../harness/sample.ts";
 
-const seed = Number(Deno.env.get("SLUICE_FUZZ_SEED") ?? 20260101);
+const seed = Number(Deno.env.get("SLUICE_FUZZ_SEED") ?? TEST_SEED);
 const MB = 1024 * 1024;
 
 let broker: BrokerProcess;

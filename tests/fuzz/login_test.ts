@@ -13,8 +13,9 @@ import { saslAuthenticate } from "../../src/protocol/messages/36_sasl_authentica
 import { startLoginServer } from "../harness/login_server.ts";
 import { damagedBytes } from "../harness/mutate.ts";
 import { encodeRequest, framed } from "../harness/wire.ts";
+import { TEST_SEED } from "../harness/sample.ts";
 
-const seed = Number(Deno.env.get("SLUICE_FUZZ_SEED") ?? 20261220);
+const seed = Number(Deno.env.get("SLUICE_FUZZ_SEED") ?? TEST_SEED);
 const runs = Number(Deno.env.get("SLUICE_FUZZ_RUNS") ?? 1_500);
 
 const software = { clientSoftwareName: "fuzz", clientSoftwareVersion: "1" };

@@ -16,9 +16,9 @@ import { dispatch } from "../../src/server/dispatcher.ts";
 import { type ConnectionInfo, type Handler, HandlerTable, NO_RESPONSE } from "../../src/server/handlers.ts";
 import { goldenExchanges } from "../harness/golden_frames.ts";
 import { damagedBytes } from "../harness/mutate.ts";
-import { sized } from "../harness/sample.ts";
+import { sized, TEST_SEED } from "../harness/sample.ts";
 
-const seed = Number(Deno.env.get("SLUICE_FUZZ_SEED") ?? 20260101);
+const seed = Number(Deno.env.get("SLUICE_FUZZ_SEED") ?? TEST_SEED);
 const ROUNDS = Number(Deno.env.get("SLUICE_FUZZ_ROUNDS") ?? 60);
 /** For each message; the dispatcher is cheap, and gets all its rounds. */
 const MESSAGE_ROUNDS = sized({ gate: ROUNDS / 3, long: ROUNDS });

@@ -9,8 +9,9 @@ import { DecodeError } from "../../src/core/errors.ts";
 import { Prng } from "../../src/core/prng.ts";
 import { BufferPool } from "../../src/server/connection/buffer_pool.ts";
 import { ReceiveBuffer } from "../../src/server/connection/receive_buffer.ts";
+import { TEST_SEED } from "../harness/sample.ts";
 
-const seed = Number(Deno.env.get("SLUICE_FUZZ_SEED") ?? 20260101);
+const seed = Number(Deno.env.get("SLUICE_FUZZ_SEED") ?? TEST_SEED);
 const MAX_FRAME_BYTES = 8 * 1024 * 1024;
 /**
  * What a buffer may have beyond what has arrived: the first megabyte of a frame is given at once, and the pool gives

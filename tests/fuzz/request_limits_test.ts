@@ -18,8 +18,9 @@ import { whileOthersWork } from "../harness/others.ts";
 import { type Choose, extremesOf, frameOf, pathsOf, requestOf } from "../harness/request_values.ts";
 import { createTopic } from "../harness/requests.ts";
 import { decodeResponse, WireClient } from "../harness/wire.ts";
+import { TEST_SEED } from "../harness/sample.ts";
 
-const seed = Number(Deno.env.get("SLUICE_FUZZ_SEED") ?? 20261221);
+const seed = Number(Deno.env.get("SLUICE_FUZZ_SEED") ?? TEST_SEED);
 const rounds = Number(Deno.env.get("SLUICE_FUZZ_ROUNDS") ?? 1);
 
 const CONNECTIONS = 8;

@@ -15,9 +15,9 @@ import type { Outcome } from "../../src/registry/fence/cheap_work.ts";
 import { type ItemTask, outcomesOf } from "../../src/registry/fence/record_jobs.ts";
 import { SchemaError, type SchemaType } from "../../src/schemas/schema.ts";
 import { damagedBytes } from "../harness/mutate.ts";
-import { sized } from "../harness/sample.ts";
+import { sized, TEST_SEED } from "../harness/sample.ts";
 
-const seed = Number(Deno.env.get("SLUICE_FUZZ_SEED") ?? 20260101);
+const seed = Number(Deno.env.get("SLUICE_FUZZ_SEED") ?? TEST_SEED);
 const ROUNDS = Number(Deno.env.get("SLUICE_FUZZ_ROUNDS") ?? sized({ gate: 60, long: 150 }));
 const RECORDS = 40;
 const DECODE = { kind: "decode", maxJsonBytes: 1_000_000 } as const;

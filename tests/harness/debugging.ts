@@ -1,7 +1,10 @@
-/** Loaded before every test file, for the nodes that run in the process of a test. */
+/** Loaded before every test file. */
 
+import fc from "fast-check";
 import { debugging } from "../../src/core/debugging.ts";
+import { TEST_SEED } from "./sample.ts";
 
+fc.configureGlobal({ seed: TEST_SEED });
 debugging.overwritesRequests = true;
 // No test, nor a process that it starts, may ask the machine that it runs on for credentials.
 Deno.env.set("AWS_EC2_METADATA_DISABLED", "true");

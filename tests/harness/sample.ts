@@ -6,6 +6,9 @@
 /** Whether everything runs. */
 export const IS_LONG = Deno.env.get("LONG_TESTS") === "1";
 
+/** The seed of randomized tests. It is fixed, so that a commit has one result; `deno task long` sets a new one. */
+export const TEST_SEED = Number(Deno.env.get("TEST_SEED") ?? 20260101);
+
 /** Returns how much of something to run. */
 export function sized<T>({ gate, long }: { readonly gate: T; readonly long: T }): T {
   return IS_LONG ? long : gate;

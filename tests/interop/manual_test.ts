@@ -43,7 +43,7 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
   README: {
     setup:
       `${AVRO}; echo 'import { stream } from "sluice/stream"; stream("orders", { value: "text" }).to("payments");' >large.ts`,
-    skip: [[/^npm install/, "install_test.ts runs it"], [/task ok/, "it runs this test"], [
+    skip: [[/^npm install/, "install/git_test.ts runs it"], [/task ok/, "it runs this test"], [
       /task start/,
       "it is `sluice broker` from the sources",
     ]],

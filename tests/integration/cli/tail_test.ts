@@ -11,9 +11,10 @@ import { sharedBroker } from "../../harness/broker.ts";
 import { batch, recordsIn } from "../../harness/batches.ts";
 import { createTopic, freshTopic, produceTo } from "../../harness/requests.ts";
 import { WireClient } from "../../harness/wire.ts";
+import { TEST_SEED } from "../../harness/sample.ts";
 
 const shared = sharedBroker();
-const seed = Number(Deno.env.get("SLUICE_FUZZ_SEED") ?? 20260101);
+const seed = Number(Deno.env.get("SLUICE_FUZZ_SEED") ?? TEST_SEED);
 const PARTITIONS = 3;
 const RECORDS = 3000;
 

@@ -32,10 +32,11 @@ import { readLogs } from "../../chaos/read_logs.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { startCluster, type TestCluster } from "../../harness/cluster.ts";
 import { Secured } from "../../harness/secured.ts";
+import { TEST_SEED } from "../../harness/sample.ts";
 
 const SHORT_SECONDS = 10;
 const seconds = Number(Deno.env.get("SLUICE_CHAOS_SECONDS") ?? SHORT_SECONDS);
-const seed = Number(Deno.env.get("SLUICE_CHAOS_SEED") ?? Date.now() % 1_000_000);
+const seed = Number(Deno.env.get("SLUICE_CHAOS_SEED") ?? TEST_SEED);
 const TOPIC = "chaos";
 const PARTITIONS = 6;
 const RATE = 200;

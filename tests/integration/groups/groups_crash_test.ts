@@ -12,9 +12,10 @@ import { type BrokerProcess, startBroker } from "../../harness/broker.ts";
 import { GroupMember, nameOf } from "../../harness/group_member.ts";
 import { createTopic } from "../../harness/requests.ts";
 import { WireClient } from "../../harness/wire.ts";
+import { TEST_SEED } from "../../harness/sample.ts";
 
 const rounds = Number(Deno.env.get("SLUICE_CRASH_ROUNDS") ?? 4);
-const seed = Number(Deno.env.get("SLUICE_CRASH_SEED") ?? Date.now());
+const seed = Number(Deno.env.get("SLUICE_CRASH_SEED") ?? TEST_SEED);
 const TOPIC = "crashing";
 const PARTITIONS = 3;
 /** Nobody shall wait long for members that went with the broker. */

@@ -14,12 +14,12 @@ import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
 import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
 import { startBroker } from "../../harness/broker.ts";
 import { createTopic } from "../../harness/requests.ts";
-import { sized } from "../../harness/sample.ts";
+import { sized, TEST_SEED } from "../../harness/sample.ts";
 import { WireClient } from "../../harness/wire.ts";
 import { IdempotentWriter, PlainWriter, type Writer } from "./crash_writers.ts";
 
 const rounds = Number(Deno.env.get("SLUICE_CRASH_ROUNDS") ?? sized({ gate: 4, long: 10 }));
-const seed = Number(Deno.env.get("SLUICE_CRASH_SEED") ?? Date.now());
+const seed = Number(Deno.env.get("SLUICE_CRASH_SEED") ?? TEST_SEED);
 
 /** Lets writers work until the broker is killed; resolves when all of them have noticed. */
 async function writeUntilKilled(

@@ -12,9 +12,10 @@ import { clientOf } from "../../harness/client.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { spawnCommand } from "../../harness/sluice_command.ts";
 import { committedRecords, createStreamTopics, store, type TextRecord } from "../../harness/stream_world.ts";
+import { TEST_SEED } from "../../harness/sample.ts";
 
 const rounds = Number(Deno.env.get("SLUICE_CRASH_ROUNDS") ?? 3);
-const seed = Number(Deno.env.get("SLUICE_CRASH_SEED") ?? Date.now());
+const seed = Number(Deno.env.get("SLUICE_CRASH_SEED") ?? TEST_SEED);
 const program = new URL("count_words.ts", import.meta.url).pathname;
 
 const SESSION_TIMEOUT_MS = 2_000;

@@ -6,8 +6,9 @@
 import type { Member, MemberProgram } from "./members/member.ts";
 import { consumerPrograms, memberPrograms } from "./members/programs.ts";
 import { pause, World } from "./world.ts";
+import { TEST_SEED } from "../../harness/sample.ts";
 
-const seed = Number(Deno.env.get("SLUICE_SEED") ?? 1);
+const seed = Number(Deno.env.get("SLUICE_SEED") ?? TEST_SEED);
 
 async function joinAll(world: World, programs: readonly MemberProgram[]): Promise<MemberProgram[]> {
   const installed: MemberProgram[] = [];
