@@ -4,7 +4,7 @@
  */
 
 import { root } from "./checks/check.ts";
-import { summaryLine } from "./testing/run_tests.ts";
+import { summaryLine } from "./testing/deno_test_process.ts";
 
 const SEEDS = 300;
 const DAY_MS = 86_400_000;
@@ -43,10 +43,10 @@ const RUNS: readonly (readonly string[])[] = [
 
 const failed: string[] = [];
 for (const words of RUNS) {
-  const options = { args: ["task", ...words], cwd: root, env: { LONG_TESTS: "1" } };
+  const options = { args: ["task", ...words], cwd: root, env: { LONG_TESTS: "1", TEST_SEED: String(from) } };
   const { success } = await new Deno.Command(Deno.execPath(), options).spawn().status;
   if (!success) failed.push(words.join(" "));
 }
-for (const line of failed) console.log(`failed: deno task ${line}`);
+for (const line of failed) console.log(`failed: LONG_TESTS=1 TEST_SEED=${from} deno task ${line}`);
 console.log(summaryLine({ passed: RUNS.length - failed.length, failed: failed.length, skipped: 0 }));
 Deno.exit(failed.length > 0 ? 1 : 0);

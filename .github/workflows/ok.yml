@@ -4,6 +4,10 @@ permissions:
   contents: read
 jobs:
   ok:
+    strategy:
+      fail-fast: false
+      matrix:
+        job: [1, 2, 3]
     runs-on: ubuntu-latest
     timeout-minutes: 120
     steps:
@@ -13,7 +17,16 @@ jobs:
           node-version: 22
       # For SeaweedFS, whose test fails without it.
       - uses: mamba-org/setup-micromamba@v2
-      - run: .ci/run
+      - uses: actions/cache@v4
+        with:
+          key: installs-${{ matrix.job }}-${{ hashFiles('.ci/run', 'deno.lock', '**/pom.xml', 'tests/interop/secure/franz/*') }}
+          path: |
+            node_modules
+            ~/.cache/deno
+            ~/.m2/repository
+            ~/.npm
+            ~/go/pkg/mod
+      - run: .ci/run ok --job=${{ matrix.job }}/3
   # The gate runs Deno's bundle without compiling it. A compiled one is kept only when it passes the trial.
   deno-compile:
     strategy:

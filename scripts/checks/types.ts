@@ -5,6 +5,9 @@ import { type Check, type Outcome, root, runProgram } from "./check.ts";
 
 const COMPILER = "npm:typescript@7.1.2/tsc";
 
+/** Holds the compiler and its last results, so that the next run checks only what a change affects. */
+const FOLDER = `${root}dist/types`;
+
 /** What Deno takes without a declaration. */
 const UNTYPED = `
 declare module "kafkajs/src/*";
@@ -32,6 +35,7 @@ function settings(declarations: readonly string[]) {
       typeRoots: [`${root}node_modules/@types`],
       skipLibCheck: true,
       noEmit: true,
+      incremental: true,
     },
     files: [...declarations, `${root}main.ts`],
     include: ["src", "scripts", "tests"].map((folder) => `${root}${folder}/**/*`),
@@ -39,26 +43,22 @@ function settings(declarations: readonly string[]) {
 }
 
 async function run(): Promise<Outcome> {
-  const folder = await Deno.makeTempDir();
-  try {
-    const files = { deno: `${folder}/deno.d.ts`, untyped: `${folder}/untyped.d.ts` };
-    Deno.writeTextFileSync(files.deno, (await runProgram(Deno.execPath(), ["types"])).output);
-    Deno.writeTextFileSync(files.untyped, UNTYPED);
-    Deno.writeTextFileSync(`${folder}/tsconfig.json`, JSON.stringify(settings(Object.values(files))));
-    // The compiler is installed there, so that it does not become a package of the project.
-    Deno.writeTextFileSync(`${folder}/deno.json`, JSON.stringify({ nodeModulesDir: "auto", lock: false }));
-    const compiler = ["run", "-A", "--quiet", "--config", `${folder}/deno.json`, COMPILER];
-    const { success, output } = await runProgram(Deno.execPath(), [
-      ...compiler,
-      "--pretty",
-      "false",
-      "-p",
-      folder,
-    ]);
-    return { problems: success ? [] : output.split("\n").map((message) => ({ message })) };
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
+  Deno.mkdirSync(FOLDER, { recursive: true });
+  const files = { deno: `${FOLDER}/deno.d.ts`, untyped: `${FOLDER}/untyped.d.ts` };
+  Deno.writeFileSync(files.deno, new Deno.Command(Deno.execPath(), { args: ["types"] }).outputSync().stdout);
+  Deno.writeTextFileSync(files.untyped, UNTYPED);
+  Deno.writeTextFileSync(`${FOLDER}/tsconfig.json`, JSON.stringify(settings(Object.values(files))));
+  // The compiler is installed there, so that it does not become a package of the project.
+  Deno.writeTextFileSync(`${FOLDER}/deno.json`, JSON.stringify({ nodeModulesDir: "auto", lock: false }));
+  const compiler = ["run", "-A", "--quiet", "--config", `${FOLDER}/deno.json`, COMPILER];
+  const { success, output } = await runProgram(Deno.execPath(), [
+    ...compiler,
+    "--pretty",
+    "false",
+    "-p",
+    FOLDER,
+  ]);
+  return { problems: success ? [] : output.split("\n").map((message) => ({ message })) };
 }
 
 export const typeCheck: Check = {

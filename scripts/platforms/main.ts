@@ -7,7 +7,7 @@
 import { rmSync } from "node:fs";
 import { messageOf } from "../../src/core/errors.ts";
 import { buildRelease } from "../release.ts";
-import { summaryLine } from "../testing/run_tests.ts";
+import { summaryLine } from "../testing/deno_test_process.ts";
 import { caseInsensitiveDisk, fewOpenFiles } from "./disks.ts";
 import { arm64, musl, withoutAvx } from "./emulation.ts";
 import { image } from "./image.ts";

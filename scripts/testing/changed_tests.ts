@@ -1,4 +1,4 @@
-/** Which tests `deno task ok --changed` runs: those of the files that are not pushed yet. */
+/** Selects the tests of changed files, for `deno task quick` and `deno task ok --changed`. */
 
 import { basename, dirname } from "node:path";
 import { runProgram } from "../checks/check.ts";
@@ -59,9 +59,14 @@ export const NAMED_TESTS = [...SAMPLE, ...JUDGES.flatMap(([, tests]) => tests)].
 /** `produce` for the handler `00_produce.ts` and for `produce_test.ts`. */
 const subjectOf = (path: string) => basename(path).replace(/^\d+_|(_test)?\.ts$/g, "");
 
+/** The imports that exist at run time, by the imported file. */
+function importersOf(imports: readonly Import[]): Map<string, Import[]> {
+  return Map.groupBy(imports.filter(({ typeOnly }) => !typeOnly), ({ to }) => to);
+}
+
 /** The files that import one of these, directly or through others, and these. */
 function dependents(paths: Iterable<string>, imports: readonly Import[]): Set<string> {
-  const importers = Map.groupBy(imports.filter(({ typeOnly }) => !typeOnly), ({ to }) => to);
+  const importers = importersOf(imports);
   const found = new Set(paths);
   for (const path of found) {
     for (const { from } of importers.get(path) ?? []) found.add(from);
@@ -100,6 +105,26 @@ export function testsOf(changed: readonly string[], { paths, imports }: Sources)
   );
 }
 
+/**
+ * The unit tests that import the changed files. For a file that no unit test imports, these are the tests of the files
+ * that import it, and so on. All indirect importers would be most of the suite for a file of `core`.
+ */
+export function nearestUnitTests(changed: readonly string[], { imports }: Sources): string[] {
+  const importers = importersOf(imports);
+  const isUnitTest = (path: string) => path.startsWith("tests/unit/") && path.endsWith("_test.ts");
+  const nearest = changed.flatMap((path) => {
+    const reached = new Set([path]);
+    let level = [path];
+    while (level.length > 0 && !level.some(isUnitTest)) {
+      const next = new Set(level.flatMap((file) => importers.get(file) ?? []).map(({ from }) => from));
+      level = [...next.difference(reached)];
+      for (const file of level) reached.add(file);
+    }
+    return level.filter(isUnitTest);
+  });
+  return [...new Set(nearest)].toSorted();
+}
+
 /** What Git prints, line by line. */
 async function git(...args: string[]): Promise<string[]> {
   const { success, output } = await runProgram("git", args);
@@ -116,19 +141,24 @@ async function lastPushed(): Promise<string> {
   return "HEAD";
 }
 
-/** The files that differ from what was last pushed, new ones too. */
-async function changedFiles(): Promise<string[]> {
+/** The files that differ from a commit, including new files. */
+export async function changedFiles(commit: string): Promise<string[]> {
   return [
-    ...await git("diff", "--name-only", await lastPushed()),
+    ...await git("diff", "--name-only", commit),
     ...await git("ls-files", "--others", "--exclude-standard"),
   ];
 }
 
-/** The paths of the tests that the files changed since the last push may break. */
-export async function changedTests(): Promise<string[]> {
+/** Parses all sources for their imports. */
+export function readSources(): Sources {
   const files = ownFiles();
-  return testsOf(await changedFiles(), {
+  return {
     paths: files.map(({ path }) => path),
     imports: files.flatMap(({ path, file }) => importsOf(path, file)),
-  });
+  };
+}
+
+/** The paths of the tests that the files changed since the last push may break. */
+export async function changedTests(): Promise<string[]> {
+  return testsOf(await changedFiles(await lastPushed()), readSources());
 }

@@ -1,47 +1,84 @@
-/** Divides the test files into lots. The files of a lot share one process, which loads the sources once. */
+/** Divides the test files into shards. The files of a shard share one process, which loads the sources once. */
 
-/** Test files that run together, and the name that a report gives them. */
-export interface Lot {
+import { dirname } from "node:path";
+
+/** Test files that run in one process. */
+export interface Shard {
   readonly name: string;
   readonly files: readonly string[];
+  /** False if the tests mostly wait for other processes and for timers. Only such tests use installed clients. */
+  readonly isCpuBound: boolean;
 }
 
-/** Lots that keep a processor busy, and lots that mostly wait, for other processes and for time to pass. */
-export interface Lots<T> {
-  readonly busy: T[];
-  readonly waiting: T[];
+/** The recorded duration of each shard, by name. */
+export type ShardTimes = Readonly<Record<string, { readonly seconds: number; readonly cpuSeconds: number }>>;
+
+const CPU_BOUND = /^tests\/(fuzz|golden|scenarios|transcripts|unit\/\w+)\//;
+
+/** These fuzzers wait for a running broker, unlike the others in their directory. */
+const BROKER_FUZZERS = ["tests/fuzz/broker_test.ts", "tests/fuzz/request_limits_test.ts"];
+
+/** Files that need a process of their own. */
+const ISOLATED = [
+  ...BROKER_FUZZERS,
+  // It compares the classes of values, and fails after other stream tests have run in its process.
+  "tests/unit/stream/test_stream_test.ts",
+  // It has an `afterEach` hook, which Deno would apply to all files of the process.
+  "tests/interop/console/sluice_test.ts",
+];
+
+function isCpuBound(path: string): boolean {
+  return CPU_BOUND.test(path) && !BROKER_FUZZERS.includes(path);
 }
 
-/** Fuzzers of a running broker wait for it. */
-const BUSY = /^tests\/(fuzz|golden|scenarios|transcripts|unit)\/(?!broker_test|request_limits_test)/;
-
-/** Integration tests whose files are short, and leave nothing behind in their process. */
-const SHORT = /^tests\/integration\/protocol\//;
-
-/** It compares the classes of values, and fails after other tests of streams have run in its process. */
-const ALONE = "tests/unit/stream/test_stream_test.ts";
-
-/** One lot of scenarios would still run when all others are done. */
-const SCENARIO_LOTS = 3;
-
-function lotOf(path: string, index: number): string {
-  if (path.startsWith("tests/scenarios/")) return `tests/scenarios (part ${index % SCENARIO_LOTS + 1})`;
-  if (path === ALONE || !BUSY.test(path) && !SHORT.test(path)) return path;
-  return /^tests\/(unit\/|integration\/)?\w+/.exec(path)![0];
+function groupOf(path: string): string {
+  if (ISOLATED.includes(path)) return path;
+  return CPU_BOUND.exec(path)?.[0].slice(0, -1) ?? dirname(path);
 }
 
-/** Returns the lots of some test files. Those that take longest come first. */
-export function lotsOf(paths: readonly string[]): Lots<Lot> {
-  const lots = Array.from(Map.groupBy(paths, lotOf), ([name, files]) => ({ name, files }));
-  const rank = ({ name, files }: Lot) => files.length > 1 ? 0 : name.startsWith("tests/interop/") ? 1 : 2;
-  const isBusy = ({ files }: Lot) => BUSY.test(files[0]!);
-  return {
-    busy: lots.filter(isBusy),
-    waiting: lots.filter((lot) => !isBusy(lot)).sort((one, other) => rank(one) - rank(other)),
-  };
+/** Directories with slow tests are split, because one long shard would still run when all others are done. */
+function maxFilesOf(group: string): number {
+  if (group === "tests/scenarios") return 14;
+  return /^tests\/(integration|interop)\b/.test(group) ? 7 : Infinity;
 }
 
-/** Returns the arguments with which `deno test` runs a lot. */
-export function argumentsOf({ files }: Lot): readonly string[] {
+/** Returns the shards of some test files. */
+export function shardsOf(paths: readonly string[]): Shard[] {
+  return [...Map.groupBy(paths, groupOf)].flatMap(([group, files]) => {
+    const count = Math.max(1, Math.ceil(files.length / maxFilesOf(group)));
+    return Array.from({ length: count }, (_, part) => ({
+      name: count === 1 ? group : `${group} (part ${part + 1})`,
+      files: files.filter((_, index) => index % count === part),
+      isCpuBound: isCpuBound(files[0]!),
+    }));
+  });
+}
+
+/** Sorts shards by their recorded duration. A shard without a record may be long, so it comes first. */
+export function longestFirst<S extends Shard>(shards: readonly S[], times: ShardTimes): S[] {
+  const secondsOf = ({ name }: Shard) => times[name]?.seconds ?? Number.MAX_SAFE_INTEGER;
+  return shards.toSorted((one, other) => secondsOf(other) - secondsOf(one));
+}
+
+/** One of several CI jobs that divide the shards among them. `number` starts at 1. */
+export interface Job {
+  readonly number: number;
+  readonly count: number;
+}
+
+/** Parses a job such as `2/3`. */
+export function parseJob(text: string): Job {
+  const [, number = 0, count = 0] = /^(\d+)\/(\d+)$/.exec(text)?.map(Number) ?? [];
+  if (number < 1 || number > count) throw new Error(`invalid job "${text}"; expected a value such as 2/3`);
+  return { number, count };
+}
+
+/** Returns the shards of one job. Sorted shards are dealt in turn, so all jobs take about the same time. */
+export function shardsOfJob<S extends Shard>(sorted: readonly S[], { number, count }: Job): S[] {
+  return sorted.filter((_, index) => index % count === number - 1);
+}
+
+/** Returns the arguments with which `deno test` runs a shard. */
+export function argumentsOf({ files }: Pick<Shard, "files">): readonly string[] {
   return files.length === 1 ? files : ["tests/harness/together.ts", "--", ...files];
 }

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { exists } from "../../../scripts/checks/check.ts";
-import { NAMED_TESTS, testsOf } from "../../../scripts/testing/changed_tests.ts";
+import { NAMED_TESTS, nearestUnitTests, testsOf } from "../../../scripts/testing/changed_tests.ts";
 
 /** Files and what they import; a `type` before the path imports only types. */
 const files: Readonly<Record<string, readonly string[]>> = {
@@ -63,4 +63,12 @@ Deno.test("a changed harness of nodes runs the sample", () => {
 Deno.test("a changed source runs the judges of its area", () => {
   assert.deepEqual(namesOf("src/client/share/worker.ts"), ["scenarios/workers"]);
   assert.deepEqual(NAMED_TESTS.filter((path) => !exists(path)), []);
+});
+
+Deno.test("quick runs the unit tests that import a file most directly", () => {
+  assert.deepEqual(nearestUnitTests(["src/b.ts"], sources), ["tests/unit/a_test.ts"]);
+  const direct = { from: "tests/unit/b_test.ts", to: "src/b.ts", at: "", typeOnly: false };
+  const withOwnTest = { ...sources, imports: [...sources.imports, direct] };
+  assert.deepEqual(nearestUnitTests(["src/b.ts"], withOwnTest), ["tests/unit/b_test.ts"]);
+  assert.deepEqual(nearestUnitTests(["tests/unit/c_test.ts", "src/d.ts"], sources), ["tests/unit/c_test.ts"]);
 });

@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { runProgram } from "../../../scripts/checks/check.ts";
-import { argumentsOf, lotsOf } from "../../../scripts/testing/lots.ts";
-import { parseSummary, summaryLine } from "../../../scripts/testing/run_tests.ts";
+import {
+  argumentsOf,
+  longestFirst,
+  parseJob,
+  shardsOf,
+  shardsOfJob,
+} from "../../../scripts/testing/shards.ts";
+import { parseSummary, summaryLine } from "../../../scripts/testing/deno_test_process.ts";
+import { allTests } from "../../../scripts/testing/run_tests.ts";
 
 Deno.test("the counts are those of the reporter's last line", () => {
   const output = [
@@ -22,20 +29,28 @@ Deno.test("the plain line names skipped tests only when there are any", () => {
   assert.equal(summaryLine({ passed: 5, failed: 1, skipped: 2 }), "5 passed, 1 failed, 2 skipped");
 });
 
-Deno.test("each file is in one lot: short ones by folder, others alone, and the longest first", () => {
-  const names =
-    "fuzz/a fuzz/broker integration/cli/b integration/protocol/c integration/protocol/d interop/e " +
-    "unit/core/f unit/core/g/h unit/log/i";
-  const { busy, waiting } = lotsOf(names.split(" ").map((name) => `tests/${name}_test.ts`));
-  const short = (lots: typeof busy) =>
-    lots.map(({ files }) => files.join(" ").replace(/tests\/|_test.ts/g, ""));
-  assert.deepEqual(short(busy), ["fuzz/a", "unit/core/f unit/core/g/h", "unit/log/i"]);
-  assert.deepEqual(short(waiting), [
-    "integration/protocol/c integration/protocol/d",
-    "interop/e",
-    "fuzz/broker",
-    "integration/cli/b",
+Deno.test("the files of a directory share a shard", () => {
+  const names = "fuzz/a fuzz/broker integration/cli/b integration/cli/c interop/e unit/core/f unit/core/g/h";
+  const shards = shardsOf(names.split(" ").map((name) => `tests/${name}_test.ts`));
+  assert.deepEqual(shards.map(({ name, files, isCpuBound }) => [name, files.length, isCpuBound]), [
+    ["tests/fuzz", 1, true],
+    ["tests/fuzz/broker_test.ts", 1, false],
+    ["tests/integration/cli", 2, false],
+    ["tests/interop", 1, false],
+    ["tests/unit/core", 2, true],
   ]);
+});
+
+Deno.test("new shards start first, and then the longest", () => {
+  const shards = shardsOf(["short", "long", "new"].map((name) => `${name}/a_test.ts`));
+  const times = { short: { seconds: 1, cpuSeconds: 1 }, long: { seconds: 9, cpuSeconds: 0 } };
+  assert.deepEqual(longestFirst(shards, times).map(({ name }) => name), ["new", "long", "short"]);
+});
+
+Deno.test("three jobs together run each test file once", () => {
+  const shards = ["1/3", "2/3", "3/3"].flatMap((job) => shardsOfJob(shardsOf(allTests()), parseJob(job)));
+  assert.deepEqual(shards.flatMap(({ files }) => files).toSorted(), allTests());
+  for (const job of ["0/3", "4/3", "2", ""]) assert.throws(() => parseJob(job), /invalid job/);
 });
 
 Deno.test("files that share a process keep their hooks to themselves, and a failure counts", async () => {
@@ -50,7 +65,7 @@ Deno.test("files that share a process keep their hooks to themselves, and a fail
     );
     return `${folder}/${name}.ts`;
   });
-  const args = ["test", "-A", "--no-check", ...argumentsOf({ name: "both", files })];
+  const args = ["test", "-A", "--no-check", ...argumentsOf({ files })];
   const { output } = await runProgram(Deno.execPath(), args);
   Deno.removeSync(folder, { recursive: true });
   assert.equal(output.match(/(?<=^> ).*/gm)?.join(), "start a,one of a,stop a,start b,one of b,stop b");
