@@ -8,6 +8,7 @@ import type { ProducerRecord } from "../../client/producer/options.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { BatchBuilder } from "../../records/batch_builder.ts";
 import { type BatchLimit, batchLimitOf } from "../../records/batch_limit.ts";
+import { holdsOwnState } from "../topics/own_state.ts";
 import { partitionsOf } from "../topics/partitions.ts";
 
 export type Compression = "none" | "gzip" | "zstd";
@@ -67,6 +68,8 @@ export class Destination {
   /** Says why the topic would refuse a record; null if no reason is known. */
   whyRefused(record: ProducerRecord): string | null {
     const { topic } = this;
+    // Anybody who may write to the dead-letter topic can forge the origin of a record.
+    if (holdsOwnState(topic)) return `topic "${topic}" holds the cluster's own state`;
     if (this.partitionCount === null) return `this user is not authorized to use topic "${topic}"`;
     if (this.partitionCount === 0) return `topic "${topic}" does not exist`;
     if (record.key === null && this.isCompacted) {
