@@ -1,7 +1,10 @@
 /** Converts the flags of `sluice broker` to the config of a node. */
 
+import type { BrokerConfig } from "../../../config/broker_config.ts";
 import { withImageSecrets } from "../../../config/sources/image_secrets.ts";
 import { loadConfig, type LoadedConfig } from "../../../config/sources/load.ts";
+import { UsageError } from "../../../core/errors.ts";
+import { configuredListeners } from "../../../node/listeners/listeners.ts";
 import { formatAddress } from "../../../platform/network/address.ts";
 import type { CliContext } from "../../context.ts";
 import type { NodeOptions } from "./flags.ts";
@@ -87,6 +90,37 @@ function tlsSettings({ config, listen, http }: NodeOptions, file: string): [stri
 
 /** Loads the config of a node. Throws `UsageError` for wrong values. */
 export async function loadSettings(options: NodeOptions, context: CliContext): Promise<LoadedConfig> {
+  const loaded = await loadWithDefaults(options, context);
+  if (options.users !== undefined) {
+    refuseUnprotected(loaded.config, { flag: "--users", part: "SASL", options });
+  }
+  if (options.tls !== undefined) refuseUnprotected(loaded.config, { flag: "--tls", part: "SSL", options });
+  return loaded;
+}
+
+/**
+ * Throws if a flag protects none of the client listeners. A config that has an open listener beside a protected one is
+ * deliberate, for example during a migration. `part` is the part of a protocol's name that the flag stands for.
+ */
+function refuseUnprotected(
+  config: BrokerConfig,
+  { flag, part, options }: { readonly flag: string; readonly part: string; readonly options: NodeOptions },
+): void {
+  if (!config.get("process.roles").includes("broker")) return;
+  const listeners = configuredListeners(config, "broker");
+  const [first] = listeners;
+  if (first === undefined || listeners.some(({ protocol }) => protocol.includes(part))) return;
+  const address = formatAddress(first.address);
+  throw new UsageError(
+    `${flag} would not protect any client listener: ${first.name}://${address} uses ${first.protocol}. ` +
+      `Change it to ${
+        protocolOf(options)
+      }://${address} in listeners and advertised.listeners, or use --listen ` +
+      "and --advertise",
+  );
+}
+
+async function loadWithDefaults(options: NodeOptions, context: CliContext): Promise<LoadedConfig> {
   if (!context.process.env("SLUICE_IMAGE")) {
     return await loadFlags(flagSettings(options), options.config, context);
   }
