@@ -5,7 +5,7 @@
  */
 
 import { X509Certificate } from "node:crypto";
-import { messageOf } from "../core/errors.ts";
+import { messageOf, UsageError } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
 import type { Disk } from "../platform/disk.ts";
 import { every } from "../platform/time/every.ts";
@@ -39,6 +39,8 @@ export class KeptTls {
   readonly #listeners: (() => void)[] = [];
   /** When the last expiry warning was logged, in wall-clock milliseconds. */
   #warnedMs = -Infinity;
+  /** When a certificate that came too early becomes valid, in wall-clock milliseconds. */
+  #pendingFromMs = Infinity;
 
   private constructor(options: KeptTlsOptions, context: TlsContext, state: string) {
     this.#options = options;
@@ -46,7 +48,9 @@ export class KeptTls {
     this.#state = state;
     this.#warnOfExpiry();
     this.#timer = every(options.timers, CHECK_INTERVAL_MS, () => {
-      if (stateOf(options) !== this.#state) void this.renew();
+      if (stateOf(options) !== this.#state || options.clock.wallMs() >= this.#pendingFromMs) {
+        void this.renew();
+      }
       this.#warnOfExpiry();
     });
   }
@@ -68,11 +72,18 @@ export class KeptTls {
 
   /** Reloads the TLS configs and files. If that fails, logs an error and keeps the previous certificates. */
   async renew(): Promise<void> {
-    const { tls, configs, logger, name } = this.#options;
+    const { tls, configs, clock, logger, name } = this.#options;
+    this.#pendingFromMs = Infinity;
     this.#state = stateOf(this.#options);
     try {
       const material = await tlsMaterial(configs);
       if (JSON.stringify(material) === JSON.stringify(this.#context.material)) return;
+      const nowMs = clock.wallMs();
+      const problem = validityProblem(material.chain, nowMs);
+      if (problem !== null && validityProblem(this.#context.material.chain, nowMs) === null) {
+        this.#pendingFromMs = problem.validFromMs;
+        throw new UsageError(problem.message);
+      }
       this.#context = await tls.context(material);
       this.#warnedMs = -Infinity;
       for (const listener of this.#listeners) listener();
@@ -101,6 +112,22 @@ export class KeptTls {
       logger.error("a certificate has expired; peers will reject it", { for: name, until });
     } else if (leftMs < EXPIRY_WARNING_MS) logger.warn("a certificate expires soon", { for: name, until });
   }
+}
+
+/** Says why the first certificate of a chain is not valid now, and when it will be. Returns null if it is valid. */
+export function validityProblem(
+  chain: string | null,
+  nowMs: number,
+): { message: string; validFromMs: number } | null {
+  if (chain === null) return null;
+  const { validFrom, validTo } = new X509Certificate(chain);
+  if (nowMs > Date.parse(validTo)) {
+    return { message: `the certificate expired on ${validTo}`, validFromMs: Infinity };
+  }
+  const validFromMs = Date.parse(validFrom);
+  return nowMs < validFromMs
+    ? { message: `the certificate is not valid before ${validFrom}`, validFromMs }
+    : null;
 }
 
 function stateOf({ configs, disk }: KeptTlsOptions): string {

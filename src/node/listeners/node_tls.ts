@@ -10,7 +10,7 @@ import { secureNetwork } from "../../platform/network/secure_network.ts";
 import { subjectOf } from "../../security/certificates/distinguished_name.ts";
 import { NameRules } from "../../security/certificates/name_rules.ts";
 import type { ClientAuth } from "../../platform/network/tls.ts";
-import { KeptTls } from "../../security/kept_tls.ts";
+import { KeptTls, validityProblem } from "../../security/kept_tls.ts";
 import { ANONYMOUS } from "../../security/principal.ts";
 import { type SslConfigs, tlsMaterial } from "../../security/ssl_configs.ts";
 import type { NameCertificate } from "../../server/access/handshake.ts";
@@ -111,6 +111,9 @@ export class NodeTls {
         const material = await tlsMaterial(this.#configsOf(name, () => trial));
         await this.#options.platform.tls?.context(material);
         if (material.key === null && !this.#kept.has(name)) throw withoutKey(name);
+        const isNew = material.chain !== this.#kept.get(name)?.context.material.chain;
+        const problem = isNew ? validityProblem(material.chain, this.#options.platform.clock.wallMs()) : null;
+        if (problem !== null) return `listener ${name}: ${problem.message}`;
       }
       return null;
     } catch (error) {
