@@ -16,10 +16,11 @@ import { formatAddress } from "../../platform/network/address.ts";
 import { type Address, NetworkError } from "../../platform/network/network.ts";
 import type { HandlerTable } from "../../server/handlers.ts";
 import type { Server } from "../../server/server.ts";
-import { type ConfiguredListener, configuredListeners, endpointOf } from "./listeners.ts";
+import { type ConfiguredListener, configuredListeners, controllerListener, endpointOf } from "./listeners.ts";
 import { type NodeContext, supportedFeatures } from "../node_context.ts";
 import { warnOfOpenListeners } from "./open_listeners.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
+import { checkListenerLogin, isSaslConfig } from "../login/listener_login.ts";
 
 /** The names of the configs that define a broker's listeners and their addresses. */
 const SETTINGS: readonly BrokerConfigName[] = [
@@ -116,13 +117,23 @@ export class ClientListeners {
   /** Validates new listener settings; returns the error message, or null. */
   async check(config: BrokerConfig, settings: Overrides): Promise<string | null> {
     const trial = config.withOverrides(settings);
-    if (SETTINGS.some((name) => String(trial.get(name)) !== String(config.get(name)))) {
-      try {
+    const changesListeners = SETTINGS.some((name) => String(trial.get(name)) !== String(config.get(name)));
+    // A reset alone is not checked, so that invalid values can be removed one by one.
+    const setsSasl = [...settings].some(([name, text]) =>
+      isSaslConfig(name) && text !== config.overrides.get(name)
+    );
+    try {
+      if (changesListeners) {
         refuseFixed(config, trial, this.#among);
         this.#refuseUnusable(configuredListeners(trial, "broker"), trial);
-      } catch (error) {
-        return messageOf(error);
       }
+      if (changesListeners || setsSasl) {
+        const names = configuredListeners(trial, "broker").map(({ name }) => name);
+        if (trial.get("process.roles").includes("controller")) names.push(controllerListener(trial, 0).name);
+        for (const name of names) checkListenerLogin(trial, name, this.#context);
+      }
+    } catch (error) {
+      return messageOf(error);
     }
     return await this.#context.tls.check(trial);
   }
@@ -145,7 +156,6 @@ export class ClientListeners {
           `listeners: "${name}" has no security protocol; add it to listener.security.protocol.map`,
         );
       }
-      this.#context.loginOf(trial, name);
       const isOpen = before !== undefined && isAtSamePlace(before, { name, address });
       if (!isOpen && !freed.includes(address.port)) this.#context.network.listen(address).close();
     }

@@ -46,6 +46,41 @@ export function listenerLogin(
   return new CurrentLogin(config, listener, tools);
 }
 
+/** Throws {@link UsageError} if `listener` cannot authenticate clients with these configs. */
+export function checkListenerLogin(config: BrokerConfig, listener: string, tools: LoginTools): void {
+  if (!securityProtocolOf(config, listener).startsWith("SASL_")) return;
+  new ConfiguredLogin(config, listener, tools);
+  for (const [name, text] of config.overrides) if (name.endsWith("sasl.jaas.config")) parseJaas(text, name);
+}
+
+export function isSaslConfig(name: string): boolean {
+  return name.toLowerCase().includes("sasl.");
+}
+
+/**
+ * Builds the authentication with which a listener opens. An invalid dynamic config is ignored, because only a running
+ * node can reset it. The other dynamic configs stay if possible, since they may have revoked a static password.
+ */
+function firstLogin(config: BrokerConfig, listener: string, tools: LoginTools): ConfiguredLogin {
+  const names = [...config.overrides.keys()].filter(isSaslConfig);
+  let firstError: unknown;
+  for (const ignored of [[], ...names.map((name) => [name]), names]) {
+    const others = new Map([...config.overrides].filter(([name]) => !ignored.includes(name)));
+    try {
+      if (ignored.length === 0) return new ConfiguredLogin(config, listener, tools);
+      const login = new ConfiguredLogin(config.withOverrides(others), listener, tools);
+      tools.logger.error("ignoring invalid dynamic authentication configs", {
+        reason: messageOf(firstError),
+        remedy: `sluice config set ${ignored.join(" ")} --broker ${config.get("node.id")}`,
+      });
+      return login;
+    } catch (error) {
+      firstError ??= error;
+    }
+  }
+  throw firstError;
+}
+
 /**
  * The SASL authentication of a listener, rebuilt when its configs change at runtime (KIP-226). Invalid changes are
  * ignored.
@@ -62,7 +97,7 @@ class CurrentLogin implements ListenerLogin {
     this.#config = config;
     this.#logger = tools.logger;
     this.#make = () => new ConfiguredLogin(config, listener, tools);
-    this.#current = this.#make();
+    this.#current = firstLogin(config, listener, tools);
     this.#made = this.#settings();
   }
 
@@ -114,7 +149,7 @@ class CurrentLogin implements ListenerLogin {
 
 /** Serializes the SASL configs in `settings` to one string, for comparison. */
 function saslIn(settings: Overrides): string {
-  return JSON.stringify([...settings].filter(([name]) => name.toLowerCase().includes("sasl.")).sort());
+  return JSON.stringify([...settings].filter(([name]) => isSaslConfig(name)).sort());
 }
 
 class ConfiguredLogin implements ListenerLogin {
