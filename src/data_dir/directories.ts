@@ -123,7 +123,9 @@ export function lockDirectories(
   try {
     for (const directory of new Set([metadata, ...logs])) {
       if (missing.has(directory)) continue;
+      const isNew = !disk.exists(directory);
       disk.makeDirectory(directory);
+      if (isNew) disk.makePrivate?.(directory);
       locks.push(disk.lockDirectory(directory));
     }
   } catch (error) {

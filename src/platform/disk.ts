@@ -155,6 +155,11 @@ export interface Disk {
   modifiedMs(path: string): number;
   /** Makes a directory and its parents; nothing happens when it is there. */
   makeDirectory(path: string): void;
+  /**
+   * Removes the permissions of users other than the owner and the group. It does nothing if this process may not change
+   * them, or if the file system has none.
+   */
+  makePrivate?(path: string): void;
   /** Windows refuses with "denied" if `from` is a directory with an open file in it, or if `to` is open. */
   rename(from: string, to: string): void;
   /** Removes a file or a whole directory; nothing happens when absent. */

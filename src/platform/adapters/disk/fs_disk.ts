@@ -252,6 +252,19 @@ export class FsDisk implements Disk, FileTools {
     });
   }
 
+  makePrivate(path: string): void {
+    onDisk("change the mode of", path, () => {
+      const { mode } = fs.statSync(path);
+      try {
+        if ((mode & 0o007) !== 0) fs.chmodSync(path, mode & 0o7770);
+      } catch (error) {
+        // A container's volume may belong to another user, or be on a file system without modes.
+        const { code = "" } = error as { code?: string };
+        if (!["EPERM", "EACCES", "ENOSYS", "ENOTSUP", "EOPNOTSUPP"].includes(code)) throw error;
+      }
+    });
+  }
+
   rename(from: string, to: string): void {
     onDisk(`rename to ${to}`, from, () => fs.renameSync(from, to));
   }

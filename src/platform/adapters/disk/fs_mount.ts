@@ -111,7 +111,8 @@ export class FsMount implements Mount {
     return this.#run(
       "make directory",
       path,
-      () => settled((done) => fs.mkdir(path, { recursive: true }, (error) => done(error))),
+      // A store holds backups of the metadata, which other local users must not read.
+      () => settled((done) => fs.mkdir(path, { recursive: true, mode: 0o770 }, (error) => done(error))),
     );
   }
 
