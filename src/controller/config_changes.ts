@@ -27,7 +27,7 @@ import {
 import type { MetadataRecordDraft } from "../metadata/record_codec.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import { DeadLetterConfig } from "../core/dead_letters.ts";
-import { TopicRight } from "../security/acl/rights.ts";
+import { ClusterRight, TopicRight } from "../security/acl/rights.ts";
 import { configsError } from "../server/access/config_access.ts";
 import type { RequestContext } from "../server/handlers.ts";
 import type { ClusterView } from "./partitions/cluster_view.ts";
@@ -68,7 +68,7 @@ export async function alterConfigsOf<R extends AlteredConfigs>(
       const changes = byKey.get(keyOf(resource))!.length > 1
         ? REPEATED
         : unauthorized(controller, context, resource) ??
-          changesOf(at, resource, checkingLetters(controller, context, alter));
+          changesOf(at, resource, checkingLetters(controller, { context, image: at.image }, alter));
       if (!isRefusal(changes)) records.push(...changes);
       responses.push(answer(resource, changes));
       yield;
@@ -110,21 +110,32 @@ function unauthorized(
 }
 
 /**
- * Refuses a change that directs a group's dead letters into a topic that the client may not write. Brokers write the
- * letters with their own rights.
+ * Refuses a change that gives a group a dead-letter topic that the client may not write, or may not create. Brokers do
+ * both later, with their own permissions.
  */
 function checkingLetters<R extends AlteredConfigs>(
-  { access }: ControllerContext,
-  context: RequestContext,
+  { access, config }: ControllerContext,
+  { context, image }: { readonly context: RequestContext; readonly image: MetadataImage },
   alter: Alter<R>,
 ): Alter<R> {
+  const missingPermission = (topic: string) => {
+    if (!access.allows(context, TopicRight.WRITE, topic)) return "WRITE";
+    const createsTopics =
+      configsOf(image, ConfigResourceType.BROKER, "").get(DeadLetterConfig.createsTopics) ??
+        String(config.get(DeadLetterConfig.createsTopics));
+    if (image.topics.byName.has(topic) || createsTopics.trim().toLowerCase() !== "true") return null;
+    return access.has(context, ClusterRight.CREATE) || access.allows(context, TopicRight.CREATE, topic)
+      ? null
+      : "CREATE";
+  };
   return (resource, kind, before) => {
     const after = alter(resource, kind, before);
     const topic = isRefusal(after) || kind !== "group" ? "" : after.get(DeadLetterConfig.topic) ?? "";
-    const isAllowed = topic === "" || topic === before.get(DeadLetterConfig.topic) ||
-      access.allows(context, TopicRight.WRITE, topic.trim());
-    const message = `${DeadLetterConfig.topic} needs the permission WRITE on topic "${topic}"`;
-    return isAllowed ? after : refuse(ErrorCode.TOPIC_AUTHORIZATION_FAILED, message);
+    const missing = topic === "" || topic === before.get(DeadLetterConfig.topic)
+      ? null
+      : missingPermission(topic.trim());
+    const message = `${DeadLetterConfig.topic} needs the permission ${missing} on topic "${topic}"`;
+    return missing === null ? after : refuse(ErrorCode.TOPIC_AUTHORIZATION_FAILED, message);
   };
 }
 
