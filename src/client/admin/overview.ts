@@ -105,7 +105,10 @@ export async function describeOverview(cluster: Cluster): Promise<ClusterOvervie
     unlessRefused(cluster, listReassignments(cluster.forSlowRequests)),
   ]);
   const sizes = replicasByBroker(dirs);
-  const progress = moves?.map((one) => progressOf(one, topics, sizes)) ?? null;
+  // The controller also lists the reassignments of topics that ACLs hide from the user.
+  const names = new Set(topics.map(({ name }) => name));
+  const progress =
+    moves?.filter(({ topic }) => names.has(topic)).map((one) => progressOf(one, topics, sizes)) ?? null;
   const { totals, byBroker } = await runSteps(countPartitions(topics, minIsr, moves ?? []), {
     loop: cluster.options,
     what: "cluster overview",

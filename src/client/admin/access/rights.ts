@@ -41,6 +41,17 @@ export async function topicRights(cluster: Cluster, topics: readonly string[]): 
   }));
 }
 
+/** Returns those of `topics` on which the brokers do not deny an operation to the user. */
+export async function topicsAllowing(
+  cluster: Cluster,
+  topics: readonly string[],
+  operation: number,
+): Promise<Set<string>> {
+  if (topics.length === 0) return new Set();
+  const rights = await topicRights(cluster, topics);
+  return new Set(topics.filter((name) => rights.get(name)?.(operation) !== false));
+}
+
 export async function groupRights(cluster: Cluster, group: string): Promise<Allows> {
   const request = { groups: [group], includeAuthorizedOperations: true };
   try {

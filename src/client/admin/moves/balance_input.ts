@@ -7,11 +7,31 @@ import { cordonedBrokers } from "../brokers.ts";
 import { describeCluster, describeLogDirs, type ReplicaSize } from "../cluster.ts";
 import { listReassignments } from "./reassignments.ts";
 import { listTopics } from "../topics.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { AclOperation } from "../../../security/acl/names.ts";
+import { BrokerError } from "../../errors.ts";
+import { topicsAllowing } from "../access/rights.ts";
 
 /** The input of the balance planner, plus the topic metadata and replica sizes that it was built from. */
 export interface BalanceFacts extends BalanceInput {
   readonly topics: readonly TopicMetadata[];
   readonly sizes: readonly ReplicaSize[];
+}
+
+/** Throws if ACLs hide the topic of a replica. A drain would otherwise report an empty broker that is not empty. */
+async function mustSeeAll(
+  cluster: Cluster,
+  { topics, replicas }: { topics: readonly TopicMetadata[]; replicas: readonly { readonly topic: string }[] },
+): Promise<void> {
+  const unlisted = new Set(replicas.map(({ topic }) => topic));
+  for (const { name } of topics) unlisted.delete(name);
+  // A topic may also be unlisted because it was just created or deleted.
+  if ((await topicsAllowing(cluster, [...unlisted], AclOperation.DESCRIBE)).size === unlisted.size) return;
+  throw new BrokerError(
+    "cannot plan reassignments",
+    ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+    "this needs DESCRIBE on all topics",
+  );
 }
 
 /** Collects brokers, partitions, sizes and running moves. A moving partition is counted with its target replicas. */
@@ -27,6 +47,7 @@ export async function balanceFacts(cluster: Cluster): Promise<BalanceFacts> {
   ]);
   const cordoned = await cordonedBrokers(cluster, brokers);
   const sizes = dirs.flatMap((one) => one.replicas);
+  await mustSeeAll(cluster, { topics, replicas: [...sizes, ...moves] });
   const moving = new Map([...earlierMoves, ...moves].map((one) => [keyOf(one), one]));
   const stored = new Map(sizes.map((one) => [`${one.brokerId} ${keyOf(one)}`, one]));
   return {
