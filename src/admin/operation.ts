@@ -2,9 +2,13 @@
  * Defines admin operations. Each is declared once, with its name, input, output, required rights, and a function that
  * reads from the cluster or plans a change. An operation uses only the Kafka protocol, so it works with any Kafka
  * cluster. The REST API, the command line and the dashboard share these declarations.
+ *
+ * An operation enforces no permissions. Its Kafka client has the identity of its user, so the brokers do that.
  */
 
 import type { Cluster } from "../client/cluster.ts";
+import { BrokerError } from "../client/errors.ts";
+import { ErrorCode } from "../protocol/error_codes.ts";
 import type { Right } from "../security/acl/rights.ts";
 import {
   type Infer,
@@ -19,30 +23,16 @@ import { StalePlan } from "./errors.ts";
 import { carryOut, hasStopped, idOf, mustBeDone, type Plan, shownPlan, shownResult } from "./plan.ts";
 import { withCaveats } from "./access/caveats.ts";
 
-/**
- * The user on whose behalf an operation runs. Inside a node, the Kafka client has more rights than this user. The
- * operation therefore checks the user's rights through this interface.
- */
-export interface Caller {
-  /**
-   * Returns whether the caller has `right` on the resource `name` (default: the cluster). A denial is not logged,
-   * because this check is used to filter lists.
-   */
-  has(right: Right, name?: string): boolean;
-  /** Throws if the caller lacks `right` on the resource `name` (default: the cluster). */
-  demand(right: Right, name?: string): void;
-  /** Records in the audit log that this request changed something. Repeated calls add only one entry. */
-  noteChange(changes?: readonly ChangeResult[]): void;
-  /** The user's name, if it differs from the login of the Kafka client. */
-  readonly user?: string;
+/** The name of the user who runs an operation; undefined without authentication. */
+export function userOf({ options }: Cluster): string | undefined {
+  return options.impersonation?.user ?? options.login?.who?.user;
 }
 
-/** A caller with all rights. Used when the brokers check the rights, or when there are no ACLs. */
-export const anybody: Caller = { has: () => true, demand: () => {}, noteChange: () => {} };
-
-/** The name of the user who runs an operation; undefined without a login. */
-export function userOf(cluster: Cluster, caller: Caller): string | undefined {
-  return caller.user ?? cluster.options.login?.who?.user;
+interface RunOptions {
+  /** The id that the plan must have. */
+  readonly ifPlan?: string | undefined;
+  /** Called with the changes that were made, or may have been. */
+  readonly onChange?: ((changes: readonly ChangeResult[]) => void) | undefined;
 }
 
 export interface Declaration<Fields extends Shape, Output> {
@@ -58,10 +48,9 @@ export interface Declaration<Fields extends Shape, Output> {
   readonly summary: string;
   readonly description?: string;
   /**
-   * The rights that the caller needs.
-   * - Topic, group and transaction rights are checked on the input field `topic`, `group` or `transactionalId`.
-   * - If the input has no topic, the caller needs the topic rights on all topics.
-   * - Cluster rights are checked on the cluster.
+   * The permissions that the operation needs. The brokers enforce them; this list only explains a refusal.
+   * - Topic, group and transaction permissions apply to the input field `topic`, `group` or `transactionalId`.
+   * - If the input has no topic, the topic permissions apply to all topics.
    */
   readonly needs: readonly Right[];
   readonly input: Fields;
@@ -108,16 +97,16 @@ export interface Operation<Fields extends Shape, Output> extends Declaration<Fie
    * Runs the operation with defaults for missing fields. The input is not validated here; the caller must parse it
    * first. Throws `OperationError` or an error of the Kafka client.
    */
-  run(cluster: Cluster, input: GivenInput<Fields>, caller?: Caller): Promise<Output>;
+  run(cluster: Cluster, input: GivenInput<Fields>): Promise<Output>;
 }
 
 /** An operation that changes a cluster. `Planned` is its plan, which may have more facts for commands to show. */
 export interface ChangeOperation<Fields extends Shape, Output, Planned = Plan<Output>>
   extends Declaration<Fields, Output> {
   /** Reads the cluster and plans the change, without making it. */
-  plan(cluster: Cluster, input: GivenInput<Fields>, caller?: Caller): Promise<Planned>;
+  plan(cluster: Cluster, input: GivenInput<Fields>): Promise<Planned>;
   /** Makes the plan, and asks the cluster whether it would accept the changes. */
-  preview(cluster: Cluster, input: GivenInput<Fields>, caller?: Caller): Promise<ShownPlan>;
+  preview(cluster: Cluster, input: GivenInput<Fields>): Promise<ShownPlan>;
   /**
    * Makes the plan and carries it out. With `ifPlan`, throws {@link StalePlan} unless the plan has that id. The error
    * of a failed change has the result of every change in its field `changes`.
@@ -125,7 +114,7 @@ export interface ChangeOperation<Fields extends Shape, Output, Planned = Plan<Ou
   run(
     cluster: Cluster,
     input: GivenInput<Fields>,
-    caller?: Caller & { ifPlan?: string | undefined },
+    options?: RunOptions,
   ): Promise<Output>;
 }
 
@@ -139,12 +128,12 @@ export type OutputOf<O extends { run(...args: never[]): unknown }> = Awaited<Ret
 /** Declares an operation that reads; the types of `run` follow from its schemas. */
 export function operation<Fields extends Shape, Output = void>(
   definition: Declaration<Fields, Output> & {
-    run(cluster: Cluster, input: ShapeOf<Fields>, caller: Caller): Promise<NoInfer<Output>>;
+    run(cluster: Cluster, input: ShapeOf<Fields>): Promise<NoInfer<Output>>;
   },
 ): Operation<Fields, Output> {
   return {
     ...definition,
-    run: (cluster, given, caller = anybody) => definition.run(cluster, completed(definition, given), caller),
+    run: (cluster, given) => definition.run(cluster, completed(definition, given)),
   };
 }
 
@@ -154,30 +143,31 @@ export function changeOperation<Fields extends Shape, Output = void, More = unkn
     plan(
       cluster: Cluster,
       input: ShapeOf<Fields>,
-      caller: Caller,
     ): Promise<Plan<NoInfer<Output>> & { facts?: More }>;
     /** Whether the output reports refused changes of independent steps, so that they are no error. */
     readonly reportsRefusals?: boolean;
   },
 ): ChangeOperation<Fields, Output, Plan<Output> & { readonly facts: More }> {
-  const plan = async (cluster: Cluster, given: GivenInput<Fields>, caller = anybody) =>
-    await definition.plan(cluster, completed(definition, given), caller) as Plan<Output> & { facts: More };
+  const plan = async (cluster: Cluster, given: GivenInput<Fields>) =>
+    await definition.plan(cluster, completed(definition, given)) as Plan<Output> & { facts: More };
 
   return {
     ...definition,
     plan,
-    preview: async (cluster, given, caller) => await previewOf(cluster, await plan(cluster, given, caller)),
-    async run(cluster, given, caller = anybody) {
-      const planned = await plan(cluster, given, caller);
-      const { ifPlan } = caller;
+    preview: async (cluster, given) => await previewOf(cluster, await plan(cluster, given)),
+    async run(cluster, given, { ifPlan, onChange } = {}) {
+      const planned = await plan(cluster, given);
       if (ifPlan !== undefined && ifPlan !== idOf(planned)) {
         throw new StalePlan(await previewOf(cluster, planned));
       }
       const isPreview = definition.isDryRun?.(completed(definition, given)) ?? false;
       const results = await carryOut(cluster, planned, { isPreview });
       const made = results.filter(({ outcome }) => outcome === "done" || outcome === "unknown");
-      if (made.length > 0 && !isPreview) caller.noteChange(made.map(shownResult));
-      if (!definition.reportsRefusals || hasStopped(results)) mustBeDone(results);
+      if (made.length > 0 && !isPreview) onChange?.(made.map(shownResult));
+      const isDenied = results.every(({ error }) =>
+        error instanceof BrokerError && error.code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED
+      );
+      if (!definition.reportsRefusals || isDenied || hasStopped(results)) mustBeDone(results);
       return await planned.output(results);
     },
   };

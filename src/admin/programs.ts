@@ -31,9 +31,11 @@ import {
   struct,
   withDefault,
 } from "./schema.ts";
-import { mustSeeTopic } from "./topics/partitions.ts";
+import { mustSeeTopics } from "./topics/partitions.ts";
 import { type Change } from "./change.ts";
-import { needing, type Plan, planOf, step } from "./plan.ts";
+import { needing, type Plan, planOf, type Step, step } from "./plan.ts";
+import { topicsAllowing } from "../client/admin/access/rights.ts";
+import { AclOperation } from "../security/acl/names.ts";
 
 const LOGS = { topic: PROGRAM_LOGS_TOPIC, partition: 0 } as const;
 const FETCH_BYTES = 262_144;
@@ -101,10 +103,9 @@ export const listPrograms = operation({
     isEnabled: boolean({ description: "Whether the brokers have `stream.deploy.enable=true`." }),
     programs: list(programState),
   }),
-  async run(cluster, _, caller) {
-    caller.demand(TopicRight.READ, PROGRAMS_TOPIC);
+  async run(cluster) {
     const programs = await deployed(cluster);
-    if (programs === null) await mustSeeTopic(cluster, PROGRAMS_TOPIC);
+    if (programs === null) await mustSeeTopics(cluster, [PROGRAMS_TOPIC]);
     const alive = new Set(cluster.brokers.keys());
     return {
       isEnabled: programs !== null,
@@ -140,8 +141,7 @@ export const programLogs = operation({
     ),
     nextOffset: integer(),
   }),
-  async run(cluster, { program, last, offset = 0 }, caller) {
-    caller.demand(TopicRight.READ, PROGRAM_LOGS_TOPIC);
+  async run(cluster, { program, last, offset = 0 }) {
     const [start] = await findOffsets(cluster, [LOGS], { timestamp: EARLIEST });
     const lines = [];
     let nextOffset = Math.max(offset, start!);
@@ -167,7 +167,7 @@ export const programLogs = operation({
 
 /**
  * Plans the deployment of a program's JavaScript. The output is its new version. This is no operation of REST, because
- * a program runs with the rights of the user who wrote its record.
+ * the HTTP port may be open to clients that do not authenticate.
  */
 export async function planDeployment(
   cluster: Cluster,
@@ -206,6 +206,27 @@ export async function planDeployment(
   return { steps: [needing([TopicRight.WRITE, PROGRAMS_TOPIC], storing)], output: () => version };
 }
 
+/**
+ * The steps that pause the applications of a user who is being deleted, so that a new user of that name does not
+ * inherit them. Returns null if the client may not read the applications.
+ */
+export async function pauseStepsOf(cluster: Cluster, user: string): Promise<Step[] | null> {
+  if ((await topicsAllowing(cluster, [PROGRAMS_TOPIC], AclOperation.READ)).size === 0) return null;
+  const owned = (await deployed(cluster) ?? []).filter((one) =>
+    one.deployedBy === `User:${user}` && !one.isPaused
+  );
+  return owned.map(({ name }) => {
+    const change: Change = {
+      action: "change",
+      kind: "program",
+      name,
+      details: [`pause, because it runs as ${user}`],
+    };
+    const pausing = step(change, () => storePrograms(cluster, [pause(name, true)]));
+    return { ...needing([TopicRight.WRITE, PROGRAMS_TOPIC], pausing), isIndependent: true };
+  });
+}
+
 /** Names the flags that differ. The values of `--set` stay out, because they may be secrets. */
 function changedFlags(before: ProgramFlags, after: ProgramFlags): string[] {
   const shown = (value: string | undefined) => value === undefined ? "default" : value || "on";
@@ -227,8 +248,8 @@ function programChange(
     description: `The user also needs WRITE on the topic \`${PROGRAMS_TOPIC}\`.`,
     needs: [ClusterRight.ALTER],
     input: { program },
-    async plan(cluster, { program }, caller) {
-      caller.demand(TopicRight.WRITE, PROGRAMS_TOPIC);
+    async plan(cluster, { program }) {
+      await mustSeeTopics(cluster, [PROGRAMS_TOPIC]);
       const found = (await deployed(cluster))?.find(({ name }) => name === program);
       if (found === undefined) {
         throw new OperationError(

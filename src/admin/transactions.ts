@@ -19,6 +19,7 @@ import { TRANSACTIONS_TOPIC } from "../core/topic_names.ts";
 import { addTo } from "../core/collections/lists.ts";
 import { counted } from "../core/text/amounts.ts";
 import { errorInfo } from "../protocol/error_codes.ts";
+import { mayMissTopics } from "./access/hidden_topics.ts";
 
 /**
  * The idle time after which a transaction counts as hanging. It equals the default of `transaction.max.timeout.ms`. A
@@ -88,6 +89,9 @@ async function hangingNow(cluster: Cluster) {
       errorInfo(code).name
     }`
   );
+  if (await mayMissTopics(cluster)) {
+    texts.push("the search may be incomplete: it covers only the topics that this user is authorized to see");
+  }
   return { transactions: found, ...warningsOf(texts) };
 }
 
@@ -105,10 +109,9 @@ export const listTransactions = operation({
     })),
   },
   output: struct({ transactions: list(struct(listing)), warnings }),
-  async run(cluster, { states = [], openForMs }, caller) {
-    const all = await client.listTransactions(cluster, { states, openForMs });
+  async run(cluster, { states = [], openForMs }) {
     return {
-      transactions: all.filter((one) => caller.has(TransactionRight.DESCRIBE, one.transactionalId)),
+      transactions: await client.listTransactions(cluster, { states, openForMs }),
       ...warningsOf(
         (await offlineReasons(cluster)).map((reason) =>
           `transactions may be missing from the list: ${reason}`
@@ -133,13 +136,7 @@ export const describeTransaction = operation({
     partitions: list(struct({ topic: string(), partition: partitionIndex })),
   }),
   waitsFor: "coordinator",
-  async run(cluster, { transactionalId }, caller) {
-    const found = await existingTransaction(cluster, transactionalId, "describe");
-    return {
-      ...found,
-      partitions: found.partitions.filter(({ topic }) => caller.has(TopicRight.DESCRIBE, topic)),
-    };
-  },
+  run: (cluster, { transactionalId }) => existingTransaction(cluster, transactionalId, "describe"),
 });
 
 export const abortTransaction = changeOperation({

@@ -19,6 +19,8 @@ import type { RegisteredSchemas } from "../schemas/registered.ts";
 import type { ConnectionQuota } from "../server/limits/connection_quota.ts";
 import { ClientQuotas } from "../server/limits/client_quotas.ts";
 import { Access } from "../server/access/access.ts";
+import { AuditLog } from "../server/access/audit_log.ts";
+import { lookupsOf } from "../metadata/lookups.ts";
 import type { SupportedFeature } from "../server/shared_apis/api_versions.ts";
 import type { Handler } from "../server/handlers.ts";
 import { AutoTopics } from "./auto_topics.ts";
@@ -314,12 +316,14 @@ export class Broker {
     }, replicas.directories.filter((path) => !replicas.logs.failedDirectories.includes(path)));
     const autoTopics = new AutoTopics({ config, channel, metadata, logger, timers, clock });
     const producerIds = new ProducerIds(channel, () => this.#self);
+    const access = new Access(config, { logger, clock });
     const context: BrokerContext = {
       nodeId,
       platform,
       config,
       logger,
-      access: new Access(config, { logger, clock }),
+      access,
+      audit: new AuditLog(access, { logger, metadata: () => lookupsOf(metadata.image) }),
       quotas: new ClientQuotas(config, platform, logger),
       metadata,
       channel,

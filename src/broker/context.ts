@@ -10,6 +10,7 @@ import type { Address } from "../platform/network/network.ts";
 import type { Platform } from "../platform/platform.ts";
 import type { ClientQuotas } from "../server/limits/client_quotas.ts";
 import type { Access } from "../server/access/access.ts";
+import type { AuditLog } from "../server/access/audit_log.ts";
 import type { ServerConnection } from "../server/connection/connection.ts";
 import type { AutoTopics } from "./auto_topics.ts";
 import type { ControllerChannel } from "./controller_link/controller_channel.ts";
@@ -36,6 +37,7 @@ export interface BrokerContext {
   readonly logger: Logger;
   /** The permissions of clients. */
   readonly access: Access;
+  readonly audit: AuditLog;
   readonly quotas: ClientQuotas;
   readonly metadata: MetadataCache;
   readonly descriptions: TopicDescriptions;

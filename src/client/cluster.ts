@@ -18,7 +18,12 @@ import type { ClientLogin } from "../security/sasl/client_login.ts";
 import { Retries } from "../platform/time/retries.ts";
 import { within } from "../platform/time/within.ts";
 import { addressKey, BrokerWatch } from "./connection/broker_watch.ts";
-import type { ClientConnection, ClientConnectionOptions, SendOptions } from "./connection/connection.ts";
+import type {
+  ClientConnection,
+  ClientConnectionOptions,
+  Impersonation,
+  SendOptions,
+} from "./connection/connection.ts";
 import { Connections } from "./connection/connections.ts";
 import { BrokerError, isConnectionError, UnreachableError } from "./errors.ts";
 import { firstOpen } from "./connection/first_open.ts";
@@ -50,6 +55,8 @@ export interface ClusterOptions {
   readonly softwareVersion: string;
   /** The SASL login; null or omitted if the brokers require none. */
   readonly login?: ClientLogin | null;
+  /** The user for whom a node opens this client. */
+  readonly impersonation?: Impersonation;
   /** How long a request may take, connecting included, in milliseconds. */
   readonly requestTimeoutMs: number;
   /** How long to try to reach any broker, in milliseconds. */

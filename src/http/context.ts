@@ -2,7 +2,7 @@
  * The dependencies of the HTTP server. The node provides them, so the HTTP code imports no broker or controller code.
  */
 
-import type { Cluster } from "../client/cluster.ts";
+import type { Cluster, ClusterOptions } from "../client/cluster.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import type { Logger } from "../core/logger.ts";
 import type { MetadataImage } from "../metadata/image.ts";
@@ -15,6 +15,7 @@ import type { HealthSource } from "./health/source.ts";
 import type { LiveSnapshot } from "./live/live.ts";
 import type { HttpLoad } from "./load.ts";
 import type { MetricsSource } from "../metrics/samples.ts";
+import type { Client } from "../security/acl/authorizer.ts";
 
 /** The identity of this node. */
 export interface NodeFacts {
@@ -33,10 +34,12 @@ interface CommonContext {
   readonly random: Random;
   readonly logger: Logger;
   /**
-   * Returns the Kafka client that all requests share. The client is created on first use, and talks to this node's own
-   * broker in memory. Callers must not close the client.
+   * Returns the Kafka client that samples the cluster for metrics and the dashboard. On a node it has all permissions,
+   * so REST routes do not get it. Callers must not close the client.
    */
   cluster(): Cluster;
+  /** Returns the options of a Kafka client whose requests are authorized as those of an HTTP client. */
+  clientOptions(client: Client): ClusterOptions;
   /** Aborts when the server starts to stop; streaming responses end then. */
   readonly stopping: AbortSignal;
   readonly load: HttpLoad;
@@ -54,11 +57,18 @@ export interface RemoteContext extends CommonContext {
  */
 export type ConsoleContext = HttpContext | RemoteContext;
 
+/** The context of the REST routes, without the parts that bypass the permissions of their user. */
+export type RouteContext =
+  | Omit<RemoteContext, "cluster" | "past">
+  | Omit<HttpContext, "cluster" | "past" | "image" | "metrics" | "health" | "live">;
+
 /** The context of a node. */
 export interface HttpContext extends CommonContext {
   readonly node: NodeFacts;
   /** The newest committed metadata that this node has applied. */
   image(): MetadataImage;
+  /** Whether any ACL applies only to some hosts. */
+  hasHostAcls(): boolean;
   /** The schema registry of this node, opened on first use. */
   registry(): Promise<Registry>;
   readonly metrics: MetricsSource;

@@ -19,7 +19,7 @@ export interface Call {
 
 /** One method and path, with its permissions and its handler. `Context` holds the handler's dependencies. */
 export interface Endpoint<Context = void> extends Routed {
-  /** The permissions that a sender needs when login is enabled. */
+  /** The permissions that a sender needs. The node checks them before it calls any endpoint but a REST route. */
   readonly needs: readonly Right[];
   /**
    * If set, DESCRIBE on any one topic is accepted in place of the permissions in `needs`. The handler must then filter

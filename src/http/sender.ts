@@ -1,18 +1,31 @@
-/**
- * Types that let a handler check further permissions of a request's sender, beyond the permissions that the route
- * declares.
- */
+/** The user who sent an HTTP request. */
 
-import type { Caller } from "../admin/operation.ts";
+import type { ChangeResult } from "../admin/change.ts";
 import type { HttpRequestInfo } from "../platform/http.ts";
+import type { Client } from "../security/acl/authorizer.ts";
+import type { Right } from "../security/acl/rights.ts";
 
-export { anybody } from "../admin/operation.ts";
-
-/** The user who sent an HTTP request. If a permission is missing, `demand` throws a `Problem` with status 403. */
-export interface Sender extends Caller {
+/**
+ * Brokers authorize everything that a route does through its Kafka clients. `has` and `demand` are only for data that
+ * no Kafka request covers, such as schemas, metrics and the dashboard's cache.
+ */
+export interface Sender {
+  /** The identity of the sender on a node with authentication or ACLs. */
+  readonly client?: Client;
+  /** Whether the sender has a permission on a resource (default: the cluster). A denial is not logged. */
+  has(right: Right, name?: string): boolean;
+  /** Throws a `Problem` with status 403 if the sender lacks a permission on a resource (default: the cluster). */
+  demand(right: Right, name?: string): void;
   /** Throws a `Problem` if the sender has read-only access. Such a sender may only preview changes with a dry run. */
   demandChange?(): void;
+  /** Adds a change of a node's schema registry to the audit log. */
+  readonly onSchemaChange?: () => void;
+  /** Reports a change to `sluice dashboard`, which prints it, because its cluster may have no audit log. */
+  readonly onChange?: (changes?: readonly ChangeResult[]) => void;
 }
+
+/** The sender where HTTP has neither authentication nor ACLs. A node sends its requests as `User:ANONYMOUS`. */
+export const anybody: Sender = { has: () => true, demand: () => {} };
 
 /** The context of a request. If `sender` is missing, the sender is {@link anybody}. */
 export interface SentInfo extends HttpRequestInfo {

@@ -120,6 +120,18 @@ export class PersistentMap<K extends Key, V> {
     for (const entry of walk(this.#root)) yield entry.value;
   }
 
+  /**
+   * Returns the values that are in only one of two versions of a map. It skips the parts that they share, so its cost
+   * depends on the number of changes and not on the size of the map.
+   */
+  changesSince(older: PersistentMap<K, V>): { removed: V[]; added: V[] } {
+    const valuesOnlyIn = (one: PersistentMap<K, V>, other: PersistentMap<K, V>) =>
+      [...unshared(one.#root, other.#root)].filter(({ key, value }) => other.get(key) !== value).map((
+        { value },
+      ) => value);
+    return { removed: valuesOnlyIn(older, this), added: valuesOnlyIn(this, older) };
+  }
+
   [Symbol.iterator](): Generator<[K, V]> {
     return this.entries();
   }
@@ -262,6 +274,24 @@ function without<K extends Key, V>(
   if (!(slot instanceof Collision)) return null;
   const entries = slot.entries.filter((entry) => entry.key !== key);
   return entries.length === 1 ? entries[0]! : new Collision(entries);
+}
+
+/** Yields the entries below `slot`, except those in nodes that it shares with the same slot of another trie. */
+function* unshared<K, V>(slot: Slot<K, V>, other: Slot<K, V> | undefined): Generator<Entry<K, V>> {
+  if (slot === other) return;
+  if (slot instanceof Collision) yield* slot.entries;
+  else if (!(slot instanceof Branch)) yield slot;
+  else if (!(other instanceof Branch)) yield* walk(slot);
+  else {
+    for (let index = 0; index <= MASK; index++) {
+      const child = childAt(slot, 1 << index);
+      if (child !== undefined) yield* unshared(child, childAt(other, 1 << index));
+    }
+  }
+}
+
+function childAt<K, V>({ bitmap, slots }: Branch<K, V>, bit: number): Slot<K, V> | undefined {
+  return (bitmap & bit) === 0 ? undefined : slots[popCount(bitmap & (bit - 1))];
 }
 
 function* walk<K, V>(node: Branch<K, V>): Generator<Entry<K, V>> {

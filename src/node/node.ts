@@ -12,6 +12,9 @@ import type { DirectoryLock } from "../platform/disk.ts";
 import type { Address } from "../platform/network/network.ts";
 import type { Registry } from "../registry/registry.ts";
 import type { Accounts } from "./login/accounts.ts";
+import { closeRevokedConnections } from "./login/revocation.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import { METADATA_TOPIC } from "../quorum/files/metadata_log.ts";
 import { BrokerPart } from "./broker_part.ts";
 import { ClientListeners } from "./listeners/client_listeners.ts";
 import {
@@ -182,6 +185,9 @@ export class Node {
 
     const place = { config, meta: metas.metadata, directory, joins };
     const quorum = await QuorumPart.open(context, place, peers, search);
+    // The metadata log holds credentials and secret configs. Its parent may be a volume that others must reach.
+    platform.disk.makePrivate?.(`${directory}/${METADATA_TOPIC}-0`);
+    closeRevokedConnections(context, quorum.member.quorum, [listeners.server, quorum.server]);
     tellRemoval(quorum.member, id, logger);
     const broker = isBroker
       ? await BrokerPart.open(context, { config, directories, metas, listeners, joins }, quorum)
@@ -229,6 +235,11 @@ export class Node {
     const programs = this.#parts.broker?.broker.metrics.counters.programs;
     if (isFailing === null) programs?.delete(name);
     else programs?.set(name, isFailing);
+  }
+
+  /** The newest committed metadata that this node has applied. */
+  get image(): MetadataImage {
+    return this.#parts.quorum.member.quorum.image;
   }
 
   /** A new client of the cluster with the permissions of a node. The caller closes it. */

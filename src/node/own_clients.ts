@@ -4,7 +4,7 @@
  * live broker.
  */
 
-import { Cluster } from "../client/cluster.ts";
+import { Cluster, type ClusterOptions } from "../client/cluster.ts";
 import { VERSION } from "../core/version.ts";
 import { isAlive, type MetadataImage } from "../metadata/image.ts";
 import { MEMORY_HOST } from "../platform/network/compose_networks.ts";
@@ -35,8 +35,13 @@ export class OwnClients {
 
   /** A new client, which its caller closes. */
   open(clientId: string): Cluster {
+    return new Cluster(this.options(clientId));
+  }
+
+  /** The options of a client with the permissions of this node. */
+  options(clientId: string): ClusterOptions {
     const { platform: { clock, timers, random }, logger, towards, logins } = this.#context;
-    return new Cluster({
+    return {
       network: towards.brokers,
       clock,
       timers,
@@ -48,7 +53,7 @@ export class OwnClients {
       login: logins.brokers,
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
       connectTimeoutMs: CONNECT_TIMEOUT_MS,
-    });
+    };
   }
 
   #bootstrap(): readonly Address[] {

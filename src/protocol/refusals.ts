@@ -177,6 +177,7 @@ const itemized: Readonly<Record<number, Refuse>> = {
   75: byName("topics"),
   77: byGroup("groupIds", "groups"),
   89: byGroup("groupIds", "groups"),
+  90: ({ groups }, error) => ({ groups: each(groups, ({ groupId }) => ({ groupId, topics: [], ...error })) }),
 };
 
 /** Builds the response that rejects the whole `request` with `error`. All other fields have their default values. */

@@ -120,7 +120,7 @@ async function versionFor(
   }
   if (text !== null) {
     const sent = plainSchema({ subject, schema: text.text, schemaType: text.type as SchemaType });
-    return (await registry.change((basis) => register(sent, basis))).version;
+    return (await registry.change((basis) => register(sent, basis), rights.onRegistered)).version;
   }
   const newest = state.version(subject, "latest");
   if (newest === undefined) throw refusals.noSubject(subject);

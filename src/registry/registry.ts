@@ -123,15 +123,20 @@ export class Registry {
     return this.known;
   }
 
-  /** Applies a change exactly once, after all earlier changes by other nodes. Throws {@link RegistryError}. */
-  async change<T>(decide: Decide<T>): Promise<T> {
+  /**
+   * Applies a change exactly once, after all earlier changes by other nodes. Calls `onChanged` unless the registry
+   * already had the wanted state. Throws {@link RegistryError}.
+   */
+  async change<T>(decide: Decide<T>, onChanged?: () => void): Promise<T> {
     // A write fences the other nodes, so the change is first evaluated without writing. Usually a client registers a
     // schema that already exists, and no write is needed.
     const { records, result } = await decide(await this.newest());
     if (records.length === 0) return result;
     const changing = this.#changes.then(() => this.#change(decide));
     this.#changes = changing.catch(() => {});
-    return await changing;
+    const changed = await changing;
+    onChanged?.();
+    return changed;
   }
 
   async #change<T>(decide: Decide<T>): Promise<T> {

@@ -27,6 +27,8 @@ export interface SchemaQuestion {
 export interface SubjectRights {
   maySee(topic: string): boolean;
   mayChange(topic: string): boolean;
+  /** Called when the request has stored a new schema version. */
+  onRegistered(): void;
 }
 
 export type SchemaAnswer =

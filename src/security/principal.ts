@@ -5,6 +5,8 @@ export interface Principal {
   readonly name: string;
   /** Whether the client logged in with a delegation token. Such a client cannot create other tokens (KIP-48). */
   readonly isByToken?: boolean;
+  /** The node that sends this user's requests, if the user made them over HTTP. */
+  readonly via?: Principal;
 }
 
 /** A client of a listener without authentication. */

@@ -62,6 +62,8 @@ export interface ConnectionInfo {
    * - Closing the connection frees the bytes early, so check {@link closed} before reading them.
    */
   keepRequest?(): () => void;
+  /** Replaces the principal and the remote host. Only socket connections have this method. */
+  impersonate?(principal: Principal, host: string): void;
   /** Stops reading requests for `durationMs`, to throttle the client. Responses are still sent. */
   mute(durationMs: number): void;
   /**

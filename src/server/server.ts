@@ -152,6 +152,10 @@ export class Server {
     void this.#acceptAll(name, listener, shared);
   }
 
+  get connections(): ReadonlySet<ServerConnection> {
+    return this.#connections;
+  }
+
   /** The open connections, without those on listeners that only the cluster's own components use. */
   get clientConnections(): ServerConnection[] {
     return [...this.#connections].filter(({ listener }) => !this.#unlimited.has(listener));
@@ -260,7 +264,7 @@ export class Server {
     if (isLimited) this.#limited.set(name, this.#countWith(name).overListener);
     this.stats.connectionsOpened++;
     this.stats.connectionsOpen = this.#connections.size;
-    void connection.run().then(() => this.#forget(connection));
+    void connection.run().then(() => this.#forget(connection, ip));
   }
 
   /** Counts the connections for the limit checks, including one new connection on this listener. */
@@ -308,12 +312,11 @@ export class Server {
     });
   }
 
-  #forget(connection: ServerConnection): void {
+  #forget(connection: ServerConnection, ip: string): void {
     this.#connections.delete(connection);
     const { listener } = connection;
     if (!this.#unlimited.has(listener)) this.#limited.set(listener, this.#limited.get(listener)! - 1);
     this.stats.connectionsOpen = this.#connections.size;
-    const ip = connection.remote.host;
     const left = (this.#perIp.get(ip) ?? 1) - 1;
     if (left === 0) this.#perIp.delete(ip);
     else this.#perIp.set(ip, left);

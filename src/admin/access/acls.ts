@@ -220,11 +220,14 @@ export const addAcls = changeOperation({
     deny: withDefault(boolean({ description: "Deny it, whatever other ACLs allow." }), false),
     host,
   },
-  async plan(cluster, rule, caller) {
+  async plan(cluster, rule) {
     const acls = aclsOf(rule);
-    const existing = await client.listAcls(cluster, ANY_ACL);
+    const applying = rule.resources.map((resource) =>
+      client.listAcls(cluster, { ...ANY_ACL, ...resource, patternType: PatternType.MATCH })
+    );
+    const existing = (await Promise.all(applying)).flat();
     // An ACL that seems to exist is sent too, because this broker may not have heard of its removal yet.
-    return planOf(...await aclCreationSteps(cluster, acls, { existing, user: userOf(cluster, caller) }));
+    return planOf(...await aclCreationSteps(cluster, acls, { existing, user: userOf(cluster) }));
   },
 });
 
@@ -288,7 +291,7 @@ export const removeAcls = changeOperation({
     exact: optional(boolean({ description: "Whether `user` is a `principal`, exactly as it is stored." })),
   },
   output: struct({ acls: list(aclRule, { description: "The removed ACLs." }) }),
-  async plan(cluster, { user, operations, resources, host = null, permission, exact }, caller) {
+  async plan(cluster, { user, operations, resources, host = null, permission, exact }) {
     const names = exact ? [user] : storedNames(user);
     const permissionType = {
       allow: PermissionType.ALLOW,
@@ -305,7 +308,7 @@ export const removeAcls = changeOperation({
     );
     const matching = principals.flat().filter((acl) => filters.some((filter) => matchesFilter(acl, filter)));
     const changeOf = (acl: Acl) => {
-      const change = aclChange("delete", acl, userOf(cluster, caller));
+      const change = aclChange("delete", acl, userOf(cluster));
       // Whoever asks to remove a deny knows that it gives access back.
       const { warning: _, ...quiet } = change;
       return permission === "deny" ? quiet : change;

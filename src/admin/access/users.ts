@@ -16,6 +16,7 @@ import { type Change } from "../change.ts";
 import { needing, planOf, type Step, step } from "../plan.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
+import { userDeletionSteps } from "./user_deletion.ts";
 
 const user = string({
   description: "The name of a user.",
@@ -69,21 +70,6 @@ export function passwordStep(
   return needing([ClusterRight.ALTER], { ...step(change, requests), ground: [password, iterations] });
 }
 
-/** The step that deletes a user's password for every mechanism. */
-export function userDeletionStep(
-  cluster: Cluster,
-  { name, mechanisms }: client.UserSummary,
-  more: Partial<Pick<Change, "details" | "warning">>,
-): Step {
-  return needing(
-    [ClusterRight.ALTER],
-    step(
-      { action: "delete", kind: "user", name, details: [], risk: "access", ...more },
-      mechanisms.map((one) => () => client.deleteCredential(cluster, name, one.name)),
-    ),
-  );
-}
-
 export const listUsers = operation({
   name: "listUsers",
   route: "GET /users",
@@ -133,10 +119,11 @@ export const deleteUser = changeOperation({
   changesAccess: true,
   tag: "Access",
   summary: "Deletes a user",
-  description: "The user's ACLs and quotas stay.",
+  description:
+    "Its connections close, its delegation tokens expire, and its deployed applications stop. Its ACLs and quotas stay.",
   needs: [ClusterRight.ALTER],
   input: { user },
-  async plan(cluster, { user }, caller) {
+  async plan(cluster, { user }) {
     const found = (await client.listUsers(cluster)).find(({ name }) => name === user);
     if (found === undefined) {
       throw new BrokerError(
@@ -145,9 +132,9 @@ export const deleteUser = changeOperation({
         "there is no such user",
       );
     }
-    const isOwn = user === userOf(cluster, caller);
+    const isOwn = user === userOf(cluster);
     return planOf(
-      userDeletionStep(cluster, found, isOwn ? { warning: "you are logged in as this user" } : {}),
+      ...await userDeletionSteps(cluster, found, isOwn ? { warning: "you are logged in as this user" } : {}),
     );
   },
 });

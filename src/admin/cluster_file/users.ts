@@ -7,11 +7,12 @@ import { BrokerError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { passwordLogin } from "../../security/sasl/login_choice.ts";
 import { DEFAULT_ITERATIONS, SCRAM_MECHANISMS } from "../../security/sasl/scram/scram_keys.ts";
-import { createUser, passwordStep, userDeletionStep } from "../access/users.ts";
+import { createUser, passwordStep } from "../access/users.ts";
 import type { Field } from "./field.ts";
 import { Secret, type Sources } from "./secrets.ts";
 import { forEach, isPruned, type PlanOptions, type Section, tellBeyond } from "./section.ts";
 import type { Step } from "../plan.ts";
+import { userDeletionSteps } from "../access/user_deletion.ts";
 
 /**
  * Creates a function that checks a user's password by logging in with it. This requires a listener that supports SCRAM.
@@ -140,7 +141,7 @@ export const usersSection: Section = {
               'or use "sluice user delete"',
           );
         }
-        steps.push(userDeletionStep(cluster, existing.get(user)!, { details }));
+        steps.push(...await userDeletionSteps(cluster, existing.get(user)!, { details }));
       }
       return steps;
     };

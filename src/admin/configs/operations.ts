@@ -8,7 +8,6 @@ import { changeOperation, operation } from "../operation.ts";
 import { OperationError } from "../errors.ts";
 import { boolean, list, type Shape, type ShapeOf, struct, withDefault } from "../schema.ts";
 import { planOf } from "../plan.ts";
-import { DeadLetterConfig } from "../../core/dead_letters.ts";
 import { withDifferences } from "./differences.ts";
 import { configStep } from "./step.ts";
 import { force } from "../topics/own_state.ts";
@@ -66,15 +65,11 @@ function configOperations<Fields extends Shape>(kind: {
       needs: [rights.ALTER_CONFIGS],
       changesAccess: rights === ClusterRight,
       input: { ...fields, configs: configChanges, force },
-      async plan(cluster, input, caller) {
+      async plan(cluster, input) {
         const resource = resourceOf(input);
-        // The brokers check this too, but inside a node they see the node's rights.
-        const letterTopic = changesOf(input.configs).find(({ name }) => name === DeadLetterConfig.topic)
-          ?.value;
-        if (letterTopic) caller.demand(TopicRight.WRITE, letterTopic.trim());
         await findBroker(cluster, resource);
         const configs = changesOf(input.configs);
-        return planOf(await configStep(cluster, { resource, configs }, { ...input, caller }));
+        return planOf(await configStep(cluster, { resource, configs }, input));
       },
     }),
   ] as const;

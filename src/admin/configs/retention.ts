@@ -3,7 +3,6 @@
 import { type ConfigResource, ResourceType } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { type ConfigEdit, inheritedEdit, loweredLimits } from "../../config/changes/losses.ts";
-import type { Caller } from "../operation.ts";
 import { keptOffsets, overtakenGroups } from "../topics/readers.ts";
 import { configsOn, type KnownConfigs } from "./known_configs.ts";
 
@@ -25,7 +24,6 @@ export async function retentionEffects(
     readonly edit: ConfigEdit;
     readonly known: KnownConfigs;
   },
-  caller: Caller,
 ): Promise<RetentionEffects> {
   if (resource.type !== ResourceType.TOPIC) {
     const keptOf = async (name: string) => {
@@ -37,7 +35,7 @@ export async function retentionEffects(
       const limits = now.length === 0 ? null : loweredLimits(inheritedEdit(edit), now);
       return limits && await keptOffsets(cluster, name, limits);
     };
-    return { isHarmless: false, overtaken: await overtakenGroups(cluster, keptOf, caller) };
+    return { isHarmless: false, overtaken: await overtakenGroups(cluster, keptOf) };
   }
   const limits = loweredLimits(edit, known.effective[0] ?? []);
   if (limits === null) return { isHarmless: false, overtaken: null };
@@ -46,5 +44,5 @@ export async function retentionEffects(
     return { isHarmless: limits.ms >= PLAUSIBLE_MS && limits.ms < Infinity, overtaken: null };
   }
   const keptOf = (name: string) => Promise.resolve(name === resource.name ? kept : null);
-  return { isHarmless: false, overtaken: await overtakenGroups(cluster, keptOf, caller) };
+  return { isHarmless: false, overtaken: await overtakenGroups(cluster, keptOf) };
 }

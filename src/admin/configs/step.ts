@@ -17,7 +17,6 @@ import type { Change } from "../change.ts";
 import { letterRanges } from "../groups/letters.ts";
 import { type Step, step } from "../plan.ts";
 import { guardOwnState, inheritanceWarning } from "../topics/own_state.ts";
-import { anybody, type Caller } from "../operation.ts";
 import { type KnownConfigs, knownConfigs } from "./known_configs.ts";
 import { decidesLoss, delaysCompaction, lossesOf } from "../../config/changes/losses.ts";
 import { guardInheritors } from "./own_state.ts";
@@ -63,8 +62,6 @@ interface StepOptions {
   readonly hidesInherited?: boolean;
   /** Whether the caller itself names the brokers whose own values hide those of all brokers. */
   readonly namesOverrides?: boolean;
-  /** Decides which groups the plan may name. By default, those that the brokers show. */
-  readonly caller?: Caller;
   /** The verb of a refusal. */
   readonly action?: string;
   /** The changes of the defaults of all brokers that the same plan makes. */
@@ -101,7 +98,6 @@ export async function configStep(
   const effects = losses.length === 0 ? null : await retentionEffects(
     cluster,
     { resource, edit: { ...edit, changes: acting }, known },
-    options.caller ?? anybody,
   );
   // These losses keep their mark, but a warning would only repeat what the user has written.
   const isSpelledOut = ({ name, value }: ConfigChange) =>

@@ -92,7 +92,7 @@ export const resetGroup = changeOperation({
   output: struct({ groupId: string(), dryRun: boolean(), moves: list(move), warnings }),
   isDryRun: ({ dryRun }) => dryRun,
   waitsFor: "coordinator",
-  async plan(cluster, { group, to, shift, offsets, share, dryRun, ...input }, caller) {
+  async plan(cluster, { group, to, shift, offsets, share, dryRun, ...input }) {
     if (
       offsets === undefined
         ? (to === undefined) === (shift === undefined)
@@ -101,7 +101,6 @@ export const resetGroup = changeOperation({
       throw new OperationError("invalid", 'exactly one of "to" and "shift" is required, or "offsets" alone');
     }
     const topics = offsets === undefined ? input.topics : partitionsByTopic(offsets);
-    for (const { topic } of topics ?? []) caller.demand(TopicRight.READ, topic);
     const admin = new GroupAdmin(cluster, group);
     const description = await admin.describe();
     refuseActive(description);
@@ -109,12 +108,10 @@ export const resetGroup = changeOperation({
     if (share && type !== SHARE_PROTOCOL) {
       throw new OperationError("conflict", `"${group}" is not a share group`);
     }
-    const stored = await admin.committed(type);
-    const committed = stored.filter(({ topic }) => caller.has(TopicRight.DESCRIBE, topic));
+    const committed = await admin.committed(type);
     const places = topics === undefined
       ? await committedPlaces(cluster, group, committed)
       : await chosenPlaces(cluster, topics);
-    for (const { topic } of places) caller.demand(TopicRight.READ, topic);
     const [now, wanted] = [committed, offsets ?? []].map((all) =>
       new Map(all.map((one) => [keyOf(one), one.offset]))
     );
@@ -136,7 +133,7 @@ export const resetGroup = changeOperation({
     for (const one of moves) {
       if (await skipsNoRecord(cluster, one)) ranges.set(keyOf(one), { ...one, startOffset: one.after });
     }
-    const caveat = topics === undefined && (committed.length < stored.length || await mayMissTopics(cluster))
+    const caveat = topics === undefined && await mayMissTopics(cluster)
       ? `the reset of group "${group}" may be incomplete: it covers only the topics that this user is authorized to see`
       : undefined;
     const rewound = planned.find((one) => one.offset < (now!.get(keyOf(one)) ?? 0));

@@ -13,7 +13,7 @@ import { lagOf, lagsOf } from "../../client/group/lag.ts";
 import { isLagComplete, totalLag } from "../../core/lag.ts";
 import { OFFSETS_TOPIC } from "../../core/topic_names.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import { ClusterRight, GroupRight, TopicRight } from "../../security/acl/rights.ts";
+import { ClusterRight, GroupRight } from "../../security/acl/rights.ts";
 import { groupId, partitionIndex, place } from "../fields.ts";
 import { operation } from "../operation.ts";
 import {
@@ -34,6 +34,9 @@ import { type Cluster } from "../../client/cluster.ts";
 import { lagTimes } from "./lag_times.ts";
 import { throttledMembers } from "./throttled.ts";
 import { offlineCoordinators } from "../cluster/brokers.ts";
+import { topicsAllowing } from "../../client/admin/access/rights.ts";
+import { AclOperation } from "../../security/acl/names.ts";
+import { mayMissTopics } from "../access/hidden_topics.ts";
 
 /** The partitions of a topic that are assigned to a member. */
 export const assignedPartitions = named(
@@ -114,7 +117,7 @@ export const listGroups = operation({
     ),
     unreachable: list(integer(), { description: "Brokers that did not respond; their groups are missing." }),
   }),
-  async run(cluster, { state }, caller) {
+  async run(cluster, { state }) {
     const unreachable = new Set(
       (await offlineCoordinators(cluster, OFFSETS_TOPIC)).map(({ broker }) => broker),
     );
@@ -122,11 +125,7 @@ export const listGroups = operation({
       ...(state === undefined ? {} : { states: [state] }),
       onUnreachable: (brokerId) => unreachable.add(brokerId),
     });
-    const seesAll = caller.has(ClusterRight.DESCRIBE);
-    return {
-      groups: groups.filter(({ groupId }) => seesAll || caller.has(GroupRight.DESCRIBE, groupId)),
-      unreachable: [...unreachable],
-    };
+    return { groups, unreachable: [...unreachable] };
   },
 });
 
@@ -231,7 +230,8 @@ export const describeGroup = operation({
     coordinator: integer({ description: "The broker that coordinates it." }),
     lag: integer({ description: "The sum over all partitions." }),
     isLagComplete: boolean({
-      description: "False if `lag` leaves out partitions that are unavailable or hidden from the user.",
+      description:
+        "False if `lag` leaves out unavailable partitions, or if ACLs may hide topics from the user.",
     }),
     members: list(member),
     throttledMembers: list(string(), {
@@ -247,7 +247,7 @@ export const describeGroup = operation({
     ),
   }),
   waitsFor: "coordinator",
-  async run(cluster, { group, times }, caller) {
+  async run(cluster, { group, times }) {
     const description = await findGroup(cluster, group);
     if (description === null) {
       throw new BrokerError(
@@ -257,20 +257,21 @@ export const describeGroup = operation({
       );
     }
     const committed = await new GroupAdmin(cluster, group).committed(description.protocolType);
-    const isVisible = ({ topic }: { readonly topic: string }) => caller.has(TopicRight.DESCRIBE, topic);
+    // A broker does not read the assignments of a classic group, so they may name topics that it hides otherwise.
+    const assigned = description.members.flatMap((one) => [...one.assigned?.keys() ?? []]);
+    const visible = await topicsAllowing(cluster, assigned, AclOperation.DESCRIBE);
+    const hidden = new Set(assigned.filter((topic) => !visible.has(topic)));
+    const isVisible = ({ topic }: { readonly topic: string }) => !hidden.has(topic);
     const partitions = (await lagOf(cluster, description, committed)).filter(isVisible);
     const lags = partitions.map(({ lag }) => lag);
-    const throttled = totalLag(lags) && caller.has(ClusterRight.DESCRIBE)
-      ? await throttledMembers(cluster, description.members)
-      : [];
-    const lagsMs = times
-      ? await lagTimes(cluster, partitions, (topic) => caller.has(TopicRight.READ, topic))
-      : null;
+    const throttled = totalLag(lags) ? await throttledMembers(cluster, description.members) : [];
+    const lagsMs = times ? await lagTimes(cluster, partitions) : null;
     const { members } = description;
     return {
       ...factsOf(description),
+      ...hidden.size > 0 && { topology: null },
       lag: totalLag(lags) ?? 0,
-      isLagComplete: isLagComplete(lags) && committed.every(isVisible),
+      isLagComplete: isLagComplete(lags) && !await mayMissTopics(cluster),
       members: members.map((one) => memberOf(one, isVisible)),
       throttledMembers: throttled.map(({ memberId }) => memberId),
       partitions: partitions.map((one, index) => ({ ...one, ...lagsMs && { lagMs: lagsMs[index] } })),

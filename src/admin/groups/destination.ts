@@ -37,10 +37,6 @@ export class Destination {
     this.#limit = batchLimitOf((name) => Number(configs.get(name) ?? Infinity));
   }
 
-  static denied(topic: string): Destination {
-    return new Destination(topic, null, new Map());
-  }
-
   static async of(cluster: Cluster, topic: string): Promise<Destination> {
     const noneIf = (...codes: number[]) => (error: unknown) => {
       if (error instanceof BrokerError && codes.includes(error.code)) return [];
@@ -51,7 +47,7 @@ export class Destination {
         ? null
         : noneIf(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)(error)
     );
-    if (partitions === null) return Destination.denied(topic);
+    if (partitions === null) return new Destination(topic, null, new Map());
     const configs = await describeConfigs(cluster, { type: ResourceType.TOPIC, name: topic })
       .catch(noneIf(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.TOPIC_AUTHORIZATION_FAILED));
     return new Destination(

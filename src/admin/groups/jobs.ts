@@ -9,10 +9,10 @@ import { keyOf } from "../../client/group/topic_partitions.ts";
 import { comparePlaces, type TopicPartition } from "../../client/leaders.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { DELIVERED_STATES, JOB_STATES } from "../../protocol/own/share_jobs.ts";
-import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
+import { GroupRight } from "../../security/acl/rights.ts";
 import { OperationError } from "../errors.ts";
 import { groupId, partitionIndex, place, topicName } from "../fields.ts";
-import { type Caller, changeOperation, operation } from "../operation.ts";
+import { changeOperation, operation } from "../operation.ts";
 import { planOf, step } from "../plan.ts";
 import {
   boolean,
@@ -29,7 +29,7 @@ import {
 } from "../schema.ts";
 import { mayMissTopics } from "../access/hidden_topics.ts";
 import { partitionsOf } from "../topics/partitions.ts";
-import { letterRanges, letterTopicOf, readLetters, redriveGroupOf } from "./letters.ts";
+import { letterRanges, letterTopicOf, readLetters } from "./letters.ts";
 
 const STATES = [...JOB_STATES, "dead"] as const;
 const MAX_KEY_BYTES = 256;
@@ -86,19 +86,16 @@ export const listJobs = operation({
     warnings: list(string(), { description: "The places whose jobs cannot be listed yet, with the reason." }),
   }),
   waitsFor: "coordinator",
-  async run(cluster, { group, state, limit }, caller) {
-    const all = await placesOf(cluster, group);
-    // A node's own client sees all topics, so this hides them as the brokers would.
-    const places = all.filter(({ topic }) => caller.has(TopicRight.DESCRIBE, topic));
-    for (const { topic } of places) caller.demand(TopicRight.READ, topic);
+  async run(cluster, { group, state, limit }) {
+    const places = await placesOf(cluster, group);
     const warnings = await unseenPartitions(cluster, places);
-    if (places.length > 0 && (places.length < all.length || await mayMissTopics(cluster))) {
+    if (places.length > 0 && await mayMissTopics(cluster)) {
       warnings.push(
         "the list may be incomplete: apart from dead letters, it contains only the topics that this user is authorized to see",
       );
     }
     const wanted = { group, states: state?.length ? state : STATES, limit: limit + 1, warnings };
-    const jobs = await jobsOf(cluster, { ...wanted, places }, caller);
+    const jobs = await jobsOf(cluster, { ...wanted, places });
     return { jobs: jobs.slice(0, limit), hasMore: jobs.length > limit, warnings };
   },
 });
@@ -133,8 +130,7 @@ function jobChange<const Name extends string>(
       offset: integer({ description: "The offset of the job.", minimum: 0 }),
     },
     waitsFor: "coordinator",
-    async plan(cluster, { group, topic, partition, offset }, caller) {
-      caller.demand(TopicRight.READ, topic);
+    async plan(cluster, { group, topic, partition, offset }) {
       const where = { topic, partition };
       const name = nameOf({ ...where, offset });
       const isRead = (await placesOf(cluster, group)).some((one) => keyOf(one) === keyOf(where));
@@ -208,7 +204,6 @@ async function unseenPartitions(cluster: Cluster, places: readonly TopicPartitio
 async function jobsOf(
   cluster: Cluster,
   wanted: Wanted & { readonly places: readonly TopicPartition[] },
-  caller: Caller,
 ): Promise<Job[]> {
   const { group, limit, places } = wanted;
   const open = wanted.states.filter((state) => state !== "dead");
@@ -225,9 +220,7 @@ async function jobsOf(
   }
   const isDelivered = ({ state }: Job) => DELIVERED_STATES.includes(state);
   const room = limit - [...found.values()].filter(isDelivered).length;
-  const dead = wanted.states.includes("dead")
-    ? await deadJobs(cluster, { ...wanted, limit: room }, caller)
-    : [];
+  const dead = wanted.states.includes("dead") ? await deadJobs(cluster, { ...wanted, limit: room }) : [];
   for (const letter of dead.filter((one) => found.has(nameOf(one)))) {
     // The letter is of an earlier run if the group's offsets were reset.
     const { offset } = letter;
@@ -276,11 +269,9 @@ async function openJobs(
   return jobs;
 }
 
-async function deadJobs(cluster: Cluster, { group, limit }: Wanted, caller: Caller): Promise<Job[]> {
+async function deadJobs(cluster: Cluster, { group, limit }: Wanted): Promise<Job[]> {
   const topic = limit > 0 ? await letterTopicOf(cluster, group) : "";
   if (topic === "") return [];
-  caller.demand(TopicRight.READ, topic);
-  caller.demand(GroupRight.DESCRIBE, redriveGroupOf(group));
   const ranges = await letterRanges(cluster, { group, topic }).catch((error) => {
     if (error instanceof BrokerError && error.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return [];
     throw error;

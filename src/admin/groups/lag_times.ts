@@ -3,17 +3,20 @@
 import type { Cluster } from "../../client/cluster.ts";
 import { boundsOf, type PartitionLag } from "../../client/group/lag.ts";
 import { nextTimestamp } from "./next_timestamp.ts";
+import { topicsAllowing } from "../../client/admin/access/rights.ts";
+import { AclOperation } from "../../security/acl/names.ts";
 
 /** Each partition costs a fetch, so only those with the largest lags are measured. */
 const MAX_MEASURED = 200;
 
-/** Returns the lag of each partition in milliseconds; null where it is unknown or `mayRead` forbids the topic. */
+/** Returns the lag of each partition in milliseconds; null where it is unknown or the user may not read the topic. */
 export async function lagTimes(
   cluster: Cluster,
   partitions: readonly PartitionLag[],
-  mayRead: (topic: string) => boolean,
 ): Promise<(number | null)[]> {
-  const measured = partitions.filter((one) => one.lag && mayRead(one.topic))
+  // Asks for the permission first, because a broker logs each denial.
+  const readable = await topicsAllowing(cluster, partitions.map(({ topic }) => topic), AclOperation.READ);
+  const measured = partitions.filter((one) => one.lag && readable.has(one.topic))
     .sort((a, b) => b.lag! - a.lag!).slice(0, MAX_MEASURED);
   const boundsAt = await boundsOf(cluster, measured);
   const times = new Map<PartitionLag, number>();

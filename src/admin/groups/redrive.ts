@@ -19,7 +19,7 @@ import { DELIVER_AT_HEADER, dueTimeOf } from "../../protocol/records/queue_heade
 import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
 import { type Change, offsetsText } from "../change.ts";
 import { groupId, partitionIndex, position, warnings, warningsOf } from "../fields.ts";
-import { type Caller, changeOperation } from "../operation.ts";
+import { changeOperation } from "../operation.ts";
 import { type Attempt, needing, type Step, step } from "../plan.ts";
 import { OperationError } from "../errors.ts";
 import { boolean, integer, list, optional, string, struct, withDefault } from "../schema.ts";
@@ -35,6 +35,7 @@ import {
   readLetters,
   redriveGroupOf,
 } from "./letters.ts";
+import { statusOfCode } from "../problem.ts";
 
 /**
  * Options of the producer that resends the records. Its size limit is high, so that only the broker's limit rejects a
@@ -94,20 +95,18 @@ export const redriveGroup = changeOperation({
   }),
   isDryRun: ({ dryRun }) => dryRun,
   waitsFor: "coordinator",
-  async plan(cluster, { group, from, limit, skipUnsendable, ends, dryRun }, caller) {
+  async plan(cluster, { group, from, limit, skipUnsendable, ends, dryRun }) {
     const topic = await letterTopicOf(cluster, group);
     if (topic === "") {
       throw new OperationError("conflict", `group "${group}" has no ${DeadLetterConfig.topic}`);
     }
-    caller.demand(TopicRight.READ, topic);
-    caller.demand(GroupRight.READ, redriveGroupOf(group));
     const all = await letterRanges(cluster, { group, topic, from });
     const unsent = from === undefined ? all : await letterRanges(cluster, { group, topic });
     const ranges = all.map((range) => {
       const wanted = ends?.find(({ partition }) => partition === range.partition)?.offset ?? range.end;
       return { ...range, end: Math.min(range.end, wanted) };
     });
-    const options = { group, limit, skipUnsendable, caller };
+    const options = { group, limit, skipUnsendable };
     const [trial, real] = [new Redrive(cluster, options), new Redrive(cluster, options)];
     const steps: Step[] = [];
     let left = 0;
@@ -280,9 +279,15 @@ async function send(cluster: Cluster, redrive: Redrive, range: LetterRange): Pro
 }
 
 /** A user who may write to no topic gets no producer id, so nothing was sent. */
-function sendFailure(error: unknown, topic: string): Error | string {
+function sendFailure(error: unknown, topic: string): Error {
   const hasNoId = error instanceof BrokerError && error.code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
-  return hasNoId ? `this user is not authorized to write to topic "${topic}"` : asError(error);
+  return hasNoId
+    ? new BrokerError(`cannot write to topic "${topic}"`, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    : asError(error);
+}
+
+function kindOf(cause: unknown): "forbidden" | "conflict" {
+  return cause instanceof BrokerError && statusOfCode(cause.code) === 403 ? "forbidden" : "conflict";
 }
 
 function isRefusalOfRecord(error: Error): boolean {
@@ -318,7 +323,6 @@ interface RedriveOptions {
   readonly group: string;
   readonly limit: number;
   readonly skipUnsendable: boolean;
-  readonly caller: Caller;
 }
 
 class Redrive {
@@ -367,9 +371,9 @@ class Redrive {
       topics: new Set<string>(),
     };
     const sentBefore = this.sent;
-    const store = async (next: number, failure: (reason: string) => Error) => {
+    const store = async (next: number, failure: (reason: string, cause: unknown) => Error) => {
       if (producers === null) return;
-      await this.commit(range, next).catch((error) => Promise.reject(failure(messageOf(error))));
+      await this.commit(range, next).catch((error) => Promise.reject(failure(messageOf(error), error)));
     };
     const advance = async (next: number) => {
       const sent = this.sent - sentBefore;
@@ -384,7 +388,7 @@ class Redrive {
     // If the position cannot be stored at all, each attempt would send the first letters again.
     await store(
       range.begin,
-      (reason) => new Obstacle("conflict", `${reason}; no letter of ${keyOf(range)} was sent`),
+      (reason, cause) => new Obstacle(kindOf(cause), `${reason}; no letter of ${keyOf(range)} was sent`),
     );
     while (progress.next < range.end && !this.isAtLimit) {
       const wanted = { group, limit: limit - this.#lettersRead };
@@ -420,7 +424,7 @@ class Redrive {
     const destinations = new Map<string, Destination>();
     for (const letter of letters) {
       const { topic, partition, offset } = letter;
-      if (!destinations.has(topic)) destinations.set(topic, await this.#destinationOf(topic));
+      if (!destinations.has(topic)) destinations.set(topic, await Destination.of(this.#cluster, topic));
       const destination = destinations.get(topic)!;
       const hasPartition = partition < (destination.partitionCount ?? 0);
       const content = destination.partitionCount === null
@@ -460,15 +464,6 @@ class Redrive {
     return parcels;
   }
 
-  async #destinationOf(topic: string): Promise<Destination> {
-    const { caller, skipUnsendable } = this.#options;
-    for (const right of [TopicRight.READ, TopicRight.WRITE]) {
-      if (skipUnsendable && !caller.has(right, topic)) return Destination.denied(topic);
-      caller.demand(right, topic);
-    }
-    return await Destination.of(this.#cluster, topic);
-  }
-
   /** Sends a parcel. Returns the first letter at which the redrive must stop, with the reason. */
   async #send(
     { destination, records, refusal }: Parcel,
@@ -504,10 +499,8 @@ class Redrive {
           }; ` +
           "the next redrive begins with it, unless it is told to skip unsendable letters" +
           (later > 0 ? `, and repeats ${counted(later, "later letter")} that this one has sent` : "");
-        return {
-          at,
-          error: later > 0 ? new OperationError("conflict", message) : new Obstacle("conflict", message),
-        };
+        const kind = destination.partitionCount === null ? "forbidden" : kindOf(error);
+        return { at, error: later > 0 ? new OperationError(kind, message) : new Obstacle(kind, message) };
       }
     }
     return null;

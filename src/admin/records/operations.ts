@@ -3,7 +3,7 @@
  * operation also takes the caller's end of that stream: a reader, or a producer.
  */
 
-import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
+import { TopicRight } from "../../security/acl/rights.ts";
 import type { Declaration } from "../operation.ts";
 import type { Shape } from "../schema.ts";
 import { PartitionRead, startingPoint } from "./read_partition.ts";
@@ -61,7 +61,8 @@ export const produceAtomically = recordOperation({
   route: "POST /transactions",
   summary: "Stores records of several topics, all or none",
   description: "Consumers of committed records see all of them or none. After an error none is committed; " +
-    "after a 503 or 504 the result is unknown.",
-  needs: [ClusterRight.ALTER],
+    "after a 503 or 504 the result is unknown. The user needs WRITE on the topics, and either ALTER on the " +
+    "cluster or WRITE on the transactional ids with the prefix `sluice-rest-`.",
+  needs: [],
   run: sendAtomically,
 });

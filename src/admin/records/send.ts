@@ -22,10 +22,8 @@ export interface Addressed {
 }
 
 /**
- * Rejects writes to the topic that stores stream programs, to prevent privilege escalation.
- *
- * A stream program runs with the permissions of the principal that wrote it to that topic. For an HTTP request, that
- * principal is the node itself. So a program sent over HTTP would get all of the node's permissions.
+ * Rejects writes to the topic of deployed applications. Brokers run the code in it, and the HTTP port may be open
+ * without authentication even when the Kafka listeners are not.
  */
 export function mustBeSendable(topic: string): void {
   if (topic !== PROGRAMS_TOPIC) return;

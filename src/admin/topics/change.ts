@@ -6,7 +6,7 @@ import { mustSucceed } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
 import { changesOf, configChanges, configValue, MAX_CONFIGS, topicName, topicNames } from "../fields.ts";
-import { anybody, type Caller, changeOperation } from "../operation.ts";
+import { changeOperation } from "../operation.ts";
 import { OperationError } from "../errors.ts";
 import {
   boolean,
@@ -168,8 +168,7 @@ export const cloneTopic = changeOperation({
   },
   output: createdTopic,
   creates: true,
-  async plan(cluster, { topic, to }, caller) {
-    caller.demand(TopicRight.CREATE, to);
+  async plan(cluster, { topic, to }) {
     const original = await freshTopic(cluster, topic);
     const { factors, warning } = await replicationFactors(cluster, [original]);
     const own = (await describeConfigs(cluster, { type: ResourceType.TOPIC, name: topic }))
@@ -186,13 +185,12 @@ export const cloneTopic = changeOperation({
 export async function growStep(
   cluster: Cluster,
   { topic, count, ...options }: { readonly topic: string; readonly count: number; readonly force?: boolean },
-  caller: Caller = anybody,
 ): Promise<Step> {
   // The cluster finds the state of a group or a transaction by the hash of its name.
   guardOwnState("add partitions to", topic, options);
   await cluster.refresh([topic]);
   const now = cluster.known(topic)?.partitions.length;
-  const warning = count > (now ?? Infinity) ? await endedPrograms(cluster, topic, caller) : null;
+  const warning = count > (now ?? Infinity) ? await endedPrograms(cluster, topic) : null;
   const change: Change = {
     action: "change",
     kind: "topic",
@@ -216,7 +214,7 @@ export const alterTopic = changeOperation({
   needs: [TopicRight.ALTER, TopicRight.ALTER_CONFIGS],
   input: { topic: topicName, partitions: partitionCount, configs: optional(configChanges), force },
   aliases,
-  async plan(cluster, { topic, partitions: count, configs: given = {}, force }, caller) {
+  async plan(cluster, { topic, partitions: count, configs: given = {}, force }) {
     const configs = changesOf(given);
     if (configs.length === 0 && count === undefined) {
       throw new OperationError("invalid", 'nothing to change; specify "partitions" or "configs"');
@@ -224,9 +222,9 @@ export const alterTopic = changeOperation({
     const resource = { type: ResourceType.TOPIC, name: topic };
     const steps = configs.length === 0
       ? []
-      : [await configStep(cluster, { resource, configs }, { force, caller, action: "change" })];
+      : [await configStep(cluster, { resource, configs }, { force, action: "change" })];
     if (count === undefined) return planOf(...steps);
-    const growth = await growStep(cluster, { topic, count, force }, caller);
+    const growth = await growStep(cluster, { topic, count, force });
     return planOf(...steps, { ...growth, isCheckedFirst: steps.length > 0 });
   },
 });

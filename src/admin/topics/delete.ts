@@ -154,17 +154,12 @@ export const trimTopic = changeOperation({
       endOffset: integer(),
     })),
   }),
-  async plan(cluster, { topic, before, partitions, offsets, force }, caller) {
+  async plan(cluster, { topic, before, partitions, offsets, force }) {
     if ((before === undefined) === (offsets === undefined) || (offsets && partitions)) {
       throw new OperationError(
         "invalid",
         'expected either "before", with or without "partitions", or "offsets"',
       );
-    }
-    // Checks the DELETE right on the topic itself. The DELETE right on the cluster allows deleting a topic, but not
-    // deleting its records.
-    if (!caller.has(TopicRight.DELETE, topic)) {
-      throw new BrokerError(`cannot trim topic "${topic}"`, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     }
     guardOwnState("trim", topic, { force });
     const wanted = new Map(offsets?.map(({ partition, offset }) => [partition, offset]));

@@ -2,7 +2,7 @@
 
 import { describeConfigs, ResourceType, topicConfigValues } from "../../client/admin/configs.ts";
 import { isUnderReplicated, listTopics as topicsOf } from "../../client/admin/topics.ts";
-import { topicRights } from "../../client/admin/access/rights.ts";
+import { topicRights, topicsAllowing } from "../../client/admin/access/rights.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { keyPlacementOf } from "../../client/key_placement.ts";
 import { PARTITIONER_NAMES } from "../../client/partitioner.ts";
@@ -11,7 +11,7 @@ import { askLeaders, partitionFinder } from "../../client/leaders.ts";
 import { describeProducers } from "../../protocol/messages/61_describe_producers.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
 import { configEntry, partitionIndex, topicName, warnings, warningsOf } from "../fields.ts";
-import { type Caller, operation } from "../operation.ts";
+import { operation } from "../operation.ts";
 import {
   boolean,
   integer,
@@ -47,10 +47,8 @@ const topicSummary = named(
 );
 
 /** Asks for the right first, because a broker logs each denial. */
-async function retentionsOf(cluster: Cluster, topics: readonly string[], caller: Caller) {
-  const allowed = topics.filter((name) => caller.has(TopicRight.DESCRIBE_CONFIGS, name));
-  const rights = allowed.length === 0 ? null : await topicRights(cluster, allowed);
-  const asked = allowed.filter((name) => rights!.get(name)?.(AclOperation.DESCRIBE_CONFIGS) !== false);
+async function retentionsOf(cluster: Cluster, topics: readonly string[]) {
+  const asked = [...await topicsAllowing(cluster, topics, AclOperation.DESCRIBE_CONFIGS)];
   const [policies, times, sizes] = await Promise.all(
     ["cleanup.policy", "retention.ms", "retention.bytes"].map((name) =>
       topicConfigValues(cluster, asked, name)
@@ -74,12 +72,12 @@ export const listTopics = operation({
     retention: withDefault(boolean({ description: "Include what each topic keeps." }), false),
   },
   output: struct({ topics: list(topicSummary, { description: "Sorted by name." }), warnings }),
-  async run(cluster, { internal, name: only, retention }, caller) {
+  async run(cluster, { internal, name: only, retention }) {
     const visible = (await topicsOf(cluster)).filter(({ name, isInternal }) =>
-      (internal || !isInternal) && (only ?? name) === name && caller.has(TopicRight.DESCRIBE, name)
+      (internal || !isInternal) && (only ?? name) === name
     );
     const { factors, warning } = await replicationFactors(cluster, visible);
-    const retentions = await retentionsOf(cluster, retention ? visible.map(({ name }) => name) : [], caller);
+    const retentions = await retentionsOf(cluster, retention ? visible.map(({ name }) => name) : []);
     return {
       topics: visible.map(({ name, topicId, isInternal, partitions }) => ({
         ...{ name, topicId, isInternal, partitions: partitions.length },
@@ -111,9 +109,9 @@ export const describeTopic = operation({
         "The client whose hash has placed the newest keys. Null with one partition, without keys, or without READ.",
     })),
   }),
-  async run(cluster, { topic }, caller) {
+  async run(cluster, { topic }) {
     const { name, topicId, isInternal, partitions } = await freshTopic(cluster, topic);
-    const hasPlacement = !isInternal && partitions.length > 1 && caller.has(TopicRight.READ, name);
+    const hasPlacement = !isInternal && partitions.length > 1;
     const [states, configs, partitioner] = await Promise.all([
       partitionStates(cluster, name, partitions),
       describeConfigs(cluster, { type: ResourceType.TOPIC, name }),

@@ -139,10 +139,11 @@ export async function isHidden(cluster: Cluster, topic: string): Promise<boolean
 }
 
 /**
- * Throws `BrokerError` if the client is not authorized to describe the topic. Used where a result that silently omits
- * the topic would be misleading.
+ * Throws `BrokerError` if the client is not authorized to describe one of the topics. Used where a result that silently
+ * omits the topic would be misleading.
  */
-export async function mustSeeTopic(cluster: Cluster, topic: string): Promise<void> {
-  if (!await isHidden(cluster, topic)) return;
-  mustSucceed(`topic "${topic}"`, { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED });
+export async function mustSeeTopics(cluster: Cluster, names: readonly string[]): Promise<void> {
+  const { topics } = await cluster.refresh(names);
+  const hidden = topics.find(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+  if (hidden !== undefined) mustSucceed(`topic "${hidden.name}"`, hidden);
 }

@@ -9,12 +9,10 @@ import { describeGroups, listGroups } from "../../client/group/group_admin.ts";
 import { lagsOf } from "../../client/group/lag.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { EARLIEST, LATEST, reachableOffsets } from "../../client/offsets.ts";
-import { APPLICATION_ENTRY, applicationTopic, readEntries } from "../../client/stream_application.ts";
+import { APPLICATION_ENTRY, readEntries } from "../../client/stream_application.ts";
 import type { RetentionLimits } from "../../config/changes/losses.ts";
 import { firstOf } from "../../core/text/amounts.ts";
 import { programOf, programsAmong } from "../../core/topic_names.ts";
-import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
-import { anybody, type Caller } from "../operation.ts";
 import { listProducers } from "./describe.ts";
 
 const MAX_NAMED = 5;
@@ -63,11 +61,11 @@ export async function listPrograms(cluster: Cluster): Promise<string[]> {
 }
 
 /** Warns of the stream programs whose state is divided like a topic that gets more partitions; null if there is none. */
-export async function endedPrograms(cluster: Cluster, topic: string, caller: Caller): Promise<string | null> {
+export async function endedPrograms(cluster: Cluster, topic: string): Promise<string | null> {
   const programs = await listPrograms(cluster);
   const owner = programOf(topic, programs);
   const found = await Promise.all(
-    programs.filter((id) => caller.has(TopicRight.DESCRIBE, applicationTopic(id))).map((id) =>
+    programs.map((id) =>
       id === owner ? [id] : keepsStateBy(cluster, id, topic).then((keeps) => keeps ? [id] : [], unseen)
     ),
   );
@@ -97,7 +95,7 @@ export async function usesOf(cluster: Cluster): Promise<(topic: string) => Promi
   return async (topic) => {
     const producers = programs.size === 0
       ? []
-      : await listProducers.run(cluster, { topic }, anybody).then((one) => one.producers, unseen);
+      : await listProducers.run(cluster, { topic }).then((one) => one.producers, unseen);
     const readers = active.filter(({ members }) => members.some(({ assigned }) => assigned?.has(topic)));
     return [
       ...phrase(
@@ -153,11 +151,9 @@ export async function keptOffsets(
 export async function overtakenGroups(
   cluster: Cluster,
   keptOf: (topic: string) => Promise<KeptOffsets | null>,
-  caller: Caller,
 ): Promise<string | null> {
   const find = async () => {
-    const groups = (await listGroups(cluster, { onUnreachable: () => {} }))
-      .filter(({ groupId }) => caller.has(GroupRight.DESCRIBE, groupId));
+    const groups = await listGroups(cluster, { onUnreachable: () => {} });
     // A member that is stuck before its first commit loses records too.
     const described = await describeGroups(cluster, groups.filter(({ state }) => state !== "Empty"));
     const unread = (await lagsOf(cluster, groups, described)).flatMap((lags, at) =>

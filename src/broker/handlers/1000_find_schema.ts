@@ -7,13 +7,12 @@ import { decodeUtf8, encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { findSchema } from "../../protocol/own/find_schema.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
-import type { AuditLog } from "../../server/access/audit_log.ts";
 import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 const MAX_MESSAGE_LENGTH = 8_000;
 
-export function findSchemaHandler(broker: BrokerContext, audit: AuditLog): Handler {
+export function findSchemaHandler(broker: BrokerContext): Handler {
   return handler(findSchema, async ({ subject, id, guid, schemaType, schema }, context) => {
     const text = schemaType === "" ? null : { type: schemaType, text: decodeUtf8(schema, 0, schema.length) };
     const found = await (await broker.schemas()).answer({
@@ -23,6 +22,7 @@ export function findSchemaHandler(broker: BrokerContext, audit: AuditLog): Handl
     }, {
       maySee: (topic) => broker.access.has(context, TopicRight.DESCRIBE, topic),
       mayChange: (topic) => broker.access.allows(context, TopicRight.WRITE, topic),
+      onRegistered: () => broker.audit.note(context, findSchema.name, [subject]),
     });
     const errorCode = ErrorCode.NONE;
     if ("code" in found) {
@@ -36,7 +36,6 @@ export function findSchemaHandler(broker: BrokerContext, audit: AuditLog): Handl
         references: [],
       };
     }
-    if (text !== null) audit.note(context, findSchema.name, [subject]);
     const { type, references } = found.source;
     return {
       ...{

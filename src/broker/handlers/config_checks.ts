@@ -48,7 +48,10 @@ export async function checkedConfigs(
   for (const resource of request.resources) {
     const verdict = loggersVerdict(broker, resource, { asker: context, ...request }) ??
       await configRefusal(broker, resource, context);
-    if (verdict !== null) verdicts.set(resource, verdict);
+    if (verdict === null) continue;
+    verdicts.set(resource, verdict);
+    const log = broker.audit.begin(context, incrementalAlterConfigs, { ...request, resources: [resource] });
+    log?.({ responses: [verdict] });
   }
   return await withVerdicts(request, verdicts, ask);
 }

@@ -59,13 +59,11 @@ import { listConnectionsHandler } from "./1001_list_connections.ts";
 import { shareJobsHandler } from "./1002_share_jobs.ts";
 import { forwardHandler } from "./1003_forward.ts";
 import { shareLocksHandler } from "./1004_share_locks.ts";
+import { impersonateHandler } from "./1010_impersonate.ts";
 import { forwardedHandlers } from "./forwarded.ts";
-import { AuditLog } from "../../server/access/audit_log.ts";
 
 export function brokerHandlers(broker: BrokerContext): Handler[] {
-  const { access, logger, platform: { clock } } = broker;
-  const audit = new AuditLog(access, { logger, clock });
-  return [
+  const local = [
     produceHandler(broker),
     fetchHandler(broker),
     listOffsetsHandler(broker),
@@ -79,7 +77,7 @@ export function brokerHandlers(broker: BrokerContext): Handler[] {
     syncGroupHandler(broker),
     describeGroupsHandler(broker),
     listGroupsHandler(broker),
-    audit.watched(deleteRecordsHandler(broker)),
+    deleteRecordsHandler(broker),
     initProducerIdHandler(broker),
     offsetForLeaderEpochHandler(broker),
     addPartitionsToTxnHandler(broker),
@@ -92,8 +90,8 @@ export function brokerHandlers(broker: BrokerContext): Handler[] {
     alterReplicaLogDirsHandler(broker),
     describeLogDirsHandler(broker),
     describeDelegationTokenHandler(broker),
-    audit.watched(deleteGroupsHandler(broker)),
-    audit.watched(offsetDeleteHandler(broker)),
+    deleteGroupsHandler(broker),
+    offsetDeleteHandler(broker),
     describeClientQuotasHandler(broker),
     describeUserScramCredentialsHandler(broker),
     fetchSnapshotHandler(broker),
@@ -115,14 +113,16 @@ export function brokerHandlers(broker: BrokerContext): Handler[] {
     streamsGroupHeartbeatHandler(broker),
     streamsGroupDescribeHandler(broker),
     describeShareGroupOffsetsHandler(broker),
-    audit.watched(alterShareGroupOffsetsHandler(broker)),
-    audit.watched(deleteShareGroupOffsetsHandler(broker)),
+    alterShareGroupOffsetsHandler(broker),
+    deleteShareGroupOffsetsHandler(broker),
     topologyDescriptionUpdateHandler(broker),
-    findSchemaHandler(broker, audit),
+    findSchemaHandler(broker),
     listConnectionsHandler(broker),
     shareJobsHandler(broker),
     shareLocksHandler(broker),
+    impersonateHandler(broker),
     ...broker.config.get("replica.forwarding.enable") ? [forwardHandler(broker)] : [],
-    ...forwardedHandlers(broker),
   ];
+  // The controller logs the changes of forwarded requests.
+  return [...local.map((one) => broker.audit.watched(one)), ...forwardedHandlers(broker)];
 }

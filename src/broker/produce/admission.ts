@@ -22,10 +22,13 @@ import { mayWritePrograms, signedBatch } from "./program_records.ts";
 import { inTopicCodec, type ReadyBatch } from "./recompression.ts";
 import { type SchemaRules, schemaRulesOf } from "./schema_rules.ts";
 import { admissionRefusal } from "../transactions/errors.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import { hasScramCredential } from "../../metadata/users.ts";
 
 export interface AdmissionParts {
   readonly config: BrokerConfig;
   readonly access: Access;
+  readonly metadata: { readonly image: MetadataImage };
   readonly replicas: ReplicaManager;
   readonly diskGuard: DiskGuard;
   readonly schemaChecks: SchemaChecks;
@@ -111,7 +114,9 @@ function refuse(errorCode: number, message: string | null = null): Refusal {
 function signProgram(offer: Offer): Verdict {
   const { context } = offer.attempt;
   if (!mayWritePrograms(offer.broker.access, context)) return refuse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
-  const signed = signedBatch(offer.data.records, context.connection.principal);
+  const { principal } = context.connection;
+  const hasPassword = hasScramCredential(offer.broker.metadata.image, principal.name);
+  const signed = signedBatch(offer.data.records, principal, { hasPassword });
   if (signed === null) {
     const message =
       `"${PROGRAMS_TOPIC}" accepts only one valid record batch, uncompressed and not transactional`;

@@ -21,12 +21,16 @@ import {
   type Prepared,
   type Verdict,
 } from "./admission.ts";
+import { PROGRAMS_TOPIC } from "../../protocol/records/stream_programs.ts";
+import type { AuditLog } from "../../server/access/audit_log.ts";
+import { programChanges } from "./program_records.ts";
 
 /** For each partition of a Produce request: the verification guard for its append, or an error code. */
 export type Admissions = ReadonlyMap<PartitionData, VerificationGuard | number>;
 
 interface AppendParts extends AdmissionParts {
   readonly platform: Platform;
+  readonly audit: AuditLog;
 }
 
 export type PartitionData = ProduceRequest["topicData"][number]["partitionData"][number];
@@ -137,6 +141,7 @@ function tryAppend(
   if (result.error !== null) return refusalOfLog(offer, result);
   const count = result.duplicate ? 0 : result.lastOffset - result.baseOffset + 1;
   broker.replicas.counters.onAppend(partition.traffic, result.duplicate ? 0 : offer.records.length, count);
+  if (name === PROGRAMS_TOPIC) broker.audit.note(attempt.context, "Produce", programChanges(offer.records));
   const delayMs = partition.producerDelayMs;
   if (delayMs > 0) attempt.context.connection.mute(delayMs);
   const answer = accepted(data.index, result);

@@ -17,6 +17,7 @@ import type { VersionRange } from "../../protocol/versions.ts";
 import type { ClientLogin } from "../../security/sasl/client_login.ts";
 import { NotServedError } from "../errors.ts";
 import { PUSHED } from "../../protocol/own/forward.ts";
+import { impersonate } from "../../protocol/own/impersonate.ts";
 import { type BrokerWatch, unlessFenced, watchWait } from "./broker_watch.ts";
 import { readFrames } from "./frame_reader.ts";
 import { ResponseBuffer } from "./response_buffer.ts";
@@ -46,8 +47,28 @@ export interface ClientConnectionOptions {
   readonly timesOutAlone?: boolean;
   /** The SASL login; null or omitted if the broker requires none. */
   readonly login?: ClientLogin | null;
+  /** The user as whom brokers must treat this connection, instead of the node that opens it. */
+  readonly impersonation?: Impersonation;
   /** Called when an open connection fails, or the other side closes it. */
   readonly onLost?: (address: Address, error: unknown) => void;
+}
+
+/** Sends a request and resolves with its response. */
+export type Send = <A extends Api>(
+  api: A,
+  request: Encodable<A["request"]>,
+  options: SendOptions & { readonly version: number },
+) => Promise<Decoded<A["response"]>>;
+
+/** A user for whom a node sends requests. */
+export interface Impersonation {
+  readonly user: string;
+  readonly host: string;
+  /**
+   * Wraps the requests of a connection whose broker does not accept the user's identity. That broker would execute
+   * them with the node's permissions, so the wrapper must authorize each one.
+   */
+  authorizeLocally(send: Send): Promise<Send>;
 }
 
 /** How one request is sent. */
@@ -118,6 +139,8 @@ export class ClientConnection {
   /** The sum of the throttle times in all responses, and the one in the last response, in milliseconds (KIP-219). */
   #throttledMs = 0;
   #lastThrottleMs = 0;
+  /** Authorizes and sends each request of an impersonated user; null if the broker authorizes them. */
+  #sendAuthorized: Send | null = null;
 
   private constructor(stream: Connection, address: Address, options: ClientConnectionOptions) {
     this.#stream = stream;
@@ -141,6 +164,7 @@ export class ClientConnection {
       await connection.#negotiate(timeoutMs);
       // Connections within the process need no login.
       if (options.login && address.host !== MEMORY_HOST) await connection.#logIn(options.login, timeoutMs);
+      if (options.impersonation) await connection.#impersonate(options.impersonation, timeoutMs);
     } catch (error) {
       connection.close();
       const { login } = options;
@@ -184,6 +208,17 @@ export class ClientConnection {
     const known = this.versionsOf(api);
     if (known === undefined) return Promise.reject(new NotServedError(api.name, this.address));
     const version = Math.min(options.version ?? known.max, known.max);
+    return this.#sendAuthorized === null
+      ? this.#sendWhenAuthenticated(api, version, request, options)
+      : this.#sendAuthorized(api, request, { ...options, version });
+  }
+
+  #sendWhenAuthenticated<A extends Api>(
+    api: A,
+    version: number,
+    request: Encodable<A["request"]>,
+    options: SendOptions,
+  ): Promise<Decoded<A["response"]>> {
     this.#probeIfQuiet();
     if (this.#renewing === null) return this.#send(api, version, request, options);
     return this.#renewing.then(() => this.#send(api, version, request, options));
@@ -191,7 +226,7 @@ export class ClientConnection {
 
   /** Sends a request of version 0 that has no response. A failure closes the connection. */
   post<A extends Api>(api: A, request: Encodable<A["request"]>): void {
-    if (!this.closed && this.#renewing === null) {
+    if (!this.closed && this.#renewing === null && this.#sendAuthorized === null) {
       return this.#post(this.#encode(api, 0, request, { correlationId: 0, sizeHintBytes: 0 }));
     }
     this.send(api, request, { version: 0, noResponse: true }).catch((error) => this.close(error));
@@ -255,6 +290,16 @@ export class ClientConnection {
     for (const one of response.apiKeys) {
       this.#versions.set(one.apiKey, { min: one.minVersion, max: one.maxVersion });
     }
+  }
+
+  async #impersonate({ user, host, authorizeLocally }: Impersonation, timeoutMs: number): Promise<void> {
+    if (this.versionsOf(impersonate) !== undefined) {
+      const { errorCode } = await this.send(impersonate, { user, host }, { timeoutMs });
+      if (errorCode === ErrorCode.NONE) return;
+    }
+    this.#sendAuthorized = await authorizeLocally((api, request, options) =>
+      this.#sendWhenAuthenticated(api, options.version, request, options)
+    );
   }
 
   /** Logs in, and schedules a re-authentication before the session expires. */

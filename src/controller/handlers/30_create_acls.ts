@@ -14,6 +14,7 @@ import {
 } from "../../protocol/messages/30_create_acls.ts";
 import { refusalOf } from "../../protocol/refusals.ts";
 import { type Acl, aclKey } from "../../security/acl/acl.ts";
+import { AclIndex, type AclMap } from "../../security/acl/acl_index.ts";
 import { MAX_ACLS_PER_REQUEST, newAclProblem } from "../../security/acl/new_acl.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
 import { NO_AUTHORIZER } from "../../server/shared_apis/describe_acls.ts";
@@ -22,10 +23,13 @@ import type { ControllerContext, Plan, PlanPoint } from "../context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
 
 export function createAclsHandler(controller: ControllerContext): Handler {
+  // The authorizer's index lacks the ACLs that are not committed yet.
+  let index: AclIndex | null = null;
+  const indexOf = (acls: AclMap) => index = AclIndex.of(acls, index);
   return handler(createAcls, async (request) => {
     if (!controller.access.isRestricted) return refusalOf(createAcls, request, NO_AUTHORIZER);
     const what = createAcls.name;
-    const outcome = await controller.write((at) => plan(controller, at, request), { what });
+    const outcome = await controller.write((at) => plan(controller, { ...at, indexOf }, request), { what });
     if (!isRefusal(outcome)) return { results: outcome.result };
     return refusalOf(createAcls, request, errorOf(outcome));
   }, { needs: controller.access.onCluster(ClusterRight.ALTER) });
@@ -37,17 +41,20 @@ export function createAclsHandler(controller: ControllerContext): Handler {
  */
 function* plan(
   { platform }: ControllerContext,
-  { image, view }: PlanPoint,
+  { image, view, indexOf }: PlanPoint & { indexOf(acls: AclMap): AclIndex },
   { creations }: CreateAclsRequest,
 ): Generator<void, Plan<CreateAclsResponse["results"]> | Refusal> {
   if (creations.length > MAX_ACLS_PER_REQUEST) {
     const message = `A request may add ${MAX_ACLS_PER_REQUEST} ACLs at most, not ${creations.length}.`;
     return refuse(ErrorCode.POLICY_VIOLATION, message);
   }
-  const names = new Set(creations.map(({ resourceName }) => resourceName));
+  const resources = Map.groupBy(creations, (one) => `${one.resourceType}:${one.resourceName}`);
+  const principals = new Set(creations.map(({ principal }) => principal));
   const known = new Set<string>();
-  for (const acl of image.acls.values()) {
-    if (names.has(acl.resourceName)) known.add(aclKey(acl));
+  for (const [first] of resources.values()) {
+    for (const acl of indexOf(image.acls).about(first!.resourceType, first!.resourceName)) {
+      if (principals.has(acl.principal)) known.add(aclKey(acl));
+    }
     yield;
   }
   const allowsRanges = view.metadataVersion >= MetadataVersion.V4_4_IV1;

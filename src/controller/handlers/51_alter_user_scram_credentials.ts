@@ -2,11 +2,14 @@
  * AlterUserScramCredentials (51), version 0: creates, changes and deletes SCRAM credentials (KIP-554). Clients send the
  * salted password. The controller stores only keys that are derived from it. These keys are not enough to log in (RFC
  * 5802).
+ *
+ * Unlike Kafka, deleting the last credential of a user also removes the delegation tokens that it owns or has created.
  */
 
 import { mapSteps, waitFor } from "../../core/work/steps.ts";
 import { type MetadataImage, scramKey } from "../../metadata/image.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
+import { scramMechanismsOf } from "../../metadata/users.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
   alterUserScramCredentials,
@@ -37,7 +40,13 @@ export function alterUserScramCredentialsHandler(controller: ControllerContext):
         user,
         change: changeOf(deletionsOf.get(user) ?? [], upsertionsOf.get(user) ?? [], image),
       }));
-      const records = decided.flatMap(({ change }) => isRefusal(change) ? [] : [change]);
+      const deleted = decided.filter(({ user, change }) =>
+        !isRefusal(change) && deletionsOf.has(user) && scramMechanismsOf(image, user).length === 1
+      );
+      const records = [
+        ...decided.flatMap(({ change }) => isRefusal(change) ? [] : [change]),
+        ...tokenRemovals(image, new Set(deleted.map(({ user }) => `User:${user}`))),
+      ];
       // Sorts the results in Kafka's order: deleted credentials, then new credentials, then rejected changes.
       const rankOf = ({ user, change }: typeof decided[number]) =>
         isRefusal(change) ? 2 : deletionsOf.has(user) ? 0 : 1;
@@ -49,6 +58,13 @@ export function alterUserScramCredentialsHandler(controller: ControllerContext):
       : outcome.result.map(({ user, change }) => ({ user, ...errorOf(change) }));
     return { results };
   }, { needs: controller.access.onCluster(ClusterRight.ALTER) });
+}
+
+function tokenRemovals(image: MetadataImage, principals: ReadonlySet<string>): MetadataRecordDraft[] {
+  if (principals.size === 0) return [];
+  return [...image.delegationTokens.values()]
+    .filter(({ owner, requester }) => principals.has(owner) || principals.has(requester))
+    .map(({ tokenId }) => ({ type: "RemoveDelegationTokenRecord", data: { tokenId } }));
 }
 
 /** Derives the keys to store from a requested salted password. `credential` is null for an unknown mechanism. */

@@ -41,10 +41,13 @@ import { addRaftVoterHandler } from "./80_add_raft_voter.ts";
 import { removeRaftVoterHandler } from "./81_remove_raft_voter.ts";
 import { updateRaftVoterHandler } from "./82_update_raft_voter.ts";
 import { unregisterControllerHandler } from "./94_unregister_controller.ts";
+import { lookupsOf } from "../../metadata/lookups.ts";
 
 export function controllerHandlers(controller: ControllerContext): readonly Handler[] {
-  const { access, logger, platform: { clock } } = controller;
-  const audit = new AuditLog(access, { logger, clock });
+  const audit = new AuditLog(controller.access, {
+    logger: controller.logger,
+    metadata: () => lookupsOf(controller.quorum.image),
+  });
   const handlers = [
     fetchHandler,
     createTopicsHandler,

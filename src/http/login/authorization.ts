@@ -1,12 +1,11 @@
 /**
- * Checks the permissions of the user who sent an HTTP request. This check must run before the request is handled,
- * because the node executes the request as its own principal, which has all permissions.
+ * Gives each HTTP request the identity of its sender. A REST route sends Kafka requests with that identity, so the
+ * brokers authorize it. The other endpoints read the node's own data, and their permissions are checked here.
  */
 
 import { type HttpHandler, type HttpRequestInfo, isEventStream, streamedWhile } from "../../platform/http.ts";
 import type { Client } from "../../security/acl/authorizer.ts";
 import { AclOperation, nameOf, ResourceType } from "../../security/acl/names.ts";
-import type { Right } from "../../security/acl/rights.ts";
 import { ANONYMOUS, type Principal, principalText } from "../../security/principal.ts";
 import { refusal, relativePath, wantsPage } from "./answers.ts";
 import { type Need, needsOf } from "./needs.ts";
@@ -15,7 +14,7 @@ import type { DigestOf } from "./sessions.ts";
 import { Problem } from "../../admin/problem.ts";
 import type { Sender, SentHandler } from "../sender.ts";
 import { pathOf } from "../origin/url.ts";
-import { loggedText } from "../../admin/change.ts";
+import { matchRoute } from "../rest/routes.ts";
 
 const LOGIN_HINT = "Authentication is disabled on this node; enable it with http.login=true.";
 
@@ -38,15 +37,9 @@ export interface AuthorizationParts {
   /** Returns whether a client has a permission, and logs a denial. */
   allows(client: Client, need: Need): boolean;
   /** Returns whether a client has a permission, without logging a denial. */
-  has(client: Client, right: Right, name?: string): boolean;
-  /** Returns whether a request that needs this permission would create a topic. */
-  makesTopic(need: Need): boolean;
-  /** Adds a change to the audit log. */
-  noteChange(
-    client: Client,
-    request: { readonly method: string; readonly path: string },
-    changes: readonly string[],
-  ): void;
+  has(client: Client, need: Need): boolean;
+  /** Adds a change of the schema registry to the audit log. */
+  onSchemaChange(client: Client, method: string, path: string): void;
 }
 
 export class Authorization {
@@ -67,15 +60,28 @@ export class Authorization {
       const principal = await identify(request, info);
       if (principal instanceof Response) return principal;
       const client = { principal, remote: info.remote };
-      const needs = needsOf(request.method, pathname);
+      const isRoute = Boolean(matchRoute(request.method, pathname)?.entry);
+      const needs = isRoute ? [] : needsOf(request.method, pathname);
       const missing = needs.filter((need) => !this.#parts.allows(client, need));
       if (missing.length > 0) return refuse(request, principal, missing);
       const sender = this.#senderOf(client, request.method, pathname);
-      const makesTopic = needs.some((need) => this.#parts.makesTopic(need));
       const response = await handler(request, { remote: info.remote, sender });
-      if (makesTopic && response.ok) sender.noteChange();
+      if (isRoute && response.status === 403) return await this.#explained(request, response, client);
       return this.#endingWith(response, client, needs);
     };
+  }
+
+  /** Adds the missing permissions to a broker's refusal, which names only a type of resource. */
+  async #explained(request: Request, response: Response, client: Client): Promise<Response> {
+    const missing = needsOf(request.method, pathOf(request.url)).filter((need) =>
+      !this.#parts.has(client, need)
+    );
+    if (missing.length === 0 || response.body === null) return response;
+    const problem = await response.clone().json();
+    if (!problem.error?.endsWith("_AUTHORIZATION_FAILED")) return response;
+    if (wantsPage(request)) return refuse(request, client.principal, missing);
+    const detail = `${problem.detail}. ${missingRightsText(client.principal, missing)}`;
+    return new Response(`${JSON.stringify({ ...problem, detail })}\n`, response);
   }
 
   /**
@@ -97,19 +103,15 @@ export class Authorization {
   }
 
   #senderOf(client: Client, method: string, path: string): Sender {
-    const { has, allows, noteChange } = this.#parts;
-    let isNoted = false;
+    const { has, allows, onSchemaChange } = this.#parts;
     return {
-      has: (right, name) => has(client, right, name),
+      client,
+      has: (right, name) => has(client, { right, name: name ?? null }),
       demand(right, name) {
         const need = { right, name: name ?? null };
         if (!allows(client, need)) throw new Problem(403, missingRightsText(client.principal, [need]));
       },
-      user: client.principal.name,
-      noteChange(changes = []) {
-        if (!isNoted) noteChange(client, { method, path }, changes.map(loggedText));
-        isNoted = true;
-      },
+      onSchemaChange: () => onSchemaChange(client, method, path),
     };
   }
 }

@@ -21,13 +21,16 @@ export interface Need {
 
 const UNKNOWN: readonly Need[] = [{ right: ClusterRight.ALTER, name: null }];
 
-const match = matcherOf<Omit<Endpoint, "answer">>([
+/** All endpoints of a node, except those of the schema registry. */
+export const nodeEndpoints: readonly Omit<Endpoint, "answer">[] = [
   ...restEndpoints,
   ...healthEndpoints,
   ...metricsEndpoints,
   ...pageEndpoints,
   ...activityEndpoints,
-]);
+];
+
+const match = matcherOf(nodeEndpoints);
 
 /** For each resource type, the path parameter that holds the resource's name. */
 const NAMED_BY: Readonly<Record<number, string>> = {

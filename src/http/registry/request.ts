@@ -3,7 +3,7 @@
 import { isFields } from "../../core/text/exact_json.ts";
 import { refusals, RegistryError } from "../../registry/errors.ts";
 import type { SchemaReference } from "../../registry/records.ts";
-import type { Registry } from "../../registry/registry.ts";
+import type { Decide, Registry } from "../../registry/registry.ts";
 import type { SentSchema } from "../../registry/changes/sent.ts";
 import { isValidSubject, parseSubject, subjectText, topicOf } from "../../registry/subjects.ts";
 import type { SchemaType } from "../../schemas/schema.ts";
@@ -19,6 +19,8 @@ export interface RegistryRequest {
   readonly clusterId: string;
   readonly registry: Registry;
   readonly sender: Sender;
+  /** Changes the registry, and logs the change with the sender. */
+  change<T>(decide: Decide<T>): Promise<T>;
   /** The decoded path parameters, by name. */
   readonly params: Readonly<Record<string, string>>;
   readonly query: URLSearchParams;

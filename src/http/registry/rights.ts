@@ -31,12 +31,7 @@ export function demandSight(sender: Sender, subject: string | null): void {
 export function demandChange(sender: Sender, subject: string | null): void {
   if (isShared(subject)) {
     if (!sender.has(ClusterRight.ALTER)) sender.demand(ClusterRight.ALTER_CONFIGS);
-  } else if (!sender.has(TopicRight.WRITE, topicOf(subject!))) {
-    // Requires only WRITE on the topic, not CREATE. A schema may be registered before its topic exists, but that does
-    // not create the topic.
-    sender.demand(TopicRight.WRITE, topicOf(subject!));
-  }
-  sender.noteChange();
+  } else sender.demand(TopicRight.WRITE, topicOf(subject!));
 }
 
 /** Returns whether `subject` stands for a whole context or the whole registry, rather than for a single subject. */

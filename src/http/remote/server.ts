@@ -132,7 +132,7 @@ export class RemoteServer {
           throw new Problem(403, "changes are not allowed, because this dashboard runs with --read-only");
         }
       },
-      noteChange(changes) {
+      onChange(changes) {
         if (!isNoted) onChange({ ...change, changes });
         isNoted = true;
       },

@@ -66,6 +66,7 @@ export class Site {
     const context: RemoteContext = {
       ...{ config, load, clock, timers, random, logger },
       cluster: () => cluster,
+      clientOptions: () => options,
       stopping: this.#stopping.signal,
       schemas: isVisitor ? guardedSchemas(openSchemas(cluster), cluster) : openSchemas(cluster),
       past: () => recorder.past,
@@ -95,7 +96,7 @@ export class Site {
       if (
         response.ok && !new URL(request.url).searchParams.has("plan") &&
         isRegistryChange(request.method, pathOf(request.url))
-      ) sender.noteChange();
+      ) sender.onChange?.();
       return response;
     });
   }

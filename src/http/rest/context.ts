@@ -1,31 +1,23 @@
 /**
- * The shared resources of the REST routes: concurrency limits, and separate Kafka clients so that slow requests do not
- * block others.
+ * The resources of the REST routes for one user. A route reaches brokers only through the Kafka clients here, which all
+ * have that user's identity. There are several clients, so that slow requests do not block others.
  */
 
-import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import { Cluster } from "../../client/cluster.ts";
 import type { ReadableRecords } from "../../registry/reading/readable_records.ts";
-import type { ConsoleContext } from "../context.ts";
+import type { RouteContext } from "../context.ts";
 import type { Sender } from "../sender.ts";
 import { Problem } from "../../admin/problem.ts";
-import { BodyReader } from "./body/body.ts";
-import { Seats } from "./groups/seats.ts";
-import { Limiter } from "./limiter.ts";
+import type { BodyReader } from "./body/body.ts";
+import type { Seats } from "./groups/seats.ts";
+import type { Limiter } from "./limiter.ts";
 import { Partitioners } from "./records/write/partitioners.ts";
 import { Producers } from "./records/write/producers.ts";
-import { readableRecords, RecordView, type ViewChoice } from "./records/record_view.ts";
-import { TransactionalIds } from "./records/write/transactional_ids.ts";
+import { RecordView, type ViewChoice } from "./records/record_view.ts";
+import type { TransactionalIds } from "./records/write/transactional_ids.ts";
+import type { Client } from "../../security/acl/authorizer.ts";
+import type { SharedResources } from "./shared.ts";
 
-/**
- * The maximum numbers of concurrent requests, by kind:
- * - `MAX_STREAMS`: streams that follow a topic
- * - `MAX_WAITING`: requests that wait for records or for a rebalance
- * - `MAX_CONTROLLING`: requests to the controller
- */
-const MAX_STREAMS = 64;
-const MAX_WAITING = 64;
-const MAX_CONTROLLING = 32;
 /** The maximum size in bytes of a body that does not contain records. */
 export const MAX_BODY_BYTES = 1_048_576;
 /** The most records in one body. */
@@ -36,7 +28,7 @@ const CONNECT_TIMEOUT_MS = 3_000;
 const REQUEST_TIMEOUT_MS = 15_000;
 
 export class RestContext {
-  readonly http: ConsoleContext;
+  readonly http: RouteContext;
   readonly streams: Limiter;
   readonly waiting: Limiter;
   readonly controlling: Limiter;
@@ -45,26 +37,27 @@ export class RestContext {
   readonly bodies: BodyReader;
   readonly readable: ReadableRecords;
   readonly partitioners = new Partitioners(() => this.reading);
-  readonly seats = new Seats();
+  readonly seats: Seats;
   /** The pool of idle Kafka clients, for requests that need exclusive use of a client. */
   readonly #idle: Cluster[] = [];
   readonly #opened = new Set<Cluster>();
-  readonly #stopTasks = new Set<() => void>();
-  #isStopping = false;
+  readonly #stopTasks: Set<() => void>;
+  readonly #client: Client;
   #reading: Cluster | null = null;
   #grouping: Cluster | null = null;
 
-  constructor(http: ConsoleContext) {
+  constructor(shared: SharedResources, client: Client) {
+    const { http } = shared;
     this.http = http;
-    this.readable = readableRecords(http);
-    this.streams = new Limiter(MAX_STREAMS, "streams");
-    this.waiting = new Limiter(MAX_WAITING, "waiting requests");
-    this.controlling = new Limiter(MAX_CONTROLLING, "requests to the controller");
-    http.stopping.addEventListener("abort", () => void this.close());
-    this.bodies = new BodyReader(http);
-    this.transactionalIds = new TransactionalIds(
-      `sluice-rest-${uuidFromRandom((length) => http.random.bytes(length))}`,
-    );
+    this.streams = shared.streams;
+    this.waiting = shared.waiting;
+    this.controlling = shared.controlling;
+    this.transactionalIds = shared.transactionalIds;
+    this.bodies = shared.bodies;
+    this.readable = shared.readable;
+    this.seats = shared.seats;
+    this.#stopTasks = shared.stopTasks;
+    this.#client = client;
     this.producers = new Producers(
       () => this.#open(),
       http.config.get("auto.create.topics.enable"),
@@ -119,21 +112,15 @@ export class RestContext {
     this.#stopTasks.delete(task);
   }
 
-  /**
-   * Ends the streams, waits briefly for records that are being stored, and closes the clients. Refuses later
-   * requests.
-   */
+  /** Waits briefly for records that are being stored, and closes the clients. Streams have their own clients. */
   async close(): Promise<void> {
-    this.#isStopping = true;
-    for (const task of [...this.#stopTasks]) task();
     await this.producers.close(this.http.timers);
-    this.bodies.close();
     for (const cluster of this.#opened) cluster.close();
   }
 
   /** Throws a {@link Problem} with status 503 if the node is stopping. */
   checkServing(): void {
-    if (this.#isStopping) throw new Problem(503, "the server is stopping; try another node");
+    if (this.http.stopping.aborted) throw new Problem(503, "the server is stopping; try another node");
   }
 
   #open(): Cluster {
@@ -144,7 +131,7 @@ export class RestContext {
 
   #newCluster(clientId: string): Cluster {
     return new Cluster({
-      ...this.http.cluster().options,
+      ...this.http.clientOptions(this.#client),
       clientId,
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
       connectTimeoutMs: CONNECT_TIMEOUT_MS,

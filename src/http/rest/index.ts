@@ -3,24 +3,24 @@
 import { VERSION } from "../../core/version.ts";
 import { lazily } from "../../core/work/lazily.ts";
 import type { App } from "../app.ts";
-import type { ConsoleContext } from "../context.ts";
+import type { RouteContext } from "../context.ts";
 import { jsonText } from "../json.ts";
-import { RestContext } from "./context.ts";
 import { openApiOf } from "./openapi.ts";
 import { quickProduce } from "./records/write/quick_produce.ts";
 import { type Endpoint, get, withContext } from "../router.ts";
 import { routes } from "./routes.ts";
 import { RouteServer } from "./serve.ts";
+import { UserContexts } from "./user_contexts.ts";
 
 const openApiText = lazily(() => jsonText(openApiOf(routes, { version: VERSION })));
 
-export const restEndpoints: readonly Endpoint<RestContext>[] = [
-  ...routes.map((route): Endpoint<RestContext> => ({
+export const restEndpoints: readonly Endpoint<UserContexts>[] = [
+  ...routes.map((route): Endpoint<UserContexts> => ({
     method: route.method,
     path: route.path,
     needs: route.needs,
-    answer: ({ request, params, sender }, rest) =>
-      new RouteServer(route, rest).answer(request, params, sender),
+    answer: ({ request, params, sender }, contexts) =>
+      contexts.use(sender, (rest) => new RouteServer(route, rest).answer(request, params, sender)),
   })),
   get(
     "/openapi.json",
@@ -31,8 +31,8 @@ export const restEndpoints: readonly Endpoint<RestContext>[] = [
 
 /** Creates the endpoints of the REST interface, and a fast path for produce requests, which are the most frequent. */
 export function openRest(
-  context: ConsoleContext,
+  context: RouteContext,
 ): { endpoints: Endpoint[]; quick: NonNullable<App["quick"]> } {
-  const rest = new RestContext(context);
-  return { endpoints: withContext(restEndpoints, rest), quick: quickProduce(rest) };
+  const contexts = new UserContexts(context);
+  return { endpoints: withContext(restEndpoints, contexts), quick: quickProduce(contexts) };
 }

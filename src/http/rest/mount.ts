@@ -61,14 +61,14 @@ export function mount(operation: AnyOperation): Route {
       if (hasPlan && plan) {
         return {
           status: 200,
-          body: await withClient(rest, waitsFor, (cluster) => operation.preview(cluster, given, sender)),
+          body: await withClient(rest, waitsFor, (cluster) => operation.preview(cluster, given)),
         };
       }
-      const caller = { ...sender, ifPlan: ifPlan as string | undefined };
-      const result = await withClient(rest, waitsFor, (cluster) => operation.run(cluster, given, caller));
+      const options = { ifPlan: ifPlan as string | undefined, onChange: sender.onChange };
+      const result = await withClient(rest, waitsFor, (cluster) => operation.run(cluster, given, options));
       const isUnchanged = method === "GET" || operation.isDryRun?.(given) ||
         operation.hasStarted?.(result) === false;
-      if (!isUnchanged && !hasPlan) sender.noteChange();
+      if (!isUnchanged && !hasPlan) sender.onChange?.();
       return { body: result, ...isUnchanged && output !== undefined && { status: 200 } };
     },
   };

@@ -31,8 +31,8 @@ export interface RouteDefinition<P extends Shape, Q extends Shape, B, R> {
   /** The path, with parameter names in braces. */
   readonly path: string;
   /**
-   * The permissions that a client needs when login is enabled. They are checked on the topic and the group in the URL
-   * path. If the path has no topic, the client needs the topic permissions on all topics.
+   * The permissions that a client needs on the topic and the group in the path. The brokers enforce them; this list
+   * only explains a refusal.
    */
   readonly needs: readonly Right[];
   /** The route's name in clients that are generated from the OpenAPI document. */

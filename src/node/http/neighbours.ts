@@ -72,7 +72,8 @@ export function withNeighbours(
     }
     const headers = new Headers({ [KEY_HEADER]: key, "accept-encoding": "identity" });
     copyHeaders(PASSED_HEADERS, request.headers, headers);
-    if (info.sender?.user !== undefined) headers.set(USER_HEADER, encodeURIComponent(info.sender.user));
+    const user = info.sender?.client?.principal.name;
+    if (user !== undefined) headers.set(USER_HEADER, encodeURIComponent(user));
     try {
       const url = `http://${formatAddress(address)}${path}`;
       const { body, status, headers: answered } = await http.fetchDirect(

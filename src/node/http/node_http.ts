@@ -29,6 +29,7 @@ import type { NodeContext } from "../node_context.ts";
 import { ConnectionRoom } from "./connection_room.ts";
 import { NodeHealth } from "./health.ts";
 import { withLogin } from "./http_login.ts";
+import { HttpUsers } from "./http_users.ts";
 import { LoopDelay } from "./loop_delay.ts";
 import { NodeMetrics } from "./metrics_source.ts";
 import { onlyFromNeighbours, withNeighbours } from "./neighbours.ts";
@@ -79,6 +80,7 @@ export class NodeHttp {
   /** The listeners of the schema registry. */
   readonly #registries: HttpServer[] = [];
   #registryHandler: HttpHandler = starting;
+  readonly #users: HttpUsers;
   readonly #room: ConnectionRoom;
   #serving: Serving | null = null;
   #timer: Timer | undefined;
@@ -86,6 +88,7 @@ export class NodeHttp {
 
   private constructor(context: NodeContext) {
     this.#context = context;
+    this.#users = new HttpUsers(context);
     this.#room = new ConnectionRoom(context.platform.disk, () => {
       const servers = [this.#server, ...this.#registries];
       return servers.map((one) => one?.closeIdle()).includes(true);
@@ -191,7 +194,7 @@ export class NodeHttp {
     const answer = neighbours === undefined || http === undefined
       ? handler
       : withNeighbours(handler, neighbours, { ownId: node.id, http });
-    const entered = await withLogin(answer, this.#context);
+    const entered = await withLogin(answer, this.#context, this.#users);
     const isHidden = neighbours !== undefined && this.#isHidden;
     this.#handler = isHidden
       ? onlyFromNeighbours(originCheck.before(entered), neighbours)
@@ -245,6 +248,8 @@ export class NodeHttp {
       logger,
       image: () => node.serving?.broker.image ?? node.quorum.image,
       cluster: () => serving.cluster ??= clients.open("sluice-http"),
+      clientOptions: (client) => this.#users.clientOptions(client),
+      hasHostAcls: () => this.#users.access.hasHostAcls,
       registry: () => schemas.open(),
       stopping: serving.stopping.signal,
       metrics: serving.metrics,

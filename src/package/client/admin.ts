@@ -63,7 +63,6 @@ async function runOperation(
   },
 ): Promise<unknown> {
   const { operations } = await import("../../admin/operations.ts");
-  const { anybody } = await import("../../admin/operation.ts");
   const { OperationError } = await import("../../admin/errors.ts");
   const { InvalidValue, struct } = await import("../../admin/schema.ts");
   const operation = operations.find((one) => one.name === name);
@@ -78,7 +77,7 @@ async function runOperation(
     if ("plan" in operation) {
       return await (isPreview
         ? operation.preview(cluster, given)
-        : operation.run(cluster, given, { ...anybody, ifPlan }));
+        : operation.run(cluster, given, { ifPlan }));
     }
     if (isPreview || ifPlan !== undefined) throw new UsageError(`${name}: this operation has no plan`);
     return await operation.run(cluster, given);

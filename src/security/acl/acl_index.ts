@@ -1,6 +1,6 @@
 /** Finds the ACLs that match a resource. */
 
-import { addTo } from "../../core/collections/lists.ts";
+import { assert } from "../../core/assert.ts";
 import type { Acl } from "./acl.ts";
 import { type HostPattern, parseHost } from "./hosts.ts";
 import { PatternType, WILDCARD } from "./names.ts";
@@ -10,18 +10,19 @@ export interface IndexedAcl extends Acl {
   readonly hosts: HostPattern;
 }
 
-/** A cache of parsed ACLs. It helps because a change usually leaves most ACLs untouched. */
-const read = new WeakMap<Acl, IndexedAcl>();
-
-function indexedOf(acl: Acl): IndexedAcl {
-  let indexed = read.get(acl);
-  if (indexed === undefined) read.set(acl, indexed = { ...acl, hosts: parseHost(acl.host) });
-  return indexed;
+/** An immutable map of ACLs. Only its values are used. */
+export interface AclMap {
+  values(): Iterable<Acl>;
+  /** Compares this map with an older version. A map without this method is indexed from scratch. */
+  changesSince?(older: this): { readonly removed: Iterable<Acl>; readonly added: Iterable<Acl> };
 }
 
+/** The ACLs of each resource name, with their parsed forms. */
+type ByName = Map<string, Map<Acl, IndexedAcl>>;
+
 interface TypeIndex {
-  readonly literal: Map<string, IndexedAcl[]>;
-  readonly prefixed: Map<string, IndexedAcl[]>;
+  readonly literal: ByName;
+  readonly prefixed: ByName;
   /**
    * The distinct lengths of the prefixes in `prefixed`. A lookup cuts the resource name to each of these lengths,
    * instead of trying every possible prefix.
@@ -31,28 +32,47 @@ interface TypeIndex {
 
 export class AclIndex {
   readonly #types: (TypeIndex | undefined)[] = [];
+  #acls: AclMap;
+  /** The number of ACLs that apply only to some hosts. */
+  #hostAcls = 0;
 
-  constructor(acls: Iterable<Acl>) {
-    for (const acl of acls) this.#add(acl);
+  constructor(acls: AclMap) {
+    this.#acls = acls;
+    for (const acl of acls.values()) this.#add(acl);
+  }
+
+  /** Returns the index of `acls`. It changes and reuses `previous`, so that one new ACL costs one insertion. */
+  static of(acls: AclMap, previous: AclIndex | null): AclIndex {
+    if (previous !== null && previous.#acls === acls) return previous;
+    if (previous === null || !previous.#acls.changesSince || !acls.changesSince) return new AclIndex(acls);
+    const { removed, added } = acls.changesSince(previous.#acls);
+    for (const acl of removed) previous.#remove(acl);
+    for (const acl of added) previous.#add(acl);
+    previous.#acls = acls;
+    return previous;
+  }
+
+  get hasHostAcls(): boolean {
+    return this.#hostAcls > 0;
   }
 
   /** Every ACL that matches a resource: by its name, by a prefix of it, or by a wildcard. */
   about(resourceType: number, name: string): readonly IndexedAcl[] {
     const index = this.#types[resourceType];
     if (index === undefined) return [];
-    const found = [...index.literal.get(name) ?? []];
-    if (name !== WILDCARD) found.push(...index.literal.get(WILDCARD) ?? []);
+    const found = [index.literal.get(name)];
+    if (name !== WILDCARD) found.push(index.literal.get(WILDCARD));
     for (const length of index.prefixLengths) {
-      if (length <= name.length) found.push(...index.prefixed.get(name.slice(0, length)) ?? []);
+      if (length <= name.length) found.push(index.prefixed.get(name.slice(0, length)));
     }
-    return found;
+    return found.flatMap((acls) => [...acls?.values() ?? []]);
   }
 
   /** Every ACL for resources of a type. */
   *ofType(resourceType: number): Iterable<IndexedAcl> {
     const index = this.#types[resourceType];
-    for (const acls of index?.literal.values() ?? []) yield* acls;
-    for (const acls of index?.prefixed.values() ?? []) yield* acls;
+    for (const acls of index?.literal.values() ?? []) yield* acls.values();
+    for (const acls of index?.prefixed.values() ?? []) yield* acls.values();
   }
 
   #add(acl: Acl): void {
@@ -64,6 +84,18 @@ export class AclIndex {
     const isPrefixed = acl.patternType === PatternType.PREFIXED;
     const byName = isPrefixed ? index.prefixed : index.literal;
     if (isPrefixed) index.prefixLengths.add(acl.resourceName.length);
-    addTo(byName, acl.resourceName, indexedOf(acl));
+    const acls = byName.get(acl.resourceName) ?? new Map<Acl, IndexedAcl>();
+    byName.set(acl.resourceName, acls.set(acl, { ...acl, hosts: parseHost(acl.host) }));
+    if (acl.host !== WILDCARD) this.#hostAcls++;
+  }
+
+  /** The length of a removed prefix stays in the index, where it costs one lookup. */
+  #remove(acl: Acl): void {
+    const { literal, prefixed } = this.#types[acl.resourceType]!;
+    const byName = acl.patternType === PatternType.PREFIXED ? prefixed : literal;
+    const acls = byName.get(acl.resourceName);
+    assert(acls?.delete(acl) === true, "a removed ACL must have been indexed");
+    if (acls!.size === 0) byName.delete(acl.resourceName);
+    if (acl.host !== WILDCARD) this.#hostAcls--;
   }
 }

@@ -7,7 +7,7 @@
 import type { Principal } from "../principal.ts";
 import { principalText } from "../principal.ts";
 import type { Acl } from "./acl.ts";
-import { AclIndex, type IndexedAcl } from "./acl_index.ts";
+import { AclIndex, type AclMap, type IndexedAcl } from "./acl_index.ts";
 import { canonicalHost, matchesHost } from "./hosts.ts";
 import { AclOperation as Op, PatternType, PermissionType, WILDCARD } from "./names.ts";
 import type { Right } from "./rights.ts";
@@ -17,9 +17,6 @@ export interface Client {
   readonly principal: Principal;
   readonly remote: { readonly host: string };
 }
-
-/** An immutable map of ACLs. Only its values are used. */
-export type AclMap = { values(): Iterable<Acl> };
 
 export interface AuthorizerRules {
   /** The principals in `super.users`, such as "User:admin". */
@@ -76,7 +73,6 @@ export class Authorizer {
   useAcls(acls: AclMap): void {
     if (acls === this.#acls) return;
     this.#acls = acls;
-    this.#index = null;
     this.#forget();
   }
 
@@ -126,12 +122,12 @@ export class Authorizer {
     return subject;
   }
 
-  get #acl(): AclIndex {
-    return this.#index ??= new AclIndex(this.#acls.values());
+  get index(): AclIndex {
+    return this.#index = AclIndex.of(this.#acls, this.#index);
   }
 
   #decide(subject: Subject, { resourceType, operation }: Right, name: string): boolean {
-    const acls = this.#acl.about(resourceType, name);
+    const acls = this.index.about(resourceType, name);
     // The default applies only if the resource has no ACLs for any principal.
     if (acls.length === 0) return this.#rules.allowsUnruled;
     return decidingAcl(acls.filter((acl) => isFor(acl, subject)), operation)?.permissionType ===
@@ -147,7 +143,7 @@ export class Authorizer {
     if (this.#decide(subject, { resourceType, operation, id: 0 }, "hardcode")) return true;
     const allowed: Acl[] = [];
     const denied = { literal: new Set<string>(), prefixed: new Set<string>() };
-    for (const acl of this.#acl.ofType(resourceType)) {
+    for (const acl of this.index.ofType(resourceType)) {
       if (!isFor(acl, subject) || (acl.operation !== operation && acl.operation !== Op.ALL)) continue;
       if (acl.permissionType === PermissionType.ALLOW) allowed.push(acl);
       else if (acl.patternType === PatternType.PREFIXED) denied.prefixed.add(acl.resourceName);

@@ -93,6 +93,9 @@ export const TransactionRight = {
   TWO_PHASE_COMMIT: transaction(Op.TWO_PHASE_COMMIT),
 } as const;
 
+/** The prefix of the transactional ids that a node chooses for `POST /transactions`. */
+export const REST_TRANSACTION_PREFIX = "sluice-rest-";
+
 /** Permissions on a delegation token. The resource name is the token id. */
 export const TokenRight = { DESCRIBE: rightTo(Op.DESCRIBE, ResourceType.DELEGATION_TOKEN) } as const;
 

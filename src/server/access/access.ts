@@ -9,9 +9,17 @@ import type { Logger } from "../../core/logger.ts";
 import type { Clock } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { RequestError } from "../../protocol/refusals.ts";
-import { type AclMap, Authorizer, type AuthorizerRules, type Client } from "../../security/acl/authorizer.ts";
+import type { Acl } from "../../security/acl/acl.ts";
+import type { AclMap } from "../../security/acl/acl_index.ts";
+import { Authorizer, type AuthorizerRules, type Client } from "../../security/acl/authorizer.ts";
 import { AclOperation, CLUSTER_NAME, nameOf, ResourceType } from "../../security/acl/names.ts";
-import { ClusterRight, operationsOf, type Right, rightTo } from "../../security/acl/rights.ts";
+import {
+  ClusterRight,
+  operationsOf,
+  REST_TRANSACTION_PREFIX,
+  type Right,
+  rightTo,
+} from "../../security/acl/rights.ts";
 import { NODE, principalText } from "../../security/principal.ts";
 import type { Guard } from "../handlers.ts";
 
@@ -44,6 +52,12 @@ function rulesOf(config: BrokerConfig): AuthorizerRules | null {
   return { superUsers: new Set(superUsers), allowsUnruled: config.get("allow.everyone.if.no.acl.found") };
 }
 
+/** Whether a permission is needed on a transactional id that a node chose. ALTER on the cluster includes these. */
+function isRestTransaction({ principal }: Client, { resourceType }: Right, name: string): boolean {
+  return resourceType === ResourceType.TRANSACTIONAL_ID && principal.via !== undefined &&
+    name.startsWith(REST_TRANSACTION_PREFIX);
+}
+
 export class Access {
   readonly #authorizer: Authorizer | null;
   readonly #refusals: BoundedLog;
@@ -61,6 +75,16 @@ export class Access {
   /** Whether an authorizer is configured. */
   get isRestricted(): boolean {
     return this.#authorizer !== null;
+  }
+
+  /** Whether any ACL applies only to some hosts. */
+  get hasHostAcls(): boolean {
+    return this.#authorizer?.index.hasHostAcls ?? false;
+  }
+
+  /** The ACLs that apply to a resource. */
+  aclsOn(resourceType: number, name: string): readonly Acl[] {
+    return this.#authorizer?.index.about(resourceType, name) ?? [];
   }
 
   /** Applies the ACLs of a metadata image. */
@@ -91,13 +115,22 @@ export class Access {
    */
   has({ connection }: Asker, right: Right, name = CLUSTER_NAME): boolean {
     return this.#authorizer === null || connection.principal === NODE ||
-      this.#authorizer.allows(connection, right, name);
+      this.#authorizer.allows(connection, right, name) ||
+      (isRestTransaction(connection, right, name) && this.has({ connection }, ClusterRight.ALTER));
   }
 
   /** Whether the client has the permission `right` on at least one resource. */
   hasAny({ connection }: Asker, right: Right): boolean {
     return this.#authorizer === null || connection.principal === NODE ||
       this.#authorizer.allowsAny(connection, right);
+  }
+
+  /**
+   * Whether the client may act as any user. That needs CLUSTER_ACTION, as an Envelope does. It also needs ALTER on the
+   * cluster, with which the client could grant itself the permissions of that user anyway.
+   */
+  allowsImpersonation(asker: Asker): boolean {
+    return this.allows(asker, ClusterRight.ALTER) && this.allows(asker, ClusterRight.CLUSTER_ACTION);
   }
 
   /** The operations that a client may do on a resource, one bit each (KIP-430). */

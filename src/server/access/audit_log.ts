@@ -1,167 +1,122 @@
 /**
- * The audit log: one line for each request that changed something. A line contains the names of the changed items.
- * Values may be secrets, so a line has only those that the plan of an operation shows. Requests of anonymous clients
- * are logged only if an authorizer is configured.
+ * The audit log: one line for each request that changed something, with the principal, the request and the resources.
+ * It has no rate limit, because a flood of changes could otherwise hide one. Requests of anonymous clients are logged
+ * only if an authorizer is configured.
  */
 
-import { BoundedLog } from "../../core/bounded_log.ts";
 import type { Logger } from "../../core/logger.ts";
 import { outcomeOf } from "../../core/work/steps.ts";
-import type { Clock } from "../../platform/platform.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { aclText } from "../../security/acl/acl.ts";
+import { offsetCommit } from "../../protocol/messages/08_offset_commit.ts";
+import { initProducerId } from "../../protocol/messages/22_init_producer_id.ts";
+import { writeTxnMarkers } from "../../protocol/messages/27_write_txn_markers.ts";
+import type { Api } from "../../protocol/schema.ts";
+import { ClusterRight } from "../../security/acl/rights.ts";
 import { ANONYMOUS, NODE, principalText } from "../../security/principal.ts";
+import type { ConnectionInfo, Handler, RequestContext } from "../handlers.ts";
+import { isBrokerClientId } from "../limits/admission.ts";
 import type { Access, Asker } from "./access.ts";
-import type { Handler, RequestContext } from "../handlers.ts";
+import { type AuditMetadata, CHANGED_RESOURCES, changedValues, IS_CHANGE } from "./audited_changes.ts";
 
-// deno-lint-ignore no-explicit-any -- each function knows the request and the response of its API
-type Changed = (request: any, response: any) => readonly string[];
+/** A request with more resources continues on further lines. */
+const NAMES_PER_LINE = 100;
+const MAX_NAME_LENGTH = 600;
+const MAX_VALUES_LENGTH = 8_000;
 
-/** The common fields of requests that change something. */
-interface Changes {
-  readonly validateOnly?: boolean;
-}
-
-interface Item {
-  readonly errorCode: number;
-}
-
-/** The names of the items that succeeded. */
-function done<T extends Item>(items: readonly T[], nameOf: (item: T, index: number) => unknown): string[] {
-  return items.flatMap((item, index) =>
-    item.errorCode === ErrorCode.NONE ? [String(nameOf(item, index))] : []
-  );
-}
-
-/** Lists the partitions that succeeded in a response, each as `topic-partition`. */
-const partitions: Changed = (_, { topics }) =>
-  topics.flatMap(({ name, partitions }: { readonly name: string; readonly partitions: readonly Item[] }) =>
-    done(partitions, (one) => `${name}-${(one as Item & { partitionIndex: number }).partitionIndex}`)
-  );
-
-const configs: Changed = ({ resources }, { responses }) =>
-  done(responses, (_, index) => {
-    const { resourceType, resourceName, configs } = resources[index];
-    const names = configs.map(({ name }: { readonly name: string }) => name).join("+");
-    return `${resourceTypes[resourceType] ?? resourceType}:${resourceName}:${names}`;
-  });
-const resourceTypes: Readonly<Record<number, string>> = {
-  2: "topic",
-  4: "broker",
-  16: "client-metrics",
-  32: "group",
-};
-
-/** For each API key, a function that lists the changes that a request made. */
-const changes: Readonly<Record<number, Changed>> = {
-  19: (_, { topics }) => done(topics, ({ name }: Item & { name: string }) => name),
-  20: (_, { responses }) => done(responses, ({ name }: Item & { name: string }) => name),
-  21: partitions,
-  30: ({ creations }, { results }) =>
-    done(results, (_, index) => {
-      const { resourcePatternType, ...acl } = creations[index];
-      return aclText({ ...acl, patternType: resourcePatternType });
-    }),
-  31: (_, { filterResults }) =>
-    filterResults.flatMap(({ matchingAcls }: { matchingAcls?: Parameters<typeof aclText>[0][] }) =>
-      (matchingAcls ?? []).map(aclText)
-    ),
-  33: configs,
-  37: (_, { results }) => done(results, ({ name }: Item & { name: string }) => name),
-  38: (_, response) =>
-    done(
-      [response],
-      ({ tokenId, principalType, principalName }) => `${tokenId} of ${principalType}:${principalName}`,
-    ),
-  39: (_, response) => done([response], () => "a token"),
-  40: (_, response) => done([response], () => "a token"),
-  42: (_, { results }) => done(results, ({ groupId }: Item & { groupId: string }) => groupId),
-  44: configs,
-  45: ({ topics }, response) =>
-    response.errorCode === ErrorCode.NONE ? topics.map((one: { name: string }) => one.name) : [],
-  47: ({ groupId }, response) => partitions(null, response).map((partition) => `${partition} of ${groupId}`),
-  49: (_, { entries }) =>
-    done(
-      entries,
-      ({ entity }: Item & { entity: { entityType: string; entityName: string | null }[] }) =>
-        entity.map(({ entityType, entityName }) => `${entityType}:${entityName ?? "*"}`).join("+"),
-    ),
-  51: (_, { results }) => done(results, ({ user }: Item & { user: string }) => user),
-  57: ({ featureUpdates }, response) =>
-    response.errorCode === ErrorCode.NONE
-      ? featureUpdates.map((one: { feature: string }) => one.feature)
-      : [],
-  64: ({ brokerId }, response) => done([response], () => `broker ${brokerId}`),
-  80: ({ voterId }, response) => done([response], () => `voter ${voterId}`),
-  81: ({ voterId }, response) => done([response], () => `voter ${voterId}`),
-  91: ({ groupId }, { responses }) => {
-    const topics = responses.map((topic: { topicName: string }) => ({ ...topic, name: topic.topicName }));
-    return partitions(null, { topics }).map((partition) => `${partition} of ${groupId}`);
-  },
-  92: ({ groupId }, { responses }) =>
-    done(responses, ({ topicName }: Item & { topicName: string }) => `${topicName} of ${groupId}`),
-};
-
-const MAX_LINES_PER_SECOND = 20;
-/** The maximum number of names in a line; further names are only counted. */
-const MAX_NAMES = 10;
-const MAX_NAME_LENGTH = 200;
-const MAX_CHANGE_LENGTH = 2_000;
-
-function listed(texts: readonly string[], maxLength: number, separator: string): string {
-  const shown = texts.slice(0, MAX_NAMES).map((text) => text.slice(0, maxLength)).join(separator);
-  return texts.length > MAX_NAMES ? `${shown} and ${texts.length - MAX_NAMES} more` : shown;
+interface AuditParts {
+  readonly logger: Logger;
+  metadata(): AuditMetadata;
 }
 
 export class AuditLog {
   readonly #access: Access;
-  readonly #lines: BoundedLog;
+  readonly #parts: AuditParts;
+  /** The group of the last logged commit on each connection of another Kafka client than Sluice's. */
+  readonly #committedGroups = new WeakMap<ConnectionInfo, string>();
 
-  constructor(access: Access, { logger, clock }: { readonly logger: Logger; readonly clock: Clock }) {
+  constructor(access: Access, parts: AuditParts) {
     this.#access = access;
-    this.#lines = new BoundedLog(logger, () => clock.monotonicMs(), { maxPerSecond: MAX_LINES_PER_SECOND });
+    this.#parts = parts;
   }
 
   /** Wraps a handler so that its changes are logged. */
   watched(entry: Handler): Handler {
-    const changed = changes[entry.api.key];
-    if (changed === undefined) return entry;
-    const onAnswer = (context: RequestContext, request: Changes, response: unknown) => {
-      if (!this.#isOfInterest(context) || request.validateOnly === true) return;
-      this.#write(entry.api.name, context, changed(request, response));
-    };
+    const { api, handle } = entry;
+    if (CHANGED_RESOURCES[api.key] === undefined) return entry;
+    function* handleAndLog(request: object, context: RequestContext, log: (response: unknown) => void) {
+      const response = yield* outcomeOf(handle(request, context));
+      log(response);
+      return response;
+    }
     return {
       ...entry,
-      *handle(request, context: RequestContext) {
-        const response = yield* outcomeOf(entry.handle(request, context));
-        onAnswer(context, request, response);
-        return response;
+      handle: (request, context) => {
+        const log = this.#isRoutine(api, request, context) ? null : this.begin(context, api, request);
+        if (log === null) return handle(request, context);
+        return handleAndLog(request, context, (response) => {
+          if (log(response) && api === offsetCommit) this.#onCommit(context.connection, request.groupId);
+        });
       },
     };
   }
 
-  /** Logs a change that was not made through the Kafka protocol. `changes` say what was done. */
-  note(asker: Asker, request: string, names: readonly string[], changes: readonly string[] = []): void {
-    if (this.#isOfInterest(asker)) this.#write(request, asker, names, changes);
+  /**
+   * Call this before a request is executed. Returns null if the request needs no line. Otherwise returns a function
+   * that takes the response, logs its changes, and returns whether there were any.
+   */
+  begin(asker: Asker, api: Api, request: object): ((response: unknown) => boolean) | null {
+    const changed = CHANGED_RESOURCES[api.key];
+    if (changed === undefined || !this.#isAudited(asker) || IS_CHANGE[api.key]?.(request) === false) {
+      return null;
+    }
+    if ("validateOnly" in request && request.validateOnly === true) return null;
+    const before = this.#parts.metadata();
+    return (response) => {
+      const names = changed(request, response, before);
+      this.note(asker, api.name, names, changedValues(api.key, request, response, before));
+      return names.length > 0;
+    };
   }
 
-  #isOfInterest({ connection: { principal } }: Asker): boolean {
+  /** Logs a change. Use it directly for a change that a request's API and response do not describe. */
+  note(asker: Asker, request: string, names: readonly string[], values: readonly string[] = []): void {
+    if (!this.#isAudited(asker)) return;
+    const { principal, remote } = asker.connection;
+    for (let at = 0; at < names.length; at += NAMES_PER_LINE) {
+      this.#parts.logger.info("a client changed the cluster", {
+        client: principalText(principal),
+        host: remote.host,
+        request,
+        what: names.slice(at, at + NAMES_PER_LINE).map((name) => name.slice(0, MAX_NAME_LENGTH)).join(", "),
+        ...at === 0 && values.length > 0 && { changes: values.join("; ").slice(0, MAX_VALUES_LENGTH) },
+        ...principal.via !== undefined && principal.via !== NODE && { via: principalText(principal.via) },
+      });
+    }
+  }
+
+  #isAudited({ connection: { principal } }: Asker): boolean {
     return principal !== NODE && (this.#access.isRestricted || principal.name !== ANONYMOUS.name);
   }
 
-  #write(
-    request: string,
-    { connection }: Asker,
-    names: readonly string[],
-    changes: readonly string[] = [],
-  ): void {
-    if (names.length === 0) return;
-    this.#lines.write("info", "a client changed the cluster", {
-      client: principalText(connection.principal),
-      host: connection.remote.host,
-      request,
-      what: listed(names, MAX_NAME_LENGTH, ", "),
-      ...changes.length > 0 && { changes: listed(changes, MAX_CHANGE_LENGTH, "; ") },
-    });
+  /** Whether a request is the regular work of a client or a broker, which looks like that of an administrator. */
+  #isRoutine(
+    api: Api,
+    request: { readonly groupId?: string },
+    { connection, clientId }: RequestContext,
+  ): boolean {
+    if (api === writeTxnMarkers) {
+      return isBrokerClientId(clientId) && this.#access.has({ connection }, ClusterRight.CLUSTER_ACTION);
+    }
+    // Some stream processors start a new transactional producer for each checkpoint.
+    if (api === initProducerId) return !isSluiceClient(connection);
+    return api === offsetCommit && this.#committedGroups.get(connection) === request.groupId;
   }
+
+  /** A consumer that assigns its own partitions commits every few seconds, so only its first commit is logged. */
+  #onCommit(connection: ConnectionInfo, groupId: string): void {
+    if (!isSluiceClient(connection)) this.#committedGroups.set(connection, groupId);
+  }
+}
+
+function isSluiceClient({ activity }: ConnectionInfo): boolean {
+  return activity?.software?.startsWith("sluice ") ?? false;
 }

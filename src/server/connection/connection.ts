@@ -79,7 +79,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   readonly id: number;
   readonly listener: string;
   readonly local: Address;
-  readonly remote: Address;
+  remote: Address;
   readonly sendsFiles: boolean;
   principal: Principal;
   readonly gate: LoginGate | null;
@@ -364,8 +364,14 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     return () => void this.#closeTasks.delete(task);
   }
 
-  onLoggedIn(principal: Principal): void {
+  impersonate(principal: Principal, host: string): void {
     this.principal = principal;
+    this.remote = { host, port: this.remote.port };
+  }
+
+  onLoggedIn(principal: Principal): void {
+    // The re-authentication of a node must not give its permissions to the user whom it impersonates.
+    if (this.principal.via === undefined) this.principal = principal;
     this.#isLoggingIn = false;
     this.#received.setFrameBytes(this.#shared.maxRequestBytes);
     if (this.#closesAfterLogin) this.drain();

@@ -66,5 +66,9 @@ export function isFromBroker(frame: ByteReader): boolean {
   frame.position = position + 8;
   const clientId = frame.readNullableString();
   frame.position = position;
+  return isBrokerClientId(clientId);
+}
+
+export function isBrokerClientId(clientId: string | null): boolean {
   return /^broker-\d+/.test(clientId ?? "");
 }

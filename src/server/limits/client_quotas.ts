@@ -12,6 +12,7 @@ import { fetch, type FetchRequest, type FetchResponse } from "../../protocol/mes
 import { produce, type ProduceRequest } from "../../protocol/messages/00_produce.ts";
 import { writeTxnMarkers } from "../../protocol/messages/27_write_txn_markers.ts";
 import { shareFetch } from "../../protocol/messages/78_share_fetch.ts";
+import { impersonate } from "../../protocol/own/impersonate.ts";
 import type { Api } from "../../protocol/schema.ts";
 import { NODE } from "../../security/principal.ts";
 import type { QuotaEntity } from "../../security/quota/limits.ts";
@@ -75,7 +76,7 @@ export class ClientQuotas {
    */
   measured(handler: Handler): Handler {
     const { api, handle } = handler;
-    if (api.key === writeTxnMarkers.key) return handler;
+    if (api.key === writeTxnMarkers.key || api.key === impersonate.key) return handler;
     return {
       ...handler,
       handle: (request, context: RequestContext) => {

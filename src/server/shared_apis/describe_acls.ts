@@ -6,7 +6,8 @@ import {
   type DescribeAclsRequest,
   type DescribeAclsResponse,
 } from "../../protocol/messages/29_describe_acls.ts";
-import type { AclMap } from "../../security/acl/authorizer.ts";
+import type { AclMap } from "../../security/acl/acl_index.ts";
+import { ResourceType } from "../../security/acl/names.ts";
 import { type AclFilter, matchesFilter, unknownInFilter } from "../../security/acl/filter.ts";
 import type { Access } from "../access/access.ts";
 
@@ -39,7 +40,9 @@ export function* describeAclsOf(
   if (unknown !== null) {
     return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: unknown, resources: [] };
   }
-  return yield* search(acls, filter);
+  const { resourceType, resourceName } = filter;
+  const isOneResource = resourceName !== null && resourceType !== ResourceType.ANY;
+  return yield* search(isOneResource ? access.aclsOn(resourceType, resourceName) : acls, filter);
 }
 
 /** Collects the ACLs that match `filter`, grouped by resource. Yields before each ACL. */

@@ -7,7 +7,7 @@ import type { Cluster } from "../../client/cluster.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
-import { messageOf } from "../../core/errors.ts";
+import { messageOf, UsageError } from "../../core/errors.ts";
 import { backoffMs } from "../../platform/time/backoff.ts";
 import { within } from "../../platform/time/within.ts";
 import { PROGRAM_LOGS_TOPIC, PROGRAMS_TOPIC } from "../../protocol/records/stream_programs.ts";
@@ -31,6 +31,8 @@ export interface HostParts {
   readonly replicationFactor: number;
   /** Opens a Kafka client with the broker's permissions. `ProgramHost` closes it. */
   readonly openClient: () => Cluster;
+  /** Whether the user who deployed a program has been deleted. */
+  readonly isOrphaned: (program: Program) => boolean;
   readonly start: KeeperParts["start"];
   /** Called whenever a program reports its state. `isFailing` is null when the program has been stopped. */
   readonly onFailing: (name: string, isFailing: boolean | null) => void;
@@ -55,6 +57,8 @@ export class ProgramHost {
   readonly #writing: Cluster;
   readonly #producer: Producer;
   readonly #keepers = new Map<string, Keeper>();
+  /** The programs whose last start was refused, because their user had been deleted. */
+  readonly #orphans = new Set<string>();
   #isStopped = false;
 
   constructor(parts: HostParts) {
@@ -103,6 +107,10 @@ export class ProgramHost {
   }
 
   async #settle(wanted: readonly Program[]): Promise<void> {
+    // A program whose user is deleted is restarted, so that its start fails with that reason.
+    for (const { program } of [...this.#keepers.values()]) {
+      if (this.#parts.isOrphaned(program) && !this.#orphans.has(program.name)) await this.#end(program.name);
+    }
     const { ends, starts } = changesTo(wanted, this.#keepers);
     await Promise.all(ends.map((name) => this.#end(name)));
     if (this.#isStopped) return;
@@ -112,6 +120,7 @@ export class ProgramHost {
   async #end(name: string): Promise<void> {
     await this.#keepers.get(name)?.stop();
     this.#keepers.delete(name);
+    this.#orphans.delete(name);
     this.#report(name, null);
   }
 
@@ -126,7 +135,7 @@ export class ProgramHost {
     };
     return new Keeper(program, {
       platform: { clock, timers, random },
-      start: this.#parts.start,
+      start: (_, onLine) => this.#start(program, onLine),
       onStatus: (status) => {
         this.#log(name, status);
         this.#report(name, status);
@@ -135,6 +144,15 @@ export class ProgramHost {
       onLine: limited(),
       onWarning: limited(),
     });
+  }
+
+  async #start(program: Program, onLine: (line: string) => void): ReturnType<KeeperParts["start"]> {
+    this.#orphans.delete(program.name);
+    if (!this.#parts.isOrphaned(program)) return await this.#parts.start(program, onLine);
+    this.#orphans.add(program.name);
+    throw new UsageError(
+      `${program.deployedBy} has been deleted; deploy the application as another user, or remove it`,
+    );
   }
 
   #log(program: string, { state, reason }: InstanceStatus): void {

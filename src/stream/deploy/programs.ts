@@ -1,7 +1,7 @@
 /** The deployed programs and their state on each broker, built from the records of their topic. */
 
 import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
-import { SENT_BY } from "../../protocol/records/stream_programs.ts";
+import { SENDER_HAS_PASSWORD, SENT_BY } from "../../protocol/records/stream_programs.ts";
 import type { RecordHeader } from "../../records/record.ts";
 
 /** Maps flags of `sluice stream run` to their values. The flag names have no leading dashes. */
@@ -29,6 +29,8 @@ export interface Program {
   readonly version: number;
   /** The principal that deployed the program, such as "User:alice"; null if no broker has recorded it. */
   readonly deployedBy: string | null;
+  /** Set if `deployedBy` was a user with a password. The program then runs only while that user exists. */
+  readonly needsUser?: true;
   /** The time of the deployment, in Unix milliseconds. */
   readonly deployedMs: number;
   readonly isPaused: boolean;
@@ -115,6 +117,7 @@ function programOf(name: string, { offset, timestamp, value, headers }: StoredRe
     flags: flags === null ? {} : parsed(flags) as ProgramFlags,
     version: offset,
     deployedBy: sentBy === null ? null : textOf(sentBy),
+    ...header(SENDER_HAS_PASSWORD) !== null && { needsUser: true },
     deployedMs: Number(timestamp),
   };
 }

@@ -2,11 +2,10 @@
 
 import assert from "node:assert/strict";
 import { alterTopic } from "../../../src/admin/topics/change.ts";
-import { anybody } from "../../../src/admin/operation.ts";
 import { changesIn } from "../../../src/admin/plan.ts";
 import { stream, table } from "../../../src/stream/index.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
-import { clientOf } from "../../harness/client.ts";
+import { asUser, clientOf } from "../../harness/client.ts";
 import { type CommandOptions, runCommand } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { committedRecords, createStreamTopics, startInstance, store } from "../../harness/stream_world.ts";
@@ -25,6 +24,16 @@ async function sluice(line: string, options: CommandOptions = {}) {
   const result = await runCommand([...line.split(" "), "-b", bootstrapOf(shared.address)], options);
   assert.equal(result.code, 0, result.stderr);
   return result;
+}
+
+/** The warning in the plan of a user who has permissions only on the changed topic. */
+async function warningForStranger(input: Parameters<typeof alterTopic.plan>[1]): Promise<string | undefined> {
+  const user = `stranger-of-${input.topic}`;
+  await sluice(`acl add ${user} all topic:${input.topic}`);
+  using cluster = clientOf([shared.address], { impersonation: asUser(user) });
+  const plan = await alterTopic.plan(cluster, input);
+  await sluice(`acl remove ${user} all topic:${input.topic}`);
+  return changesIn(plan)[0]!.warning;
 }
 
 Deno.test("pruning spares the topics of a stream program, and more partitions name the program", async () => {
@@ -72,9 +81,7 @@ Deno.test("pruning spares the topics of a stream program, and more partitions na
     /with all its records, part of the state of stream program "shop-count"\n/,
   );
   assert.equal((await sluice("topic alter shop-out -p 4 --dry-run")).stderr, "");
-  const stranger = { ...anybody, has: () => false };
-  const plan = await alterTopic.plan(cluster, { topic: "shop-in", partitions: 4 }, stranger);
-  assert.equal(changesIn(plan)[0]!.warning, undefined);
+  assert.equal(await warningForStranger({ topic: "shop-in", partitions: 4 }), undefined);
 });
 
 Deno.test("more partitions name a program that joins the topic, and none that has never run", async () => {
@@ -115,10 +122,10 @@ Deno.test("a shorter retention names the groups that have not read what it delet
   assert.equal(await losers("60h"), undefined);
   assert.equal(await losers("1d"), 'group "slow"');
   assert.equal(await losers("1000"), 'groups "close", "slow"');
-  using cluster = clientOf([shared.address]);
-  const input = { topic: "aging", configs: { "retention.ms": "1000" } };
-  const plan = await alterTopic.plan(cluster, input, { ...anybody, has: () => false });
-  assert.doesNotMatch(changesIn(plan)[0]!.warning!, /slow/);
+  assert.doesNotMatch(
+    (await warningForStranger({ topic: "aging", configs: { "retention.ms": "1000" } }))!,
+    /slow/,
+  );
 
   const ofAll = "config set log.retention.ms=1d --all-brokers --force";
   assert.equal(await losersOf(ofAll), 'group "slow"');

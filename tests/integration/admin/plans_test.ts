@@ -271,7 +271,7 @@ Deno.test("a refused number of partitions stops the change of configs, and the l
     "refused",
   ]);
   await node.rest.done("PATCH", "/topics/halved", { ...body, partitions: 3 });
-  assert.ok(node.log.some((line) => line.includes("change topic halved retention.ms: 1000 -> 2000")));
+  assert.ok(node.log.some((line) => /topic:halved.*retention.ms: 1000 -> 2000/.test(line)));
 });
 
 Deno.test("a change that is made in part says and logs what was done", async () => {
@@ -292,9 +292,9 @@ Deno.test("a change that is made in part says and logs what was done", async () 
   } finally {
     Cluster.prototype.sendToController = send;
   }
-  const logged = node.log.filter((line) => line.includes("change topic raced")).join("\n");
-  assert.match(logged, /"change topic raced retention.ms: 1000 -> 2000"/);
-  assert.doesNotMatch(logged, /partitions/);
+  const logged = node.log.filter((line) => /a client changed.*raced/.test(line)).join("\n");
+  assert.match(logged, /"retention.ms: 1000 -> 2000"/);
+  assert.equal(logged.match(/CreatePartitions/g)?.length, 1, "only the other client has added partitions");
 });
 
 Deno.test("a refused file and a refused dry run print an empty list as JSON", async () => {

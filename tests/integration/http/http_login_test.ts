@@ -100,7 +100,7 @@ Deno.test("http login: lists have what their reader may describe, as Kafka's hav
 
   const refused = await post(dave, `${group}/register`, { topics: ["seen", "hidden"] });
   assert.equal(refused.status, 403);
-  assert.match(await refused.text(), /User:dave may not DESCRIBE topic hidden\./);
+  assert.match(await refused.text(), /hidden.*TOPIC_AUTHORIZATION_FAILED/);
   const wish = { to: "latest", dryRun: true };
   assert.equal(await statusOf(post(dave, `${group}/reset`, { ...wish, topics: [{ topic: "hidden" }] })), 403);
   const reset = await (await post(dave, `${group}/reset`, wish)).json();
@@ -254,18 +254,18 @@ Deno.test("http login: the log names who changed the cluster and how, but no rec
   assert.equal(await change("PATCH", "/brokers/1/configs", secret), 204);
   assert.equal(await change("DELETE", "/topics/audited", {}), 204);
   const changes = () =>
-    shared.broker.stderr.split("\n").filter((line) => line.includes("/topics/audited"))
+    shared.broker.stderr.split("\n").filter((line) => /a client changed.*audited/.test(line))
       .map((line) => JSON.parse(line));
   await becomes(() => changes().length, 4);
   for (const { message, client, host } of changes()) {
     assert.deepEqual([message, client, host], ["a client changed the cluster", "User:alice", "127.0.0.1"]);
   }
   assert.deepEqual(changes().map(({ request, what }) => `${request} ${what}`), [
-    "POST /topics/audited",
-    "PATCH /topics/audited/configs",
-    "POST /topics/audited-too/produce",
-    "DELETE /topics/audited",
+    "CreateTopics audited",
+    "IncrementalAlterConfigs topic:audited:retention.ms",
+    "CreateTopics audited-too",
+    "DeleteTopics audited",
   ]);
-  assert.equal(changes()[1].changes, "change topic audited retention.ms: 86400000 -> -1");
+  assert.equal(changes()[1].changes, "retention.ms: 86400000 -> -1");
   assert.doesNotMatch(shared.broker.stderr, /86412345/);
 });

@@ -13,29 +13,39 @@ const golden: Record<string, RightsAnswers[]> = JSON.parse(
   Deno.readTextFileSync(new URL("../../golden/rights.json", import.meta.url)),
 );
 
+/** Like any Kafka client, a route needs these requests to find its broker. */
+const FIND_LEADER = "Metadata";
+const FIND_COORDINATOR = "FindCoordinator, of a group";
+
 /** Requests over HTTP, where LOGIN stands for who asks, and those of Kafka's protocol that do the same to the topic, group or cluster of this name. */
-const same: readonly (readonly [http: string, name: string, kafka: readonly string[]])[] = [
-  ["GET /topics/orders", "orders", ["Metadata", "DescribeConfigs"]],
-  ["GET /topics/orders/partitions/0", "orders", ["Metadata"]],
-  ["POST /topics/orders/produce", "orders", ["Produce"]],
-  ["GET /topics/orders/records", "orders", ["Fetch"]],
-  ["GET /topics/orders/partitions/0/consume", "orders", ["Fetch"]],
-  ["HEAD /topics/orders/stream", "orders", ["Fetch"]],
-  ["PATCH /topics/orders", "orders", ["CreatePartitions", "IncrementalAlterConfigs"]],
-  ["POST /topics/fresh", "fresh", ["CreateTopics"]],
+const same: readonly (readonly [http: string, name: string, kafka: readonly string[], body?: object])[] = [
+  ["GET /topics/orders", "orders", ["DescribeConfigs", FIND_LEADER]],
+  ["GET /topics/orders/partitions/0", "orders", [FIND_LEADER]],
+  ["GET /topics/orders/records", "orders", ["Fetch", FIND_LEADER]],
+  ["GET /topics/orders/partitions/0/consume", "orders", ["Fetch", FIND_LEADER]],
+  ["HEAD /topics/orders/stream", "orders", ["Fetch", FIND_LEADER]],
+  ["POST /topics/orders/produce", "orders", ["Produce", FIND_LEADER], { value: 1 }],
+  ["POST /topics/orders/produce?acks=0", "orders", ["Produce", FIND_LEADER], { value: 1 }],
+  ["PATCH /topics/orders", "orders", ["CreatePartitions"], { partitions: 1 }],
+  ["PATCH /topics/orders", "orders", ["IncrementalAlterConfigs"], { configs: { "retention.ms": -1 } }],
+  ["POST /topics/fresh", "fresh", ["CreateTopics"], { validateOnly: true }],
   [`DELETE /topics/${victim("LOGIN", "name")}`, "victim-by-name", ["DeleteTopics, that is there"]],
   ["GET /consumer-groups/readers", "readers", ["DescribeGroups"]],
-  ["DELETE /consumer-groups/absent", "absent", ["DeleteGroups"]],
-  ["POST /consumer-groups/readers/register", "readers", ["JoinGroup"]],
-  ["POST /consumer-groups/readers/heartbeat", "readers", ["Heartbeat"]],
-  ["POST /consumer-groups/readers/leave", "readers", ["LeaveGroup"]],
-  ["POST /consumer-groups/readers/topics/orders/partitions/0/commit", "orders", ["OffsetCommit"]],
-  ["POST /admin/rebalance", "", ["AlterPartitionReassignments"]],
+  ["DELETE /consumer-groups/absent", "absent", ["DeleteGroups", FIND_COORDINATOR]],
+  ["POST /consumer-groups/LOGIN/register", "readers", ["JoinGroup", FIND_COORDINATOR], { consumerId: "c" }],
+  ["POST /consumer-groups/readers/heartbeat", "readers", ["Heartbeat", FIND_COORDINATOR], {
+    memberId: "m",
+    generationId: 1,
+  }],
+  ["POST /consumer-groups/readers/leave", "readers", ["LeaveGroup", FIND_COORDINATOR], { memberId: "m" }],
+  ["POST /consumer-groups/readers/topics/orders/partitions/0/commit", "orders", [
+    "OffsetCommit",
+    FIND_COORDINATOR,
+  ], { offset: 0 }],
 ];
 
-/** The errors of clients that lack a right on a topic or a group, and on the cluster. */
+/** The errors of clients that lack a right on a topic or a group. */
 const REFUSALS: readonly unknown[] = [29, 30];
-const CLUSTER_REFUSAL = 31;
 
 /** Whether an answer refuses something for want of a right, leaving out what it says of others than `name`. */
 function isRefused(answer: unknown, name: string): boolean {
@@ -45,7 +55,7 @@ function isRefused(answer: unknown, name: string): boolean {
   const named = fields["name"] ?? fields["resourceName"] ?? fields["groupId"];
   if (named !== undefined && named !== name) return false;
   const errorCode = fields["errorCode"];
-  const isRefusal = name === "" ? errorCode === CLUSTER_REFUSAL : REFUSALS.includes(errorCode);
+  const isRefusal = REFUSALS.includes(errorCode);
   return isRefusal || Object.values(fields).some((one) => isRefused(one, name));
 }
 
@@ -69,10 +79,10 @@ const shared = sharedBroker({
 Deno.test("http rights: each request is allowed to those who may do the same over Kafka's protocol", async () => {
   await prepare({ broker: shared.address });
   const differences: string[] = [];
-  for (const [request, name, kafka] of same) {
+  for (const [request, name, kafka, sent] of same) {
     await Promise.all(users.map(async (user) => {
       const authorization = `authorization: Basic ${btoa(`${login(user.name)}:${login(user.name)}`)}`;
-      const body = /^(GET|HEAD|DELETE)/.test(request) ? "" : `{"validateOnly":true,"value":1,"dryRun":true}`;
+      const body = sent === undefined ? "" : JSON.stringify(sent);
       const { status } = await askRaw(shared.broker.httpUrl, [
         `${request.replace("LOGIN", login(user.name))} HTTP/1.0`,
         authorization,

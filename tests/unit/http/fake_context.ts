@@ -117,6 +117,10 @@ export function fakeContext(
     logger: silentLogger,
     stopping: new AbortController().signal,
     image: () => emptyImage("c"),
+    clientOptions: () => {
+      throw new Error("this context has no cluster");
+    },
+    hasHostAcls: () => false,
     cluster: () => {
       throw new Error("these tests need no cluster");
     },

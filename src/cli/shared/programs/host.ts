@@ -17,6 +17,8 @@ import type { CliContext } from "../../context.ts";
 import { followLines } from "../../../platform/lines.ts";
 import { LIMITS_VARIABLE } from "./kept_program.ts";
 import { type Access, ProgramAccess } from "./program_access.ts";
+import { hasScramCredential } from "../../../metadata/users.ts";
+import { parsePrincipal } from "../../../security/delegation_tokens.ts";
 
 /**
  * How long the output pipe may stay open after a process has exited, in milliseconds. The pipe can stay open because a
@@ -50,6 +52,8 @@ export function startPrograms(
     replicationFactor: config.get("offsets.topic.replication.factor"),
     openClient: () => node.openClient("sluice-stream-programs"),
     onFailing: (name, isFailing) => node.noteProgram(name, isFailing),
+    isOrphaned: ({ deployedBy, needsUser }) =>
+      needsUser === true && !hasScramCredential(node.image, parsePrincipal(deployedBy ?? "").name),
     start: async (program, onLine) => {
       check?.(program);
       const given = await access.of(program.deployedBy);

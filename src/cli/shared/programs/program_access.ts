@@ -29,6 +29,7 @@ export interface Access {
 }
 
 interface Token {
+  readonly id: string;
   readonly jaas: string;
   readonly renewMs: number;
 }
@@ -103,13 +104,16 @@ export class ProgramAccess {
   async #tokenOf(principal: string): Promise<Token> {
     const nowMs = this.#context.platform.clock.wallMs();
     const known = this.#tokens.get(principal);
-    if (known !== undefined && nowMs < known.renewMs) return known;
+    if (known !== undefined && nowMs < known.renewMs && this.#node.image.delegationTokens.has(known.id)) {
+      return known;
+    }
     const cluster = this.#node.openClient("sluice-stream-programs");
     try {
       const { tokenId, password, lifetimeMs } = await createDelegationToken.run(cluster, {
         owner: principal,
       });
       const token = {
+        id: tokenId,
         jaas: "org.apache.kafka.common.security.scram.ScramLoginModule required " +
           `username="${tokenId}" password="${password}" tokenauth="true";`,
         renewMs: nowMs + lifetimeMs * RENEWED_AFTER,

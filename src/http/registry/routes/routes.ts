@@ -51,10 +51,12 @@ const table: readonly (readonly [string, Answer])[] = [
   ),
 ];
 
-export const matchRegistryRoute = matcherOf(table.map(([route, answer]) => {
+export const registryRoutes = table.map(([route, answer]) => {
   const [method, path] = route.split(" ") as [string, string];
   return { method, path, answer };
-}));
+});
+
+export const matchRegistryRoute = matcherOf(registryRoutes);
 
 /** Returns the cluster ids that Confluent's tools use as the scope of role bindings. */
 function getServerId({ clusterId }: RegistryRequest): object {

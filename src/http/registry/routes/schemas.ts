@@ -171,6 +171,6 @@ export async function listContexts(request: RegistryRequest): Promise<readonly s
 export async function removeContext(request: RegistryRequest): Promise<Response> {
   const context = contextNamed(request.params["context"]!);
   demandChange(request.sender, contextPrefix(context));
-  await request.registry.change((basis) => deleteContext(context, basis));
+  await request.change((basis) => deleteContext(context, basis));
   return new Response(null, { status: 204 });
 }

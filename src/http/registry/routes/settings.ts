@@ -51,7 +51,7 @@ export async function putConfig(request: RegistryRequest): Promise<object> {
   const subject = scopeOf(request, newSubjectIn);
   demandChange(request.sender, subject);
   const changes = changesIn(request);
-  const config = await request.registry.change((basis) => changeConfig(subject, changes, basis));
+  const config = await request.change((basis) => changeConfig(subject, changes, basis));
   const { compatibilityLevel, ...others } = config;
   if (compatibilityLevel === undefined) return others;
   return { compatibility: changes.compatibilityLevel ?? compatibilityLevel, ...others };
@@ -87,7 +87,7 @@ function changesIn(request: RegistryRequest): ConfigChanges {
 export async function deleteConfig(request: RegistryRequest): Promise<RegistryConfig> {
   const subject = scopeOf(request);
   demandChange(request.sender, subject);
-  return await request.registry.change((basis) => removeConfig(subject, basis));
+  return await request.change((basis) => removeConfig(subject, basis));
 }
 
 export async function getMode(request: RegistryRequest): Promise<object> {
@@ -104,7 +104,7 @@ export async function putMode(request: RegistryRequest): Promise<object> {
   const fields = fieldsIn(request);
   const name = "mode" in fields ? textIn(fields, "mode") : "";
   const isForced = flag(request, "force");
-  await request.registry.change((basis) => changeMode(subject, name, basis, isForced));
+  await request.change((basis) => changeMode(subject, name, basis, isForced));
   return { mode: name };
 }
 
@@ -112,7 +112,7 @@ export async function deleteMode(request: RegistryRequest): Promise<object> {
   const subject = scopeOf(request);
   demandChange(request.sender, subject);
   const isRecursive = flag(request, "recursive");
-  return { mode: await request.registry.change((basis) => removeMode(subject, basis, isRecursive)) };
+  return { mode: await request.change((basis) => removeMode(subject, basis, isRecursive)) };
 }
 
 /**

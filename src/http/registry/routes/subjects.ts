@@ -117,7 +117,7 @@ export async function registerSchema(request: RegistryRequest): Promise<object> 
   const subject = newSubjectIn(request);
   demandChange(request.sender, subject);
   const sent = schemaIn(request, subject);
-  const { version, isCompleted } = await request.registry.change((basis) => register(sent, basis));
+  const { version, isCompleted } = await request.change((basis) => register(sent, basis));
   if (isCompleted) return registeredJson(version, request);
   // The response omits the schema text. A serializer would replace its own copy of the schema with the text in the
   // response, and that text may be formatted differently.
@@ -144,7 +144,7 @@ export async function tagVersion(request: RegistryRequest): Promise<object> {
     rulesToMerge: ruleSetIn(body, "rulesToMerge"),
     rulesToRemove: textsIn(body, "rulesToRemove") ?? [],
   };
-  const made = await request.registry.change((basis) => editVersion(subject, version, edit, basis));
+  const made = await request.change((basis) => editVersion(subject, version, edit, basis));
   return versionJson(made, request);
 }
 
@@ -181,7 +181,7 @@ export async function removeSubject(request: RegistryRequest): Promise<number[]>
   const subject = subjectIn(request);
   demandChange(request.sender, subject);
   const isPermanent = flag(request, "permanent");
-  return await request.registry.change((basis) => deleteSubject(subject, basis, isPermanent));
+  return await request.change((basis) => deleteSubject(subject, basis, isPermanent));
 }
 
 export async function removeVersion(request: RegistryRequest): Promise<number> {
@@ -189,5 +189,5 @@ export async function removeVersion(request: RegistryRequest): Promise<number> {
   demandChange(request.sender, subject);
   const version = versionIn(request);
   const isPermanent = flag(request, "permanent");
-  return await request.registry.change((basis) => deleteVersion(subject, version, basis, isPermanent));
+  return await request.change((basis) => deleteVersion(subject, version, basis, isPermanent));
 }

@@ -34,6 +34,7 @@ import {
   struct,
   withDefault,
 } from "../../../admin/schema.ts";
+import { mustSeeTopics } from "../../../admin/topics/partitions.ts";
 
 /** The rebalance timeout of members that use HTTP, in milliseconds. */
 const REBALANCE_TIMEOUT_MS = 60_000;
@@ -111,9 +112,10 @@ export const registerMemberRoute = route({
     }),
   },
   problems: [404, 409, 422],
-  async handle({ params: { group }, body, sender }, rest) {
+  async handle({ params: { group }, body }, rest) {
     const { seats } = rest;
-    for (const topic of body.topics ?? []) sender.demand(TopicRight.DESCRIBE, topic);
+    // A broker would accept the member and assign it nothing.
+    await mustSeeTopics(rest.reading, body.topics ?? []);
     const known = seats.find(group, body.consumerId);
     const seat = await joining(group, async (cluster) => {
       // Describes the group first, to fail quickly if there is no coordinator. The join requests have much longer
@@ -281,7 +283,7 @@ export const commitRoute = route({
       throw new BrokerError(`cannot commit ${topic}-${partition} for group "${group}"`, errorCode, detail);
     }
     // Without a member, a commit moves the group as a reset does.
-    if (committer.memberId === "") sender.noteChange();
+    if (committer.memberId === "") sender.onChange?.();
     return { body: undefined };
   },
 });

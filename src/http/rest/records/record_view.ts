@@ -20,7 +20,7 @@ import { findNamed } from "../../../registry/reading/schema_named.ts";
 import { parseSubject } from "../../../registry/subjects.ts";
 import type { RecordPart } from "../../../schemas/wire_format.ts";
 import { maySee, maySeeSchema } from "../../registry/rights.ts";
-import type { ConsoleContext } from "../../context.ts";
+import type { RouteContext } from "../../context.ts";
 import type { Sender } from "../../sender.ts";
 import type { ValueFormat } from "./write/json_values.ts";
 import { type RecordJson, recordJson } from "./record_json.ts";
@@ -40,7 +40,7 @@ const MAX_STORED_BYTES = 16_777_216;
 const MAX_JSON_BYTES = 16_777_216;
 
 /** Creates a record decoder that uses this node's schema registry, or the registry of a remote cluster. */
-export function readableRecords(http: ConsoleContext): ReadableRecords {
+export function readableRecords(http: RouteContext): ReadableRecords {
   const find: SchemaFinder["find"] = "schemas" in http ? http.schemas.find : async (name, { topic }) => {
     const registry = await http.registry();
     return foundSchema(

@@ -7,7 +7,6 @@ import {
   QueryError,
   queryStore,
 } from "../../../client/stream_queries.ts";
-import { TopicRight } from "../../../security/acl/rights.ts";
 import { timeParameter } from "../../../admin/fields.ts";
 import { millisecondsOf } from "../../../admin/positions.ts";
 import { Problem } from "../../../admin/problem.ts";
@@ -22,6 +21,7 @@ import {
   struct,
   withDefault,
 } from "../../../admin/schema.ts";
+import { mustSeeTopics } from "../../../admin/topics/partitions.ts";
 
 const TIMEOUT_MS = 10_000;
 const statuses = { unknown: 404, invalid: 422, unavailable: 503 } as const;
@@ -32,8 +32,6 @@ const time = (description: string) => optional(timeParameter(description));
 export const queryStoreRoute = route({
   method: "GET",
   path: "/streams/{application}/stores/{store}",
-  // The route declares no permissions. The handler itself checks the user's permissions on the application's query
-  // topic.
   needs: [],
   operationId: "queryStore",
   tag: "Streams",
@@ -84,8 +82,8 @@ export const queryStoreRoute = route({
     }),
   },
   problems: [404, 422],
-  async handle({ params: { application, store }, query: { since, until, limit, ...keys }, sender }, rest) {
-    for (const right of [TopicRight.READ, TopicRight.WRITE]) sender.demand(right, queriesTopic(application));
+  async handle({ params: { application, store }, query: { since, until, limit, ...keys } }, rest) {
+    await mustSeeTopics(rest.reading, [queriesTopic(application)]);
     const query = { store, ...keys, limit: limit + 1, timeoutMs: TIMEOUT_MS };
     const rows = await rest.alone((cluster) => {
       const [sinceMs, untilMs] = [since, until].map((one) =>

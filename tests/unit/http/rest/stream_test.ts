@@ -12,6 +12,8 @@ import { RestContext } from "../../../../src/http/rest/context.ts";
 import { RecordStream, type StreamOptions } from "../../../../src/http/rest/records/stream.ts";
 import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
 import { FakeCluster } from "../../client/fake_cluster.ts";
+import { sharedResources } from "../../../../src/http/rest/shared.ts";
+import { ANONYMOUS } from "../../../../src/security/principal.ts";
 
 /** The time between heartbeats: timers of so long wait for the test. */
 const HEARTBEAT_MS = 15_000;
@@ -44,7 +46,10 @@ async function withStreams(run: (world: World) => Promise<void>): Promise<void> 
     config: BrokerConfig.of({}),
     stopping: new AbortController().signal,
   } as unknown as HttpContext;
-  const rest = new RestContext(http);
+  const rest = new RestContext(sharedResources(http), {
+    principal: ANONYMOUS,
+    remote: { host: "127.0.0.1" },
+  });
   const cluster = fake.client();
   const producer = new Producer(cluster, { lingerMs: 0 });
   const readers: ReadableStreamDefaultReader<string>[] = [];

@@ -1,7 +1,7 @@
 /** The brokers of a machine behind the HTTP port of the first one. */
 
 import assert from "node:assert/strict";
-import { anybody } from "../../../../src/admin/operation.ts";
+import { anybody } from "../../../../src/http/sender.ts";
 import { forwardedUser, onlyFromNeighbours, withNeighbours } from "../../../../src/node/http/neighbours.ts";
 
 const remote = { host: "127.0.0.1", port: 1 };
@@ -24,7 +24,10 @@ function firstBroker(key: string) {
     const headers = { authorization: "Basic x", cookie: "of the first", "x-sluice-user": "admin" };
     const response = await answer(new Request(`http://first:8080${path}`, { headers }), {
       remote,
-      sender: { ...anybody, user: "zoë" },
+      sender: {
+        ...anybody,
+        client: { principal: { type: "User", name: "zoë" }, remote: { host: "127.0.0.1" } },
+      },
     });
     return [response.status, await response.text()];
   };

@@ -13,6 +13,8 @@ import { Access } from "../../../../src/server/access/access.ts";
 import { AuditLog } from "../../../../src/server/access/audit_log.ts";
 import type { Handler } from "../../../../src/server/handlers.ts";
 import { answerOf } from "../../../harness/handler.ts";
+import { emptyImage } from "../../../../src/metadata/image.ts";
+import { lookupsOf } from "../../../../src/metadata/lookups.ts";
 
 const clock = { monotonicMs: () => 0, wallMs: () => 0 };
 
@@ -23,7 +25,10 @@ Deno.test("the log says what of records, groups, positions and tokens was change
     info: (_: string, fields?: LogFields) =>
       void lines.push([fields?.["client"], fields?.["request"], fields?.["what"]]),
   };
-  const audit = new AuditLog(new Access(BrokerConfig.of({}), { logger, clock }), { logger, clock });
+  const audit = new AuditLog(new Access(BrokerConfig.of({}), { logger, clock }), {
+    logger,
+    metadata: () => lookupsOf(emptyImage("")),
+  });
   const connection = { principal: { type: "User", name: "alice" }, remote: { host: "10.0.0.1", port: 1 } };
   const ask = async (api: Api, request: unknown, response: unknown) => {
     const entry = { api, handle: () => response } as unknown as Handler;

@@ -30,6 +30,7 @@ import type { RestContext } from "../../context.ts";
 import type { Sender } from "../../../sender.ts";
 import { withExpiryWarnings } from "./expired_records.ts";
 import { declaredBy } from "../../mount.ts";
+import { TopicRight } from "../../../../security/acl/rights.ts";
 
 const JSON_TYPE = "application/json";
 const LINES_TYPE = "application/x-ndjson";
@@ -110,6 +111,8 @@ export async function produceAll(
   records: SentRecord | readonly SentRecord[],
 ) {
   const { topic, sender } = target;
+  // With acks=0 a broker sends no response, so its refusal would not reach the sender.
+  if (target.acks === "0") sender.demand(TopicRight.WRITE, topic);
   const given = isList(records) ? records : [records];
   const placed = rest.partitioners.place(topic, given, { chosen: target.partitioner, sender });
   const { records: all, followed } = placed instanceof Promise ? await placed : placed;

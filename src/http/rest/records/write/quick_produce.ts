@@ -6,7 +6,7 @@
 import { parseGiven } from "../../../../core/text/exact_json.ts";
 import type { App } from "../../../app.ts";
 import { jsonText } from "../../../json.ts";
-import type { RestContext } from "../../context.ts";
+import type { UserContexts } from "../../user_contexts.ts";
 import { parseJson } from "../../body/body.ts";
 import { problemAnswer } from "../../serve.ts";
 import { type AcksName, acksNames, type ProduceTarget } from "./producers.ts";
@@ -47,7 +47,7 @@ export function produceTarget(url: string): ProduceTarget | null {
 
 /** Creates the fast-path handler. The handler returns null for a request that must take the normal route. */
 export function quickProduce(
-  rest: RestContext,
+  contexts: UserContexts,
 ): NonNullable<App["quick"]> {
   return (request, sender) => {
     if (request.method !== "POST") return null;
@@ -56,7 +56,7 @@ export function quickProduce(
     if (target === null || headers.get("content-type") !== "application/json") return null;
     const length = headers.get("content-length");
     if (length === null || Number(length) > MAX_BYTES || headers.has("content-encoding")) return null;
-    return answer(request, target, { rest, sender, topic: target.topic });
+    return contexts.use(sender, (rest) => answer(request, target, { rest, sender, topic: target.topic }));
   };
 }
 

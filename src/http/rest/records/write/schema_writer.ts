@@ -288,5 +288,5 @@ async function registered(
   const place = subjectText(parseSubject(name));
   demandChange(sender, place);
   const sent = plainSchema({ subject: place, schema, schemaType: type ?? "AVRO" });
-  return (await registry.change((basis) => register(sent, basis))).version;
+  return (await registry.change((basis) => register(sent, basis), sender.onSchemaChange)).version;
 }

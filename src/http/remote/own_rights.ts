@@ -2,14 +2,14 @@
 
 import type { Cluster } from "../../client/cluster.ts";
 import { AclOperation, nameOf, ResourceType } from "../../security/acl/names.ts";
-import { OperationError } from "../errors.ts";
-import type { Caller } from "../operation.ts";
+import { OperationError } from "../../admin/errors.ts";
+import type { Sender } from "../sender.ts";
 import { clusterRights, topicRights } from "../../client/admin/access/rights.ts";
 
-/** Returns a caller with the rights that the brokers give this client on the cluster and on `topics`. */
-export async function ownRights(cluster: Cluster, topics: readonly string[]): Promise<Caller> {
+/** Returns a sender with the rights that the brokers give this client on the cluster and on `topics`. */
+export async function ownRights(cluster: Cluster, topics: readonly string[]): Promise<Sender> {
   const [onCluster, onTopics] = await Promise.all([clusterRights(cluster), topicRights(cluster, topics)]);
-  const has: Caller["has"] = ({ resourceType, operation }, name = "") => {
+  const has: Sender["has"] = ({ resourceType, operation }, name = "") => {
     if (resourceType === ResourceType.CLUSTER) return onCluster(operation) === true;
     const onTopic = onTopics.get(name);
     // Where the brokers do not say, the right to change ACLs stands in, because it can grant any other right.
@@ -25,6 +25,5 @@ export async function ownRights(cluster: Cluster, topics: readonly string[]): Pr
         `this user may not ${nameOf(AclOperation, right.operation)} ${resource}`,
       );
     },
-    noteChange() {},
   };
 }

@@ -1,0 +1,68 @@
+/** Plans the deletion of a user, and lists what loses access with it. */
+
+import { deleteCredential, type UserSummary } from "../../client/admin/access/users.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { isRetriable } from "../../client/errors.ts";
+import { counted } from "../../core/text/amounts.ts";
+import { NetworkError } from "../../platform/network/network.ts";
+import { describeDelegationToken } from "../../protocol/messages/41_describe_delegation_token.ts";
+import { listConnections } from "../../protocol/own/list_connections.ts";
+import { ClusterRight } from "../../security/acl/rights.ts";
+import type { Change } from "../change.ts";
+import { needing, type Step, step } from "../plan.ts";
+import { pauseStepsOf } from "../programs.ts";
+import { userOf } from "../operation.ts";
+
+/** Counts the connections of a user on the brokers that list them. Returns null if none does, as with Apache Kafka. */
+async function connectionCount(cluster: Cluster, user: string): Promise<number | null> {
+  await cluster.refresh([]);
+  const responses = await Promise.all(
+    [...cluster.brokers.keys()].map((broker) =>
+      cluster.send(broker, listConnections, {}).catch((error) =>
+        error instanceof NetworkError ? null : Promise.reject(error)
+      )
+    ),
+  );
+  if (responses.every((response) => response === null)) return null;
+  return responses.flatMap((response) => response?.connections ?? []).filter((one) => one.user === user)
+    .length;
+}
+
+/** The ids of the tokens that a user owns or has created, as far as the client may see them. */
+async function tokenIds(cluster: Cluster, user: string): Promise<string[]> {
+  const { tokens } = await cluster.sendToAny(describeDelegationToken, { owners: null });
+  return tokens.filter((token) => token.principalName === user || token.tokenRequesterPrincipalName === user)
+    .map(({ tokenId }) => tokenId);
+}
+
+/** Lists what the brokers revoke with a user. Apache Kafka revokes nothing. */
+async function revocations(cluster: Cluster, user: string): Promise<string[]> {
+  const connections = await connectionCount(cluster, user);
+  if (connections === null) return [];
+  return [
+    ...connections > 0 ? [`closes ${counted(connections, "connection")}`] : [],
+    ...(await tokenIds(cluster, user)).map((id) => `expires token ${id}`),
+  ];
+}
+
+/** The steps that delete a user's password for every mechanism, and pause its deployed applications. */
+export async function userDeletionSteps(
+  cluster: Cluster,
+  { name, mechanisms }: UserSummary,
+  more: Partial<Pick<Change, "details" | "warning">>,
+): Promise<Step[]> {
+  const change: Change = { action: "delete", kind: "user", name, details: [], risk: "access", ...more };
+  const shown = { ...change, details: [...change.details, ...await revocations(cluster, name)] };
+  // An offline partition must not prevent the deletion.
+  const pauses = await pauseStepsOf(cluster, name).catch((error) =>
+    isRetriable(error) ? null : Promise.reject(error)
+  );
+  const deletion = needing([ClusterRight.ALTER], {
+    ...step(shown, mechanisms.map((one) => () => deleteCredential(cluster, name, one.name))),
+    // Connections come and go, which must not make the plan stale.
+    pinnedChanges: [change],
+    ...pauses === null && { caveat: "not checked: whether this user has deployed applications" },
+  });
+  // A user who deletes itself can do nothing afterwards.
+  return name === userOf(cluster) ? [...pauses ?? [], deletion] : [deletion, ...pauses ?? []];
+}

@@ -1,0 +1,39 @@
+/** The resources of the REST routes that all users share. */
+
+import { uuidFromRandom } from "../../core/bytes/uuid.ts";
+import { REST_TRANSACTION_PREFIX } from "../../security/acl/rights.ts";
+import type { RouteContext } from "../context.ts";
+import { BodyReader } from "./body/body.ts";
+import { Seats } from "./groups/seats.ts";
+import { Limiter } from "./limiter.ts";
+import { readableRecords } from "./records/record_view.ts";
+import { TransactionalIds } from "./records/write/transactional_ids.ts";
+
+/**
+ * The maximum numbers of concurrent requests, by kind:
+ * - `MAX_STREAMS`: streams that follow a topic
+ * - `MAX_WAITING`: requests that wait for records or for a rebalance
+ * - `MAX_CONTROLLING`: requests to the controller
+ */
+const MAX_STREAMS = 64;
+const MAX_WAITING = 64;
+const MAX_CONTROLLING = 32;
+
+export function sharedResources(http: RouteContext) {
+  return {
+    http,
+    streams: new Limiter(MAX_STREAMS, "streams"),
+    waiting: new Limiter(MAX_WAITING, "waiting requests"),
+    controlling: new Limiter(MAX_CONTROLLING, "requests to the controller"),
+    bodies: new BodyReader(http),
+    readable: readableRecords(http),
+    seats: new Seats(),
+    transactionalIds: new TransactionalIds(
+      REST_TRANSACTION_PREFIX + uuidFromRandom((length) => http.random.bytes(length)),
+    ),
+    /** The functions that end the open streams. */
+    stopTasks: new Set<() => void>(),
+  };
+}
+
+export type SharedResources = Readonly<ReturnType<typeof sharedResources>>;

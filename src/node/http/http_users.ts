@@ -1,0 +1,63 @@
+/** The permissions of the users of a node's HTTP server, and the Kafka clients that act for them. */
+
+import type { ClusterOptions } from "../../client/cluster.ts";
+import type { Send } from "../../client/connection/connection.ts";
+import type { Need } from "../../http/login/needs.ts";
+import { lookupsOf } from "../../metadata/lookups.ts";
+import type { Client } from "../../security/acl/authorizer.ts";
+import { ResourceType } from "../../security/acl/names.ts";
+import { TopicRight } from "../../security/acl/rights.ts";
+import { NODE } from "../../security/principal.ts";
+import { Access } from "../../server/access/access.ts";
+import { AuditLog } from "../../server/access/audit_log.ts";
+import type { NodeContext } from "../node_context.ts";
+
+export class HttpUsers {
+  readonly audit: AuditLog;
+  readonly #context: NodeContext;
+  readonly #access: Access;
+
+  constructor(context: NodeContext) {
+    const { options, logger, platform } = context;
+    this.#context = context;
+    this.#access = new Access(options.config, { logger, clock: platform.clock });
+    this.audit = new AuditLog(this.#access, { logger, metadata: () => lookupsOf(context.image()) });
+  }
+
+  /** The authorizer with the newest ACLs. */
+  get access(): Access {
+    this.#access.useAcls(this.#context.image().acls);
+    return this.#access;
+  }
+
+  /** Whether a client has a permission. `allows` logs a denial, and `has` does not. */
+  check(how: "allows" | "has", connection: Client, { right, name, orAnyTopic }: Need): boolean {
+    const { access } = this;
+    if (!access.isRestricted) return true;
+    const asker = { connection };
+    const topics = () => [...this.#context.image().topics.byName.keys()];
+    if (orAnyTopic && topics().some((topic) => access.has(asker, TopicRight.DESCRIBE, topic))) return true;
+    return name === null && right.resourceType === ResourceType.TOPIC
+      ? topics().every((topic) => access[how](asker, right, topic))
+      : access[how](asker, right, name ?? undefined);
+  }
+
+  /** The options of a Kafka client whose connections all have the identity of an HTTP client. */
+  clientOptions({ principal, remote }: Client): ClusterOptions {
+    const authorizeLocally = async (send: Send) => {
+      const { authorizedSend } = await import("./local_authorization/authorized_send.ts");
+      return authorizedSend(send, {
+        asker: { connection: { principal: { ...principal, via: NODE }, remote } },
+        access: () => this.access,
+        audit: this.audit,
+        image: () => this.#context.image(),
+        clientOptions: options,
+      });
+    };
+    const options: ClusterOptions = {
+      ...this.#context.clients.options("sluice-rest"),
+      impersonation: { user: principal.name, host: remote.host, authorizeLocally },
+    };
+    return options;
+  }
+}

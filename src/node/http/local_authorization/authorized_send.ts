@@ -1,0 +1,85 @@
+/**
+ * Authorizes the requests of an HTTP user for a broker that cannot do so: Apache Kafka, or a release of Sluice without
+ * the Impersonate API. That broker executes each request with the permissions of this node.
+ *
+ * A request without a rule never reaches that broker. Any broker can handle those requests, so this node's own does.
+ */
+
+import type { ClusterOptions } from "../../../client/cluster.ts";
+import { ClientConnection, type Send } from "../../../client/connection/connection.ts";
+import { UnreachableError } from "../../../client/errors.ts";
+import type { MetadataImage } from "../../../metadata/image.ts";
+import { MEMORY_HOST } from "../../../platform/network/compose_networks.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { ByteReader, ByteWriter } from "../../../core/bytes/bytes.ts";
+import { codecOf } from "../../../protocol/codec.ts";
+import { refusalOf } from "../../../protocol/refusals.ts";
+import type { Api, Decoded, Encodable, Message } from "../../../protocol/schema.ts";
+import type { Access, Asker } from "../../../server/access/access.ts";
+import type { AuditLog } from "../../../server/access/audit_log.ts";
+import { Permissions } from "./permissions.ts";
+import { ruleFor } from "./rules.ts";
+
+interface LocalAuthorization {
+  readonly asker: Asker;
+  /** Returns the authorizer with the newest ACLs. */
+  access(): Access;
+  readonly audit: AuditLog;
+  image(): MetadataImage;
+  /** The options of a client with the user's identity. It bootstraps from this node's broker, if there is one. */
+  readonly clientOptions: ClusterOptions;
+}
+
+export function authorizedSend(send: Send, parts: LocalAuthorization): Send {
+  const { asker, audit, clientOptions } = parts;
+  const ownBroker = clientOptions.bootstrap.find(({ host }) => host === MEMORY_HOST);
+
+  const sendAndAudit: Send = async (api, request, options) => {
+    const log = audit.begin(asker, api, request as object);
+    const response = await send(api, request, options);
+    log?.(response);
+    return response;
+  };
+
+  const sendToOwnBroker: Send = async (api, request, options) => {
+    if (ownBroker === undefined) {
+      // A controller has no broker of its own. It serves only users who may act as a node anyway.
+      if (parts.access().allowsImpersonation(asker)) return await sendAndAudit(api, request, options);
+      throw new UnreachableError(
+        "the brokers cannot authorize HTTP requests of a controller until they are upgraded; use a broker's HTTP port",
+      );
+    }
+    const connection = await ClientConnection.open(ownBroker, clientOptions);
+    return await connection.send(api, request, options).finally(() => connection.close());
+  };
+
+  return async <A extends Api>(api: A, request: Encodable<A["request"]>, options: Parameters<Send>[2]) => {
+    const access = parts.access();
+    if (!access.isRestricted) return await sendAndAudit(api, request, options);
+    const received = asReceived<A["request"]>(api.request, options.version, request);
+    const rule = ruleFor(api, received);
+    if (rule === undefined) return await sendToOwnBroker(api, request, options);
+    const user = new Permissions(access, asker, parts.image());
+    const refusal = (errorCode: number) =>
+      asReceived<A["response"]>(
+        api.response,
+        options.version,
+        refusalOf(api, received, { errorCode, errorMessage: null }),
+      );
+    const errorCode = rule.check?.(received, user) ?? ErrorCode.NONE;
+    if (errorCode !== ErrorCode.NONE) return refusal(errorCode);
+    const response = await sendAndAudit(api, request, options);
+    rule.audit?.(received, response, { user, note: (names) => audit.note(asker, api.name, names) });
+    const lateCode = rule.checkResponse?.(response, user) ?? ErrorCode.NONE;
+    if (lateCode !== ErrorCode.NONE) return refusal(lateCode);
+    return rule.filter === undefined ? response : { ...response, ...rule.filter(response, user) };
+  };
+}
+
+/** Returns a message as its receiver decodes it: with defaults, and only with the fields of its version. */
+function asReceived<M extends Message>(message: M, version: number, value: Encodable<M>): Decoded<M> {
+  const codec = codecOf(message, version);
+  const writer = new ByteWriter(512);
+  codec.encode(writer, value);
+  return codec.decode(new ByteReader(writer.written));
+}

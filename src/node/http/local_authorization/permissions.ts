@@ -1,0 +1,62 @@
+/** The permissions of one user, as Kafka's error codes. `ErrorCode.NONE` is 0, so checks can be chained with `||`. */
+
+import type { MetadataImage } from "../../../metadata/image.ts";
+import { lookupsOf } from "../../../metadata/lookups.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { CLUSTER_NAME, ResourceType } from "../../../security/acl/names.ts";
+import type { Right } from "../../../security/acl/rights.ts";
+import type { Access, Asker } from "../../../server/access/access.ts";
+
+/** A topic in a message. The field that identifies it depends on the API and its version. */
+export interface TopicEntry {
+  readonly name?: string;
+  readonly topic?: string;
+  readonly topicName?: string;
+  readonly topicId?: string;
+}
+
+const DENIALS: Readonly<Record<number, number>> = {
+  [ResourceType.TOPIC]: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+  [ResourceType.GROUP]: ErrorCode.GROUP_AUTHORIZATION_FAILED,
+  [ResourceType.TRANSACTIONAL_ID]: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+};
+
+export class Permissions {
+  readonly access: Access;
+  readonly asker: Asker;
+  readonly #image: MetadataImage;
+
+  constructor(access: Access, asker: Asker, image: MetadataImage) {
+    this.access = access;
+    this.asker = asker;
+    this.#image = image;
+  }
+
+  /** Checks a permission on some resources, by default on the cluster. Logs a denial. */
+  needs(right: Right, names: readonly string[] = [CLUSTER_NAME]): number {
+    if (names.every((name) => this.access.allows(this.asker, right, name))) return ErrorCode.NONE;
+    return DENIALS[right.resourceType] ?? ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+  }
+
+  needsOnTopics(right: Right, topics: readonly TopicEntry[]): number {
+    const names = topics.flatMap((topic) => this.nameOf(topic) ?? []);
+    return names.length < topics.length ? ErrorCode.UNKNOWN_TOPIC_ID : this.needs(right, names);
+  }
+
+  has(right: Right, name?: string): boolean {
+    return this.access.has(this.asker, right, name);
+  }
+
+  /** Returns the topics on which the user has a permission. */
+  allowedTopics<T extends TopicEntry>(right: Right, topics: readonly T[]): T[] {
+    return topics.filter((topic) => {
+      const name = this.nameOf(topic);
+      return name !== undefined && this.has(right, name);
+    });
+  }
+
+  /** The name of a topic; undefined if this node does not know its id. */
+  nameOf({ name, topic, topicName, topicId = "" }: TopicEntry): string | undefined {
+    return name || topic || topicName || lookupsOf(this.#image).topicName(topicId);
+  }
+}

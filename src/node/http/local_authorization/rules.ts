@@ -1,0 +1,251 @@
+/**
+ * The permissions of the requests that only one particular broker can handle: a leader, a coordinator, or the broker
+ * that the request is about. They are those of the handlers, except that one denial refuses the whole request.
+ */
+
+import { mayWritePrograms, programChanges } from "../../../broker/produce/program_records.ts";
+import { topicsOf } from "../../../coordinator/group/streams/topology.ts";
+import { ConfigResourceType } from "../../../metadata/image.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { produce } from "../../../protocol/messages/00_produce.ts";
+import { fetch } from "../../../protocol/messages/01_fetch.ts";
+import { listOffsets } from "../../../protocol/messages/02_list_offsets.ts";
+import { metadata } from "../../../protocol/messages/03_metadata.ts";
+import { offsetCommit } from "../../../protocol/messages/08_offset_commit.ts";
+import { offsetFetch } from "../../../protocol/messages/09_offset_fetch.ts";
+import { joinGroup } from "../../../protocol/messages/11_join_group.ts";
+import { heartbeat } from "../../../protocol/messages/12_heartbeat.ts";
+import { leaveGroup } from "../../../protocol/messages/13_leave_group.ts";
+import { syncGroup } from "../../../protocol/messages/14_sync_group.ts";
+import { describeGroups } from "../../../protocol/messages/15_describe_groups.ts";
+import { listGroups } from "../../../protocol/messages/16_list_groups.ts";
+import { apiVersions } from "../../../protocol/messages/18_api_versions.ts";
+import { deleteRecords } from "../../../protocol/messages/21_delete_records.ts";
+import { initProducerId } from "../../../protocol/messages/22_init_producer_id.ts";
+import { addPartitionsToTxn } from "../../../protocol/messages/24_add_partitions_to_txn.ts";
+import { endTxn } from "../../../protocol/messages/26_end_txn.ts";
+import { writeTxnMarkers } from "../../../protocol/messages/27_write_txn_markers.ts";
+import { describeConfigs } from "../../../protocol/messages/32_describe_configs.ts";
+import { describeLogDirs } from "../../../protocol/messages/35_describe_log_dirs.ts";
+import { deleteGroups } from "../../../protocol/messages/42_delete_groups.ts";
+import { incrementalAlterConfigs } from "../../../protocol/messages/44_incremental_alter_configs.ts";
+import { offsetDelete } from "../../../protocol/messages/47_offset_delete.ts";
+import { describeProducers } from "../../../protocol/messages/61_describe_producers.ts";
+import { describeTransactions } from "../../../protocol/messages/65_describe_transactions.ts";
+import { listTransactions } from "../../../protocol/messages/66_list_transactions.ts";
+import { consumerGroupDescribe } from "../../../protocol/messages/69_consumer_group_describe.ts";
+import { shareGroupDescribe } from "../../../protocol/messages/77_share_group_describe.ts";
+import { streamsGroupDescribe } from "../../../protocol/messages/89_streams_group_describe.ts";
+import { describeShareGroupOffsets } from "../../../protocol/messages/90_describe_share_group_offsets.ts";
+import { alterShareGroupOffsets } from "../../../protocol/messages/91_alter_share_group_offsets.ts";
+import { deleteShareGroupOffsets } from "../../../protocol/messages/92_delete_share_group_offsets.ts";
+import { listConnections } from "../../../protocol/own/list_connections.ts";
+import { shareJobs } from "../../../protocol/own/share_jobs.ts";
+import { PROGRAMS_TOPIC } from "../../../protocol/records/stream_programs.ts";
+import type { Api, Decoded } from "../../../protocol/schema.ts";
+import { ResourceType } from "../../../security/acl/names.ts";
+import {
+  ClusterRight,
+  GroupRight,
+  type Right,
+  TopicRight,
+  TransactionRight,
+} from "../../../security/acl/rights.ts";
+import { configsError } from "../../../server/access/config_access.ts";
+import type { Permissions, TopicEntry } from "./permissions.ts";
+
+interface Rule<Request, Response> {
+  /** Whether this request must go to the broker that it was sent to; true by default. */
+  applies?(request: Request): boolean;
+  /** Returns the error code with which the request is refused, or `ErrorCode.NONE`. */
+  check?(request: Request, user: Permissions): number;
+  /** The same for resources that only the response names. */
+  checkResponse?(response: Response, user: Permissions): number;
+  /** Returns the lists of the response without the entries that the user may not see. */
+  filter?(response: Response, user: Permissions): Partial<Response>;
+  /** Logs the changes that the audit log cannot derive from the response. */
+  audit?(request: Request, response: Response, log: { user: Permissions; note(names: string[]): void }): void;
+}
+
+type RuleOf<A extends Api> = Rule<Decoded<A["request"]>, Decoded<A["response"]>>;
+
+function rule<A extends Api>(api: A, definition: RuleOf<A>): [Api, unknown] {
+  return [api, definition];
+}
+
+const onCluster = (right: Right) => (_: unknown, user: Permissions) => user.needs(right);
+
+const onTopics = (right: Right) => (request: { topics: readonly TopicEntry[] }, user: Permissions) =>
+  user.needsOnTopics(right, request.topics);
+
+const asMember = (request: { groupId: string }, user: Permissions) =>
+  user.needs(GroupRight.READ, [request.groupId]);
+
+const onOffsets =
+  (right: Right) => (request: { groupId: string; topics: readonly TopicEntry[] }, user: Permissions) =>
+    user.needs(right, [request.groupId]) || user.needsOnTopics(TopicRight.READ, request.topics);
+
+const describingGroups = (request: { groupIds: readonly string[] }, user: Permissions) =>
+  user.needs(GroupRight.DESCRIBE, request.groupIds);
+
+const inTransaction = ({ transactionalId }: { transactionalId: string | null }, user: Permissions) =>
+  user.needs(TransactionRight.WRITE, transactionalId === null ? [] : [transactionalId]);
+
+function readingOffsets(
+  groups: readonly { groupId: string; topics: readonly TopicEntry[] | null }[],
+  user: Permissions,
+): number {
+  return user.needs(GroupRight.DESCRIBE, groups.map(({ groupId }) => groupId)) ||
+    user.needsOnTopics(TopicRight.DESCRIBE, groups.flatMap(({ topics }) => topics ?? []));
+}
+
+function withVisibleTopics<T extends { topics: readonly TopicEntry[] }>(
+  entries: readonly T[],
+  user: Permissions,
+): T[] {
+  return entries.map((entry) => ({
+    ...entry,
+    topics: user.allowedTopics(TopicRight.DESCRIBE, entry.topics),
+  }));
+}
+
+const RULES = new Map([
+  // These two tell a client whether a broker is alive.
+  rule(apiVersions, {}),
+  rule(metadata, { applies: ({ topics }) => topics?.length === 0 }),
+
+  rule(produce, {
+    check(request, user) {
+      const isRefused = request.topicData.some((topic) => user.nameOf(topic) === PROGRAMS_TOPIC) &&
+        !mayWritePrograms(user.access, user.asker);
+      if (isRefused) return ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+      return inTransaction(request, user) || user.needsOnTopics(TopicRight.WRITE, request.topicData);
+    },
+    audit({ topicData }, response, { user, note }) {
+      const index = topicData.findIndex((topic) => user.nameOf(topic) === PROGRAMS_TOPIC);
+      if (index < 0 || response.responses[index]?.partitionResponses[0]?.errorCode !== ErrorCode.NONE) return;
+      note(programChanges(topicData[index]!.partitionData[0]!.records!));
+    },
+  }),
+  rule(fetch, {
+    applies: ({ replicaId, replicaState }) => replicaId < 0 && replicaState.replicaId < 0,
+    check: onTopics(TopicRight.READ),
+    // A request of a fetch session does not repeat its topics, so only the response names them all.
+    checkResponse: ({ responses }, user) => user.needsOnTopics(TopicRight.READ, responses),
+  }),
+  rule(listOffsets, { check: onTopics(TopicRight.DESCRIBE) }),
+  rule(deleteRecords, { check: onTopics(TopicRight.DELETE) }),
+  rule(describeProducers, { check: onTopics(TopicRight.READ) }),
+
+  rule(joinGroup, { check: asMember }),
+  rule(syncGroup, { check: asMember }),
+  rule(heartbeat, { check: asMember }),
+  rule(leaveGroup, { check: asMember }),
+  rule(offsetCommit, { check: onOffsets(GroupRight.READ) }),
+  rule(offsetDelete, { check: onOffsets(GroupRight.DELETE) }),
+  rule(alterShareGroupOffsets, { check: onOffsets(GroupRight.READ) }),
+  rule(deleteShareGroupOffsets, { check: onOffsets(GroupRight.DELETE) }),
+  rule(deleteGroups, { check: ({ groupsNames }, user) => user.needs(GroupRight.DELETE, groupsNames) }),
+  rule(offsetFetch, {
+    check: (request, user) => readingOffsets(request.groups.length === 0 ? [request] : request.groups, user),
+    filter: ({ topics, groups }, user) => ({
+      topics: user.allowedTopics(TopicRight.DESCRIBE, topics),
+      groups: withVisibleTopics(groups, user),
+    }),
+  }),
+  rule(describeShareGroupOffsets, {
+    check: ({ groups }, user) => readingOffsets(groups, user),
+    filter: ({ groups }, user) => ({ groups: withVisibleTopics(groups, user) }),
+  }),
+  rule(listGroups, {
+    filter: ({ groups }, user) => ({
+      groups: groups.filter(({ groupId }) =>
+        user.has(ClusterRight.DESCRIBE) || user.has(GroupRight.DESCRIBE, groupId)
+      ),
+    }),
+  }),
+  rule(describeGroups, {
+    check: ({ groups }, user) => user.needs(GroupRight.DESCRIBE, groups),
+    filter: ({ groups }, { access, asker }) => ({
+      groups: groups.map((group) => ({
+        ...group,
+        authorizedOperations: access.operations(asker, ResourceType.GROUP, group.groupId),
+      })),
+    }),
+  }),
+  rule(consumerGroupDescribe, {
+    check: describingGroups,
+    checkResponse({ groups }, user) {
+      const assignments = groups.flatMap(({ members }) => members).flatMap((
+        one,
+      ) => [one.assignment, one.targetAssignment]);
+      return user.needsOnTopics(TopicRight.DESCRIBE, assignments.flatMap((one) => one.topicPartitions));
+    },
+  }),
+  rule(shareGroupDescribe, {
+    check: describingGroups,
+    checkResponse({ groups }, user) {
+      const members = groups.flatMap(({ members }) => members);
+      return user.needsOnTopics(
+        TopicRight.DESCRIBE,
+        members.flatMap((one) => one.assignment.topicPartitions),
+      );
+    },
+  }),
+  rule(streamsGroupDescribe, {
+    check: describingGroups,
+    checkResponse: ({ groups }, user) =>
+      user.needs(
+        TopicRight.DESCRIBE,
+        groups.flatMap(({ topology }) => topicsOf(topology?.subtopologies ?? [])),
+      ),
+  }),
+  rule(shareJobs, {
+    check: ({ groupId, topicId, action }, user) =>
+      user.needs(action === "list" ? GroupRight.DESCRIBE : GroupRight.READ, [groupId]) ||
+      user.needsOnTopics(TopicRight.READ, [{ topicId }]),
+  }),
+
+  rule(initProducerId, { applies: ({ transactionalId }) => transactionalId !== null, check: inTransaction }),
+  rule(addPartitionsToTxn, {
+    applies: ({ transactions }) => transactions.length === 0,
+    check: (request, user) =>
+      user.needs(TransactionRight.WRITE, [request.v3AndBelowTransactionalId]) ||
+      user.needsOnTopics(TopicRight.WRITE, request.v3AndBelowTopics),
+  }),
+  rule(endTxn, { check: inTransaction }),
+  rule(writeTxnMarkers, { check: onCluster(ClusterRight.ALTER) }),
+  rule(describeTransactions, {
+    check: ({ transactionalIds }, user) => user.needs(TransactionRight.DESCRIBE, transactionalIds),
+    filter: ({ transactionStates }, user) => ({
+      transactionStates: withVisibleTopics(transactionStates, user),
+    }),
+  }),
+  rule(listTransactions, {
+    filter: ({ transactionStates }, user) => ({
+      transactionStates: transactionStates.filter((one) =>
+        user.has(TransactionRight.DESCRIBE, one.transactionalId)
+      ),
+    }),
+  }),
+
+  rule(describeLogDirs, { check: onCluster(ClusterRight.DESCRIBE) }),
+  rule(listConnections, { check: onCluster(ClusterRight.DESCRIBE) }),
+  rule(describeConfigs, {
+    check: ({ resources }, { access, asker }) =>
+      resources.map((resource) => configsError(access, asker, { ...resource, operation: "DESCRIBE_CONFIGS" }))
+        .find((error) => error !== null)?.errorCode ?? ErrorCode.NONE,
+  }),
+  // A broker validates a change of its own configs before it forwards the request.
+  rule(incrementalAlterConfigs, {
+    applies: ({ resources }) =>
+      resources.every((one) => one.resourceType === ConfigResourceType.BROKER && one.resourceName !== ""),
+    check: onCluster(ClusterRight.ALTER_CONFIGS),
+  }),
+]);
+
+/** Returns the rule for a request; undefined if the request must not be sent with the permissions of the node. */
+export function ruleFor<A extends Api>(api: A, request: Decoded<A["request"]>): RuleOf<A> | undefined {
+  const found = RULES.get(api) as RuleOf<A> | undefined;
+  return found?.applies?.(request) === false ? undefined : found;
+}

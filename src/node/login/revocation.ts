@@ -1,0 +1,40 @@
+/** Closes the connections of deleted users. Kafka leaves them open until their clients authenticate again. */
+
+import type { MetadataImage } from "../../metadata/image.ts";
+import { hasScramCredential } from "../../metadata/users.ts";
+import type { MetadataQuorum } from "../../quorum/metadata_quorum.ts";
+import { principalText } from "../../security/principal.ts";
+import type { Server } from "../../server/server.ts";
+import type { NodeContext } from "../node_context.ts";
+
+function deletedUsers(before: MetadataImage, after: MetadataImage): Set<string> {
+  const { removed } = after.scramCredentials.changesSince(before.scramCredentials);
+  return new Set(removed.map(({ name }) => name).filter((name) => !hasScramCredential(after, name)));
+}
+
+export function closeRevokedConnections(
+  { logins }: NodeContext,
+  quorum: MetadataQuorum,
+  servers: readonly Server[],
+): void {
+  let previous = quorum.image;
+  quorum.onImage((image) => {
+    const before = previous;
+    previous = image;
+    if (image.scramCredentials === before.scramCredentials) return;
+    const deleted = deletedUsers(before, image);
+    // If the nodes' own user is deleted by mistake, they must stay connected, so that it can be created again.
+    if (image.brokers.size > 1) deleted.delete(logins.brokers?.who?.user ?? "");
+    if (deleted.size === 0) return;
+    // A deleted user may have created tokens for others. Clients with another token of those owners reconnect.
+    const owners = new Set(
+      image.delegationTokens.changesSince(before.delegationTokens).removed.map(({ owner }) => owner),
+    );
+    for (const connection of servers.flatMap((server) => [...server.connections])) {
+      const { principal, gate } = connection;
+      const isRevoked = deleted.has(principal.name) ||
+        (principal.isByToken && owners.has(principalText(principal)));
+      if (gate !== null && isRevoked) connection.drain();
+    }
+  });
+}

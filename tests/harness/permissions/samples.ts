@@ -1,0 +1,202 @@
+/**
+ * A valid request for each HTTP endpoint. An endpoint without an entry gets a request without a query and with an empty
+ * body, and must succeed with exactly the permissions that it declares.
+ */
+
+import { ClusterRight, GroupRight, type Right, TopicRight } from "../../../src/security/acl/rights.ts";
+import { PROGRAM_LOGS_TOPIC, PROGRAMS_TOPIC } from "../../../src/protocol/records/stream_programs.ts";
+import { deployment } from "../../../src/stream/deploy/programs.ts";
+import { storePrograms } from "../../../src/stream/deploy/topic.ts";
+import { openTransaction } from "../open_transaction.ts";
+import type { Grant, SecuredNodes } from "./secured_nodes.ts";
+
+export interface Sample {
+  readonly query?: string;
+  readonly body?: object;
+  /** Values for the parameters of the path. The default is the name of the sample's own topic and group. */
+  readonly params?: Readonly<Record<string, string>>;
+  /** The permissions that the request needs besides the declared ones. */
+  readonly needs?: readonly Grant[];
+  /** The declared permissions without which the response leaves something out, instead of being refused. */
+  readonly filtersBy?: readonly Right[];
+  /** The status with all permissions, if it is not a success. */
+  readonly status?: number;
+  /** The number of lines in the audit log. The default is 0 for GET, and 1 for other methods. */
+  readonly lines?: number;
+  /** Whether the request consists of several changes, and makes the allowed ones before it is refused. */
+  readonly stopsPartway?: boolean;
+}
+
+/** Prepares a request. A topic with one record and a group with a committed offset are both called `name`. */
+type Prepare = (name: string, nodes: SecuredNodes) => Sample | Promise<Sample>;
+
+const configs = (name: string, value: unknown): Prepare => () => ({ body: { configs: { [name]: value } } });
+
+const member =
+  (body: (registered: Record<string, unknown>) => object): Prepare => async (name, { admin }) => ({
+    body: body(await admin.done("POST", `/consumer-groups/${name}/register`, { topics: [name] })),
+    lines: 0,
+  });
+
+/** Creates a share group with one job and one dead-letter record. */
+async function queue(name: string, { admin }: SecuredNodes) {
+  const group = `${name}-workers`;
+  const deadLetters = `dlq.${name}`;
+  await admin.done("POST", `/topics/${deadLetters}`, {
+    configs: { "errors.deadletterqueue.group.enable": true },
+  });
+  await admin.done("PATCH", `/consumer-groups/${group}/configs`, {
+    configs: { "errors.deadletterqueue.topic.name": deadLetters },
+  });
+  await admin.done("POST", `/consumer-groups/${group}/reset`, {
+    to: "earliest",
+    topics: [{ topic: name }],
+    share: true,
+  });
+  const headers = Object.entries({ topic: name, partition: "0", offset: "0", group })
+    .map(([key, value]) => ({ key: `__dlq.errors.${key}`, value }));
+  await admin.done("POST", `/topics/${deadLetters}/produce`, { value: "job", headers });
+  return { group, deadLetters };
+}
+
+const jobChange: Prepare = async (name, nodes) => ({
+  params: await queue(name, nodes),
+  body: { topic: name, partition: 0, offset: 0 },
+  needs: [[TopicRight.READ, name]],
+});
+
+const existingUser = (sample: Sample): Prepare => async (name, { admin }) => {
+  await admin.done("POST", `/users/${name}`, { password: "first" });
+  return sample;
+};
+
+const transaction: Prepare = async (name, { wire }) => {
+  await openTransaction(wire, name, { transactionalId: name });
+  return {};
+};
+
+const hangingTransaction = (sample: Sample): Prepare => async (name, { wire }) => {
+  await openTransaction(wire, name, { transactionalId: null, timestamp: Date.now() - 3_600_000 });
+  return sample;
+};
+
+const programChange: Prepare = async (name, { cluster }) => {
+  await storePrograms(cluster, deployment(name, "", {}));
+  return { needs: [[TopicRight.READ, PROGRAMS_TOPIC], [TopicRight.WRITE, PROGRAMS_TOPIC]] };
+};
+
+const acl = (user: string) => ({ user, operations: ["read"], resources: ["topic:other"] });
+const quota = (user: string) => ({ user, limits: { producer_byte_rate: 1_000_000 } });
+/** A user has a credential for each of the two SCRAM mechanisms, and each is changed by a request of its own. */
+const CREDENTIALS = 2;
+
+export const SAMPLES: Readonly<Record<string, Prepare>> = {
+  "POST /topics/{topic}": (name) => ({ params: { topic: `${name}-new` } }),
+  "PATCH /topics/{topic}": () => ({ body: { partitions: 2, configs: { "retention.ms": -1 } }, lines: 2 }),
+  "POST /topics/{topic}/clone": (name) => ({
+    body: { to: `${name}-new` },
+    needs: [[TopicRight.CREATE, `${name}-new`]],
+  }),
+  "POST /topics/{topic}/trim": () => ({ body: { before: "latest" } }),
+  "PATCH /topics/{topic}/configs": configs("retention.ms", -1),
+  "POST /topics/{topic}/produce": () => ({ body: { value: 1 }, lines: 0 }),
+  "POST /transactions": (name) => ({
+    body: { topics: { [name]: [{ value: 1 }] } },
+    needs: [[TopicRight.WRITE, name], [ClusterRight.ALTER]],
+    lines: 0,
+  }),
+  "GET /topics/{topic}/stream": () => ({ query: "from=earliest&limit=1" }),
+
+  "POST /consumer-groups/{group}/reset": (name) => ({
+    body: { to: "latest", topics: [{ topic: name }] },
+    needs: [[TopicRight.READ, name]],
+  }),
+  "PATCH /consumer-groups/{group}/configs": configs("consumer.session.timeout.ms", 50_000),
+  "POST /consumer-groups/{group}/register": (name) => ({
+    body: { topics: [name] },
+    needs: [[TopicRight.DESCRIBE, name]],
+    lines: 0,
+  }),
+  "POST /consumer-groups/{group}/heartbeat": member(({ memberId, generationId }) => ({
+    memberId,
+    generationId,
+  })),
+  "POST /consumer-groups/{group}/leave": member(({ memberId }) => ({ memberId })),
+  "POST /consumer-groups/{group}/topics/{topic}/partitions/{partition}/commit": () => ({
+    body: { offset: 1 },
+  }),
+  "POST /consumer-groups/{group}/jobs/cancel": jobChange,
+  "POST /consumer-groups/{group}/jobs/run": jobChange,
+  "GET /consumer-groups/{group}/jobs": async (name, nodes) => {
+    const { group, deadLetters } = await queue(name, nodes);
+    return {
+      params: { group },
+      needs: [[TopicRight.READ, name], [TopicRight.READ, deadLetters], [
+        GroupRight.DESCRIBE,
+        `${group}.redrive`,
+      ]],
+    };
+  },
+  "POST /consumer-groups/{group}/redrive": async (name, nodes) => {
+    const { group, deadLetters } = await queue(name, nodes);
+    return {
+      params: { group },
+      needs: [[TopicRight.READ, name], [TopicRight.WRITE, name], [TopicRight.READ, deadLetters], [
+        GroupRight.READ,
+        `${group}.redrive`,
+      ]],
+      // It commits its position before and after it sends.
+      lines: 2,
+      stopsPartway: true,
+    };
+  },
+
+  "GET /cluster/status": () => ({ filtersBy: [TopicRight.DESCRIBE] }),
+  "POST /admin/rebalance": (name) => ({ body: { moves: [{ topic: name, partition: 0, to: [2] }] } }),
+  "POST /brokers/{broker}/drain": () => ({
+    params: { broker: "2" },
+    body: { fewerReplicas: true },
+    lines: 2,
+    stopsPartway: true,
+  }),
+  "PATCH /brokers/{broker}/configs": configs("log.roll.ms", 86_400_000),
+  "PATCH /cluster/configs": configs("log.roll.ms", 86_400_000),
+  "DELETE /cluster/telemetry/{name}": async (name, { admin }) => {
+    await admin.done("POST", `/cluster/telemetry/${name}`, {});
+    return {};
+  },
+
+  "POST /users/{user}": () => ({ body: { password: "first" }, lines: CREDENTIALS }),
+  "PATCH /users/{user}": existingUser({ body: { password: "second" }, lines: CREDENTIALS }),
+  "DELETE /users/{user}": existingUser({ lines: CREDENTIALS }),
+  "GET /acls": () => ({ query: "user=nobody" }),
+  "GET /acls/decisions": () => ({ query: "user=nobody" }),
+  "POST /acls": (name) => ({ body: acl(name) }),
+  "DELETE /acls": async (name, { admin }) => {
+    await admin.done("POST", "/acls", acl(name));
+    return { query: `user=${name}&operations=read&resources=topic:other` };
+  },
+  "PATCH /quotas": (name) => ({ body: quota(name) }),
+  "DELETE /quotas": async (name, { admin }) => {
+    await admin.done("PATCH", "/quotas", quota(name));
+    return { query: `user=${name}` };
+  },
+
+  "GET /transactions/{transactionalId}": transaction,
+  "POST /transactions/{transactionalId}/abort": transaction,
+  "GET /cluster/hanging-transactions": () => ({ filtersBy: [TopicRight.READ] }),
+  "POST /cluster/hanging-transactions/abort": hangingTransaction({ filtersBy: [TopicRight.READ] }),
+
+  "GET /programs": () => ({ needs: [[TopicRight.READ, PROGRAMS_TOPIC]] }),
+  "GET /programs/{program}/logs": () => ({ needs: [[TopicRight.READ, PROGRAM_LOGS_TOPIC]] }),
+  "POST /programs/{program}/pause": programChange,
+  "POST /programs/{program}/resume": programChange,
+  "DELETE /programs/{program}": programChange,
+  "GET /streams/{application}/stores/{store}": (name) => ({
+    needs: [[TopicRight.DESCRIBE, `${name}-sluice-queries`]],
+    status: 404,
+  }),
+
+  "GET /assets/{file}": () => ({ status: 404 }),
+  "GET /dashboard/manual/{page}": () => ({ params: { page: "security" } }),
+};

@@ -1,0 +1,111 @@
+/**
+ * Two nodes with ACLs. The first leads the topics and coordinates the groups, and the user talks to the HTTP port of
+ * the second, so that its requests cross the network.
+ */
+
+import { addAcls, removeAcls } from "../../../src/client/admin/access/acls.ts";
+import { ANY_ACL } from "../../../src/admin/access/acls.ts";
+import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
+import { CLUSTER_NAME, PatternType, PermissionType, ResourceType } from "../../../src/security/acl/names.ts";
+import type { Right } from "../../../src/security/acl/rights.ts";
+import { createProgramTopics } from "../../../src/stream/deploy/topic.ts";
+import { bootstrapOf, LATE_RETENTION } from "../broker.ts";
+import { clientOf } from "../client.ts";
+import { until } from "../eventually.ts";
+import { startNode } from "../node.ts";
+import { openTransaction } from "../open_transaction.ts";
+import { check } from "../requests.ts";
+import { Rest } from "../rest.ts";
+import { WireClient } from "../wire.ts";
+
+/** A permission on one resource; without a name, on the cluster or on all resources of its type. */
+export type Grant = readonly [right: Right, name?: string];
+
+export const USER = "tester";
+/** The name of a topic, a group and a transactional id that no response may show without DESCRIBE. */
+export const SECRET = "top-secret";
+
+const CONFIGS = {
+  ...LATE_RETENTION,
+  "http.listen": "127.0.0.1:0",
+  "http.login": true,
+  "cluster.first.users": `admin:admin\n${USER}:${USER}`,
+  "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  "super.users": "User:admin;User:ANONYMOUS",
+  "controller.listen": "127.0.0.1:0",
+  "rebalance.mode": "off",
+  "group.initial.rebalance.delay.ms": 0,
+  "offsets.topic.num.partitions": 1,
+  "transaction.state.log.num.partitions": 1,
+  "share.coordinator.state.topic.num.partitions": 1,
+  "offsets.topic.replication.factor": 1,
+  "transaction.state.log.replication.factor": 1,
+  "share.coordinator.state.topic.replication.factor": 1,
+  "transaction.partition.verification.enable": false,
+};
+
+function aclOf([{ resourceType, operation }, name]: Grant, permissionType: number) {
+  return {
+    resourceType,
+    resourceName: name ?? (resourceType === ResourceType.CLUSTER ? CLUSTER_NAME : "*"),
+    patternType: PatternType.LITERAL,
+    principal: `User:${USER}`,
+    host: "*",
+    operation,
+    permissionType,
+  };
+}
+
+export async function startSecuredNodes() {
+  await using stack = new AsyncDisposableStack();
+  const first = stack.use(await startNode(CONFIGS));
+  const cluster = stack.use(clientOf([first.address]));
+  const wire = stack.use(await WireClient.connect(first.address));
+  const admin = new Rest(first.node.httpAddress!, "admin:admin");
+  const commit = (group: string, topic: string) =>
+    admin.done("POST", `/consumer-groups/${group}/topics/${topic}/partitions/0/commit`, { offset: 0 });
+
+  /** Creates a topic with one record, and a group of the same name that has read from it and from the secret topic. */
+  async function createResources(name: string): Promise<void> {
+    const assignments = [{ partitionIndex: 0, brokerIds: [1] }];
+    const topics = [{ name, numPartitions: -1, replicationFactor: -1, assignments, configs: [] }];
+    check(`create ${name}`, (await wire.send(createTopics, 7, { topics })).topics[0]!.errorCode);
+    await admin.done("POST", `/topics/${name}/produce`, { value: "job" });
+    for (const topic of [name, SECRET]) await commit(name, topic);
+  }
+
+  await createResources(SECRET);
+  await openTransaction(wire, SECRET, { transactionalId: SECRET });
+  await createProgramTopics(cluster, 1);
+  await admin.done("POST", `/subjects/${SECRET}-value/versions`, { schema: '"string"' });
+  const second = stack.use(
+    await startNode({ ...CONFIGS, "node.id": 2, "cluster.join": bootstrapOf(first.address) }),
+  );
+  const resources = stack.move();
+  return {
+    address: first.address,
+    admin,
+    cluster,
+    wire,
+    user: new Rest(second.node.httpAddress!, `${USER}:${USER}`),
+    createResources,
+    /** Replaces the ACLs of the user, and waits until both nodes have all metadata. */
+    async setAcls(allowed: readonly Grant[], denied: readonly Grant[] = []): Promise<void> {
+      await removeAcls(cluster, [{ ...ANY_ACL, principal: `User:${USER}` }]);
+      await addAcls(cluster, [
+        ...allowed.map((grant) => aclOf(grant, PermissionType.ALLOW)),
+        ...denied.map((grant) => aclOf(grant, PermissionType.DENY)),
+      ]);
+      const { offset } = first.image();
+      await until(() => second.image().offset >= offset, "the ACLs on both nodes");
+    },
+    /** The user's lines in the audit logs of both nodes. */
+    auditLines: () =>
+      [...first.log, ...second.log].filter((line) =>
+        line.includes(`changed the cluster {"client":"User:${USER}"`)
+      ),
+    [Symbol.asyncDispose]: () => resources.disposeAsync(),
+  };
+}
+
+export type SecuredNodes = Awaited<ReturnType<typeof startSecuredNodes>>;

@@ -1,0 +1,194 @@
+/**
+ * Enumerates all HTTP endpoints and admin operations, with a user who lacks each permission in turn. A new endpoint is
+ * tested without a change here; if it needs a body, this test fails until it has an entry in SAMPLES.
+ */
+
+import assert from "node:assert/strict";
+import { operations } from "../../../src/admin/operations.ts";
+import { isOptional, type Shape, struct } from "../../../src/admin/schema.ts";
+import { ClientConnection } from "../../../src/client/connection/connection.ts";
+import { messageOf } from "../../../src/core/errors.ts";
+import { needsOf, nodeEndpoints } from "../../../src/http/login/needs.ts";
+import { registryRoutes } from "../../../src/http/registry/routes/routes.ts";
+import { MEMORY_HOST } from "../../../src/platform/network/compose_networks.ts";
+import { impersonate } from "../../../src/protocol/own/impersonate.ts";
+import { AclOperation, nameOf, ResourceType } from "../../../src/security/acl/names.ts";
+import { ClusterRight, rightTo, TopicRight } from "../../../src/security/acl/rights.ts";
+import { asUser, clientOf } from "../../harness/client.ts";
+import { SAMPLES } from "../../harness/permissions/samples.ts";
+import {
+  type Grant,
+  SECRET,
+  type SecuredNodes,
+  startSecuredNodes,
+  USER,
+} from "../../harness/permissions/secured_nodes.ts";
+
+const NAMED_TYPES = [ResourceType.TOPIC, ResourceType.GROUP, ResourceType.TRANSACTIONAL_ID];
+const EVERYTHING = [...NAMED_TYPES, ResourceType.CLUSTER].map((
+  type,
+): Grant => [rightTo(AclOperation.ALL, type)]);
+const SECRETS = NAMED_TYPES.map((type): Grant => [rightTo(AclOperation.ALL, type), SECRET]);
+
+const grantText = ([{ operation, resourceType }, name = "*"]: Grant) =>
+  `${nameOf(AclOperation, operation)} on ${nameOf(ResourceType, resourceType)} ${name}`;
+
+const filled = (path: string, valueOf: (param: string) => string) =>
+  path.replaceAll(/\{(\w+)\}/g, (_, param) => valueOf(param));
+
+/** Sends a request as the user. Returns its response, and the number of lines that it added to the audit log. */
+async function send(nodes: SecuredNodes, method: string, path: string, body: object = {}) {
+  const before = nodes.auditLines().length;
+  const response = await nodes.user.request(
+    method,
+    path,
+    method === "GET" || method === "DELETE" ? {} : { body },
+  );
+  let text = "";
+  for await (const part of response.body?.pipeThrough(new TextDecoderStream()) ?? []) {
+    text += part;
+    // The dashboard's events never end.
+    if (path === "/dashboard/events" && text.includes('"groups":[')) break;
+  }
+  return { status: response.status, text, lines: nodes.auditLines().length - before };
+}
+
+async function checkEndpoint(
+  nodes: SecuredNodes,
+  method: string,
+  pattern: string,
+  name: string,
+): Promise<void> {
+  await nodes.createResources(name);
+  const sample = await SAMPLES[`${method} ${pattern}`]?.(name, nodes) ?? {};
+  const params: Record<string, string> = { broker: "1", partition: "0", ...sample.params };
+  const path = filled(pattern, (param) => params[param] ?? name);
+  const request = () => send(nodes, method, sample.query ? `${path}?${sample.query}` : path, sample.body);
+  const declared = needsOf(method, path).map(({ right, name }): Grant =>
+    name === null ? [right] : [right, name]
+  );
+  const needs = [...declared, ...sample.needs ?? []];
+  assert(method === "GET" || needs.length > 0, "a change needs a permission");
+
+  for (const missing of needs.filter(([right]) => !sample.filtersBy?.includes(right))) {
+    await nodes.setAcls(needs, [missing]);
+    const { status, text, lines } = await request();
+    const what = `without ${grantText(missing)}: ${status}, ${lines} lines, ${text}`;
+    assert(status === 403 && (lines === 0 || sample.stopsPartway), what);
+  }
+
+  // As in Kafka, DESCRIBE on the cluster allows listing all groups.
+  for (const allowed of method === "GET" && path !== "/consumer-groups" ? [[], EVERYTHING] : [[]]) {
+    await nodes.setAcls(allowed, SECRETS);
+    const { text, lines } = await request();
+    assert(!text.includes(SECRET) && lines === 0, `with ${allowed.length} ACLs: ${lines} lines, ${text}`);
+  }
+
+  await nodes.setAcls(needs);
+  const { status, text, lines } = await request();
+  assert(
+    sample.status === undefined ? status < 300 : status === sample.status,
+    `when allowed: ${status} ${text}`,
+  );
+  assert.equal(
+    lines,
+    sample.lines ?? (method === "GET" ? 0 : 1),
+    nodes.auditLines().slice(-lines).join("\n"),
+  );
+}
+
+async function checkEndpoints(t: Deno.TestContext): Promise<void> {
+  await using nodes = await startSecuredNodes();
+  for (const [index, { method, path }] of nodeEndpoints.entries()) {
+    await t.step(`${method} ${path}`, () => checkEndpoint(nodes, method, path, `sample-${index}`));
+  }
+}
+
+Deno.test(
+  "each endpoint needs each of its permissions, hides other names, and logs its changes",
+  checkEndpoints,
+);
+
+Deno.test("the same holds if the other broker does not know Impersonate, as an older release", async (t) => {
+  const { prototype } = ClientConnection;
+  const { versionsOf } = prototype;
+  prototype.versionsOf = function (api) {
+    return api === impersonate && this.address.host !== MEMORY_HOST ? undefined : versionsOf.call(this, api);
+  };
+  try {
+    await checkEndpoints(t);
+  } finally {
+    prototype.versionsOf = versionsOf;
+  }
+});
+
+Deno.test("each route of the schema registry needs a permission on the subject's topic or the cluster", async () => {
+  await using nodes = await startSecuredNodes();
+  const { guid } = await nodes.admin.done("GET", `/subjects/${SECRET}-value/versions/1`);
+  const params: Record<string, string> = { subject: `${SECRET}-value`, context: ".other", guid };
+  const body = { schema: '"bytes"', compatibility: "NONE", mode: "READWRITE" };
+  for (const { method, path } of registryRoutes) {
+    const isChange = method !== "GET" && !(method === "POST" && /^\/compatibility|\{subject\}$/.test(path));
+    await nodes.setAcls(isChange ? [[TopicRight.READ]] : []);
+    const { status, text, lines } = await send(
+      nodes,
+      method,
+      filled(path, (param) => params[param] ?? "1"),
+      body,
+    );
+    const what = `${method} ${path}: ${status} ${text}`;
+    assert.equal(lines, 0, what);
+    if (isChange || path.includes("{subject}")) assert.equal(status, 403, what);
+    else assert.doesNotMatch(text, new RegExp(`${SECRET}|string`), what);
+  }
+  await nodes.setAcls([[TopicRight.WRITE]]);
+  for (const expected of [1, 0]) {
+    const { status, lines } = await send(nodes, "POST", `/subjects/${SECRET}-value/versions`, body);
+    assert.deepEqual([status, lines], [200, expected], "only a new version is a change");
+  }
+});
+
+/** The required fields of the operations that have no route. */
+const place = { topic: "sample", partition: 0 };
+const FIELDS: Readonly<Record<string, unknown>> = {
+  "topics": ["sample"],
+  "createTopics.topics": ["new"],
+  "acceptLoss.partitions": [place],
+  "partitions": [{ ...place, replicas: [2] }],
+  "moves": [{ ...place, brokerId: 1, directory: "/nowhere" }],
+  "offsets": [{ ...place, group: "sample", offset: 1, metadata: "" }],
+  "group": "sample",
+  "to": "new",
+  "type": "preferred",
+  "broker": 2,
+  "node": 2,
+  "level": "debug",
+  "owner": "User:admin",
+};
+
+Deno.test("an operation without a route changes nothing for a user who lacks one of its permissions", async () => {
+  await using nodes = await startSecuredNodes();
+  await nodes.createResources("sample");
+  for (const operation of operations.filter(({ route }) => route === undefined)) {
+    const required = Object.entries(operation.input as Shape).filter(([, schema]) => !isOptional(schema));
+    const input = struct(operation.input).read(
+      Object.fromEntries(
+        required.map(([field]) => [field, FIELDS[`${operation.name}.${field}`] ?? FIELDS[field]]),
+      ),
+    );
+    for (const missing of operation.needs) {
+      await nodes.setAcls(operation.needs.map((right) => [right]), [[missing]]);
+      const before = nodes.auditLines();
+      using cluster = clientOf([nodes.address], { impersonation: asUser(USER) });
+      const result = await operation.run(cluster, input).then(
+        (output) => Deno.inspect(output, { depth: 10 }),
+        messageOf,
+      );
+      const what = `${operation.name} without ${grantText([missing])}: ${result}`;
+      // Some operations first change a config, which needs only ALTER_CONFIGS.
+      const isAllowed = (line: string) => missing === ClusterRight.ALTER && line.includes("AlterConfigs");
+      const denied = (lines: readonly string[]) => lines.filter((line) => !isAllowed(line));
+      assert.deepEqual(denied(nodes.auditLines()), denied(before), what);
+    }
+  }
+});

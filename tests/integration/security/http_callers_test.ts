@@ -1,0 +1,96 @@
+/** Work that a node does for a user has the permissions and quotas of that user. */
+
+import assert from "node:assert/strict";
+import { impersonate } from "../../../src/protocol/own/impersonate.ts";
+import { AclOperation, ResourceType } from "../../../src/security/acl/names.ts";
+import { ClusterRight, GroupRight, rightTo, TopicRight } from "../../../src/security/acl/rights.ts";
+import { asUser, clientOf, loginOf } from "../../harness/client.ts";
+import { type Grant, SECRET, startSecuredNodes, USER } from "../../harness/permissions/secured_nodes.ts";
+import { errorInfo } from "../../../src/protocol/error_codes.ts";
+import { listConnections } from "../../../src/protocol/own/list_connections.ts";
+import { startNode } from "../../harness/node.ts";
+import { logInWith } from "../../harness/secured.ts";
+import { WireClient } from "../../harness/wire.ts";
+
+Deno.test("a client quota slows down REST produce", async () => {
+  await using nodes = await startSecuredNodes();
+  await nodes.admin.done("PATCH", "/quotas", { user: USER, limits: { producer_byte_rate: 1_000 } });
+  await nodes.setAcls([[TopicRight.WRITE]]);
+  await nodes.user.done("POST", `/topics/${SECRET}/produce`, { value: "x".repeat(500_000) });
+  const { connections } = await nodes.cluster.send(1, listConnections, { onlyThrottled: true });
+  assert.deepEqual(connections.map(({ user }) => user), [USER]);
+});
+
+Deno.test("only a client with ALTER and CLUSTER_ACTION can impersonate, and it cannot change back", async () => {
+  await using nodes = await startSecuredNodes();
+  const { ALTER, CLUSTER_ACTION } = ClusterRight;
+  using cluster = clientOf([nodes.address], { impersonation: asUser(USER) });
+  const errors = [];
+  for (const rights of [[ALTER], [CLUSTER_ACTION], [ALTER, CLUSTER_ACTION]]) {
+    await nodes.setAcls(rights.map((right) => [right]));
+    const { errorCode } = await cluster.sendToAny(impersonate, { user: "admin", host: "127.0.0.1" });
+    errors.push(errorInfo(errorCode).name);
+  }
+  assert.deepEqual(errors, [
+    "CLUSTER_AUTHORIZATION_FAILED",
+    "CLUSTER_AUTHORIZATION_FAILED",
+    "INVALID_REQUEST",
+  ]);
+});
+
+Deno.test("a forged dead-letter record deploys no application, even if an administrator redrives it", async () => {
+  await using nodes = await startSecuredNodes();
+  const { admin } = nodes;
+  await admin.done("POST", "/topics/dlq.forged", {
+    configs: { "errors.deadletterqueue.group.enable": true },
+  });
+  await admin.done("PATCH", "/consumer-groups/g/configs", {
+    configs: { "errors.deadletterqueue.topic.name": "dlq.forged" },
+  });
+  const headers = Object.entries({
+    topic: "__sluice_streams",
+    partition: "0",
+    offset: "0",
+    group: "g",
+    origin: "x",
+  })
+    .map(([key, value]) => ({ key: `__dlq.errors.${key}`, value }));
+  await admin.done("POST", "/topics/dlq.forged/produce", { key: "program/mine", value: "1", headers });
+  await nodes.setAcls([[TopicRight.READ], [TopicRight.WRITE], [
+    rightTo(AclOperation.ALL, ResourceType.GROUP),
+  ]]);
+  for (const rest of [nodes.user, admin]) {
+    const { detail } = await rest.refused(409, "POST", "/consumer-groups/g/redrive", { body: {} });
+    assert.match(detail, /holds the cluster's own state/);
+  }
+  assert.deepEqual((await admin.done("GET", "/programs")).programs, []);
+});
+
+Deno.test("a dead-letter topic that the brokers would create needs CREATE", async () => {
+  await using nodes = await startSecuredNodes();
+  await nodes.admin.done("PATCH", "/cluster/configs", {
+    configs: { "errors.deadletterqueue.auto.create.topics.enable": true },
+  });
+  const body = { configs: { "errors.deadletterqueue.topic.name": "dlq.new" } };
+  const grants: Grant[] = [[GroupRight.ALTER_CONFIGS], [TopicRight.WRITE]];
+  await nodes.setAcls(grants);
+  const { detail } = await nodes.user.refused(403, "PATCH", "/consumer-groups/g/configs", { body });
+  assert.match(detail, /CREATE on topic "dlq.new"/);
+  await nodes.setAcls([...grants, [TopicRight.CREATE, "dlq.new"]]);
+  await nodes.user.done("PATCH", "/consumer-groups/g/configs", body);
+});
+
+Deno.test("a connection stays that of the user when its node authenticates again", async () => {
+  await using node = await startNode({
+    "listeners": "SASL_PLAINTEXT://127.0.0.1:0",
+    "cluster.first.users": "node:node",
+    "connections.max.reauth.ms": 600_000,
+  });
+  const login = loginOf("node");
+  using wire = await WireClient.connect(node.address);
+  await logInWith(wire, login);
+  await wire.send(impersonate, 0, { user: "alice", host: "192.0.2.1" });
+  await logInWith(wire, login);
+  const { connections } = await wire.send(listConnections, 0, {});
+  assert.deepEqual(connections.map(({ user, host }) => [user, host]), [["alice", "192.0.2.1"]]);
+});

@@ -1,0 +1,58 @@
+/** A node that authorizes a request for an older broker refuses the same users as Apache Kafka does. */
+
+import assert from "node:assert/strict";
+import { BrokerConfig } from "../../../../src/config/broker_config.ts";
+import { silentLogger } from "../../../../src/core/logger.ts";
+import { emptyImage } from "../../../../src/metadata/image.ts";
+import { Permissions } from "../../../../src/node/http/local_authorization/permissions.ts";
+import { ruleFor } from "../../../../src/node/http/local_authorization/rules.ts";
+import { apiByKey } from "../../../../src/protocol/messages/index.ts";
+import { PatternType } from "../../../../src/security/acl/names.ts";
+import { Access } from "../../../../src/server/access/access.ts";
+import golden from "../../../golden/rights.json" with { type: "json" };
+import { rightsCases } from "../../../harness/rights_cases.ts";
+import { caseName, type RightsAnswers, rightsConfigs, users } from "../../../harness/rights_matrix.ts";
+
+/** Matches the authorization errors for topics, groups, the cluster and transactional ids. */
+const DENIAL = /rrorCode":(29|30|31|53)\b/;
+
+function permissionsOf({ acls }: typeof users[number]): Permissions {
+  const config = BrokerConfig.of({ "authorizer.class.name": rightsConfigs["authorizer.class.name"]! });
+  const access = new Access(config, { logger: silentLogger, clock: { monotonicMs: () => 0 } });
+  access.useAcls(acls.map(({ resourcePatternType: patternType = PatternType.LITERAL, ...acl }) => ({
+    principal: "User:a",
+    host: "*",
+    resourceName: "*",
+    patternType,
+    ...acl,
+  })));
+  const connection = { principal: { type: "User", name: "a" }, remote: { host: "127.0.0.1" } };
+  return new Permissions(access, { connection }, emptyImage(""));
+}
+
+Deno.test("no local rule passes a request that Kafka refuses", () => {
+  const permissions = users.map(permissionsOf);
+  const passed: string[] = [];
+  let refusals = 0;
+  for (const one of rightsCases.filter(({ onController }) => !onController)) {
+    const request = {
+      groups: [],
+      transactions: [],
+      ...typeof one.body === "function" ? one.body("a") : one.body,
+    };
+    const rule = ruleFor(apiByKey(one.api)!, request);
+    if (rule === undefined) continue;
+    const answers = Object.entries(
+      (golden as unknown as Record<string, RightsAnswers[]>)[caseName(one)]!.at(-1)!.answers,
+    );
+    for (const [index, { name }] of users.entries()) {
+      const [answer] = answers.find(([, who]) => who.includes(name)) ??
+        answers.find(([, who]) => who.includes("others"))!;
+      if (!DENIAL.test(answer)) continue;
+      refusals++;
+      if (!rule.check?.(request, permissions[index]!)) passed.push(`${caseName(one)} as "${name}"`);
+    }
+  }
+  assert.deepEqual(passed, []);
+  assert(refusals > 1_000, `only ${refusals} refusals were compared`);
+});

@@ -1,0 +1,47 @@
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import { PersistentMap } from "../../../../src/metadata/persistent_map.ts";
+import { type Acl, aclKey } from "../../../../src/security/acl/acl.ts";
+import { AclIndex } from "../../../../src/security/acl/acl_index.ts";
+import {
+  AclOperation,
+  PatternType,
+  PermissionType,
+  ResourceType,
+} from "../../../../src/security/acl/names.ts";
+
+const NAMES = ["*", "a", "ab", "abc", "b"];
+
+const anyAcl = fc.record<Acl>({
+  resourceType: fc.constant(ResourceType.TOPIC),
+  resourceName: fc.constantFrom(...NAMES),
+  patternType: fc.constantFrom(PatternType.LITERAL, PatternType.PREFIXED),
+  principal: fc.constantFrom("User:a", "User:b"),
+  host: fc.constantFrom("*", "*", "10.0.0.1"),
+  operation: fc.constant(AclOperation.READ),
+  permissionType: fc.constant(PermissionType.ALLOW),
+});
+
+const contentOf = (index: AclIndex) => [
+  index.hasHostAcls,
+  NAMES.map((name) => index.about(ResourceType.TOPIC, name).map(aclKey).sort()),
+];
+
+Deno.test("an index that follows versions of the ACLs, in any order, equals one that is built from scratch", () => {
+  const edits = fc.array(fc.tuple(fc.nat(80), fc.option(anyAcl, { freq: 3 })), {
+    maxLength: 150,
+    size: "max",
+  });
+  fc.assert(fc.property(edits, fc.array(fc.nat()), (edits, visits) => {
+    const versions = [PersistentMap.empty<number, Acl>()];
+    for (const [id, acl] of edits) {
+      versions.push(acl === null ? versions.at(-1)!.without(id) : versions.at(-1)!.with(id, acl));
+    }
+    let index: AclIndex | null = null;
+    for (const visit of visits) {
+      const acls = versions[visit % versions.length]!;
+      index = AclIndex.of(acls, index);
+      assert.deepEqual(contentOf(index), contentOf(new AclIndex(acls)));
+    }
+  }));
+});
