@@ -3,7 +3,7 @@
  * subject's topic. The registry may have no logins, or one for all visitors.
  */
 
-import { ownRights } from "./own_rights.ts";
+import { ownRights } from "../../admin/access/own_rights.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { isFields } from "../../core/text/exact_json.ts";
 import type { SchemaFinder } from "../../registry/schema_finder.ts";

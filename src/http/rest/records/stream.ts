@@ -29,10 +29,6 @@ import type { RecordView } from "./record_view.ts";
 import { recordFilter, searchParams } from "../../../admin/records/search_terms.ts";
 import { addUnreadable, unreadableOf, type UnreadableRecords } from "../../../admin/records/unreadable.ts";
 import { idLines, isKnownId, resetEvent, type StreamStart, streamStart } from "./stream_position.ts";
-import { topicsAllowing } from "../../../client/admin/access/rights.ts";
-import { AclOperation } from "../../../security/acl/names.ts";
-import { BrokerError } from "../../../client/errors.ts";
-import { ErrorCode } from "../../../protocol/error_codes.ts";
 
 /** The interval of keep-alive events in a stream without records, in milliseconds. */
 const HEARTBEAT_MS = 15_000;
@@ -69,9 +65,7 @@ export const streamRoute = route({
     const cluster = rest.openCluster();
     try {
       // The first fetch comes after the status has been sent, which is too late for a 403.
-      if ((await topicsAllowing(cluster, [topic], AclOperation.READ)).size === 0) {
-        throw new BrokerError(`cannot read topic "${topic}"`, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-      }
+      sender.demand(TopicRight.READ, topic);
       const lastEventId = request.headers.get("last-event-id") ?? "";
       const start = await streamStart(cluster, topic, { ...query, lastEventId });
       const stream = new RecordStream(rest, cluster, {

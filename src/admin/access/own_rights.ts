@@ -2,14 +2,14 @@
 
 import type { Cluster } from "../../client/cluster.ts";
 import { AclOperation, nameOf, ResourceType } from "../../security/acl/names.ts";
-import { OperationError } from "../../admin/errors.ts";
-import type { Sender } from "../sender.ts";
+import { OperationError } from "../errors.ts";
+import type { Right } from "../../security/acl/rights.ts";
 import { clusterRights, topicRights } from "../../client/admin/access/rights.ts";
 
-/** Returns a sender with the rights that the brokers give this client on the cluster and on `topics`. */
-export async function ownRights(cluster: Cluster, topics: readonly string[]): Promise<Sender> {
+/** Returns the permissions that the brokers give this client on the cluster and on `topics`. */
+export async function ownRights(cluster: Cluster, topics: readonly string[]) {
   const [onCluster, onTopics] = await Promise.all([clusterRights(cluster), topicRights(cluster, topics)]);
-  const has: Sender["has"] = ({ resourceType, operation }, name = "") => {
+  const has = ({ resourceType, operation }: Right, name = "") => {
     if (resourceType === ResourceType.CLUSTER) return onCluster(operation) === true;
     const onTopic = onTopics.get(name);
     // Where the brokers do not say, the right to change ACLs stands in, because it can grant any other right.
@@ -17,7 +17,7 @@ export async function ownRights(cluster: Cluster, topics: readonly string[]): Pr
   };
   return {
     has,
-    demand(right, name) {
+    demand(right: Right, name?: string): void {
       if (has(right, name)) return;
       const resource = name === undefined ? "the cluster" : `topic ${name}`;
       throw new OperationError(
