@@ -7,6 +7,7 @@ import { configReference } from "../../src/config/document.ts";
 import { metricsReference } from "../../src/metrics/document.ts";
 import { metricAreas } from "../../src/node/http/metric_areas.ts";
 import { writeOrCheck } from "./generated_files.ts";
+import { withRecoveryTables } from "./recovery_tables.ts";
 import { monitoringFiles } from "../monitoring/files.ts";
 
 if (import.meta.main) {
@@ -15,6 +16,7 @@ if (import.meta.main) {
       ["src/manual/configs.md", configReference()],
       ["src/manual/metrics.md", metricsReference(metricAreas)],
       ...monitoringFiles(),
+      ...await withRecoveryTables(),
     ]),
   );
 }

@@ -146,7 +146,7 @@ const disks: readonly Mutation[] = [
   },
   {
     name: "lose the producers at a restart",
-    in: "assemble",
+    in: "restoreState",
     find: "const loaded = {",
     replace: "producers.clear(); const loaded = {",
   },

@@ -35,11 +35,11 @@ const log: readonly Mutation[] = [
   },
   {
     name: "transactions: forget at a restart which were aborted",
-    in: "FoundSegments.#segmentAt",
-    find: "if (names.has(offsetName(baseOffset) + TXN_INDEX_SUFFIX)) this.#loadAbortedTxns(segment);",
+    in: "LogFiles.#segmentAt",
+    find: "this.loadAbortedTxns(segment);",
     replace: "",
     // The checksum in the inventory would reveal the empty index, and the log would rebuild it.
-    and: [{ in: "FoundSegments.#compareAborted", find: "!isListed ||", replace: "true ||" }],
+    and: [{ in: "dropChangedTxnIndexes", find: "!isListed ||", replace: "true ||" }],
   },
   {
     name: "transactions: do not look in a recovery for what was aborted",

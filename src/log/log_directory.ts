@@ -37,7 +37,7 @@ import type { EpochEntry } from "./files/leader_epoch_cache.ts";
 import type { LogEvent } from "./log_context.ts";
 import type { PartitionLog } from "./partition_log.ts";
 import { join } from "./files/paths.ts";
-import type { Keeper } from "./recovery/last_run.ts";
+import type { LastWriter } from "./recovery/last_run.ts";
 import { releaseName } from "./files/retired_folders.ts";
 
 /** The offsets that the checkpoint files store for one log, and the id of its topic if they have it. */
@@ -101,7 +101,7 @@ export class LogDirectory {
    * Who had kept the directory's notes before this start. Kafka and early releases drop the checksums from the checkpoint
    * files. That of the log start offsets has one only in a directory that was {@link adopt}ed, and must be read first.
    */
-  keeper: Keeper = "unknown";
+  lastWriter: LastWriter = "unknown";
   readonly #disk: Disk;
   readonly #loop: Loop;
   #isAdopted = false;
@@ -162,15 +162,15 @@ export class LogDirectory {
       if (kind === "logStartOffsets" && this.#disk.exists(path)) {
         // An earlier release may have removed segments and died before its first checkpoint, but it wrote the marker.
         const marker = this.#readRunningMarker();
-        this.keeper = isForeign() || marker !== null && !isChecked(marker) ? "other" : "sluice";
+        this.lastWriter = isForeign() || marker !== null && !isChecked(marker) ? "other" : "sluice";
       } else if (
         (kind === "highWatermarks" || kind === "cleanerOffsets") && offsets.size > 0 && isForeign()
       ) {
         // Another program rewrites the high watermarks first, within seconds.
-        this.keeper = "other";
+        this.lastWriter = "other";
         if (kind === "highWatermarks") this.isHighWatermarkStale = true;
       }
-      this.#isAdopted = this.keeper === "sluice";
+      this.#isAdopted = this.lastWriter === "sluice";
       return offsets;
     } catch (error) {
       report({ kind: "rebuilt", log: this.path, message: `ignored ${path}: ${messageOf(error)}` });

@@ -38,7 +38,7 @@ function open(disk: CrashDisk, cleanShutdown: boolean, recoveryPoint: number): P
     directory: DIRECTORY,
     config,
     lastEnd: cleanShutdown ? "closed" : "unknown",
-    keeper: "other",
+    lastWriter: "other",
     recoveryPoint,
     ...rest,
   });

@@ -116,7 +116,7 @@ export async function openTinyLog(
     directory: "/data/t-0",
     config: { ...tinyConfig, ...config },
     lastEnd: "unknown",
-    keeper: options.isRepairable === true ? "unknown" : "other",
+    lastWriter: options.isRepairable === true ? "unknown" : "other",
     recoveryPoint: 0,
     logStartOffset: 0,
     highWatermark: 0,

@@ -22,7 +22,7 @@ import { partitionOfFuture } from "../moves/future_logs.ts";
 import { join, parentOf } from "../files/paths.ts";
 import { hasReleasedName, releaseName } from "../files/retired_folders.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import type { LastEnd } from "../recovery/last_run.ts";
+import { type LastEnd, SHUTDOWNS } from "../recovery/last_run.ts";
 
 /** A directory with a log, or with a copy that was being moved to another data directory. */
 export interface FoundLog {
@@ -190,7 +190,7 @@ function isBare(disk: Disk, path: string): boolean {
 
 /** The saved offsets that a log must have reached. A power cut normally loses unflushed records, or a whole new log. */
 function certainOffsets({ saved, lastEnd }: Pick<FoundLog, "saved" | "lastEnd">): SavedOffsets {
-  if (lastEnd !== "unknown") return saved;
+  if (SHUTDOWNS[lastEnd].hasAllWrites) return saved;
   return { ...saved, highWatermark: Math.min(saved.highWatermark, saved.recoveryPoint) };
 }
 

@@ -111,7 +111,7 @@ export class LogOpener {
       config: this.#parts.configOf(found.topic),
       // An old log was not closed, and the checkpoint no longer has its start offset. Its deleted segments would seem
       // missing.
-      ...isLeft ? { keeper: "other" } : {},
+      ...isLeft ? { lastWriter: "other" } : {},
       onLoss,
     });
     if (areOtherTopics(saved.topicId, log.topicId)) {
@@ -139,7 +139,7 @@ export class LogOpener {
     return loadLog(directory.contextOf(this.#context, disk), {
       ...saved,
       lastEnd,
-      keeper: isNamesake && directory.keeper === "sluice" ? "unknown" : directory.keeper,
+      lastWriter: isNamesake && directory.lastWriter === "sluice" ? "unknown" : directory.lastWriter,
       isRepairable: true,
       ...options,
     });

@@ -134,7 +134,7 @@ export class OpenLogs {
     const next = await openLog(log.context, {
       ...{ directory, config, recoveryPoint, logStartOffset, highWatermark, firstDirtyOffset },
       lastEnd: "unknown",
-      keeper: this.directoryOf(log).isAdopted ? "sluice" : "other",
+      lastWriter: this.directoryOf(log).isAdopted ? "sluice" : "other",
       isRepairable: true,
     });
     try {

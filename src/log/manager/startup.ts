@@ -13,6 +13,7 @@ import type { LogConfig } from "../log_config.ts";
 import { type FoundPartition, LogSearch, type SearchOptions } from "./found_logs.ts";
 import { LogOpener, type LogOpenerParts } from "./log_opener.ts";
 import { UncheckedLogs } from "./unchecked_logs.ts";
+import { SHUTDOWNS } from "../recovery/last_run.ts";
 
 /** The options for opening the logs of a node at startup. */
 export interface StartupOptions extends SearchOptions {
@@ -89,5 +90,5 @@ export class LogStartup {
 }
 
 function mustBeChecked({ logs, copies }: FoundPartition): boolean {
-  return [...logs, ...copies].some(({ lastEnd }) => lastEnd === "unknown");
+  return [...logs, ...copies].some(({ lastEnd }) => !SHUTDOWNS[lastEnd].hasAllWrites);
 }

@@ -1,17 +1,83 @@
-/** What is known about the process that last used a log. It decides how far the notes about the log are believed. */
+/**
+ * What the last process that used a log guarantees about its files. Recovery uses only these guarantees, and never
+ * asks how that process stopped or which program it was.
+ */
+
+import type { SavedInventory } from "../files/inventory_file.ts";
 
 /**
- * How that process ended:
- * - "closed": with a clean stop, so nothing needs a check.
- * - "killed": the machine kept running, so even unsynced writes have survived.
+ * How that process stopped:
+ * - "closed": with a clean shutdown.
+ * - "killed": without one, but the machine kept running.
  * - "unknown": the power may have failed.
  */
 export type LastEnd = "closed" | "killed" | "unknown";
 
+export interface Shutdown {
+  /** The checkpoints, the indexes and the inventory were saved after the last write. */
+  readonly isClean: boolean;
+  /** Every completed write is in the files, whether it was synced or not. */
+  readonly hasAllWrites: boolean;
+  /** The unsynced writes are still in the page cache. They need neither a checksum test nor a sync before the start. */
+  readonly isCacheIntact: boolean;
+}
+
+export const SHUTDOWNS: Readonly<Record<LastEnd, Shutdown>> = {
+  closed: { isClean: true, hasAllWrites: true, isCacheIntact: false },
+  killed: { isClean: false, hasAllWrites: true, isCacheIntact: true },
+  unknown: { isClean: false, hasAllWrites: false, isCacheIntact: false },
+};
+
 /**
- * Who kept the checkpoint files and the inventory:
- * - "sluice": the saved start offset covers every deletion, and compaction has left no gap between segments.
- * - "other": Kafka or an early release, which leave the inventory as it is.
- * - "unknown": the saved start offset is lost.
+ * The program that last wrote the checkpoint files:
+ * - "sluice": a release that maintains the inventory.
+ * - "other": Apache Kafka or an early release. They leave the inventory as it is, so it may be outdated.
+ * - "unknown": the checkpoint of the start offsets is missing or corrupt.
  */
-export type Keeper = "sluice" | "other" | "unknown";
+export type LastWriter = "sluice" | "other" | "unknown";
+
+/** What recovery may expect of a log's files, in one form for all writers. */
+export interface Expectations {
+  /** The list of segments to compare the files with; null if there is no reliable one. */
+  readonly listing: SavedInventory | null;
+  /**
+   * The writer recorded each deletion and each index of aborted transactions, and its compaction left no gaps between
+   * segments. Whatever is missing without such a record is therefore lost.
+   */
+  readonly recordsAllChanges: boolean;
+  /** The first segment must reach back to the first leader epoch. */
+  readonly startsAtFirstEpoch: boolean;
+  /** The saved start offset is lost, so trimmed records may be readable again. */
+  readonly isStartLost: boolean;
+  /** The offset up to which the log is certainly compacted; null if only the cleaner's checkpoint says so. */
+  readonly cleanedTo: number | null;
+  /** No batch from this offset on is compacted. */
+  readonly denseFrom: number;
+}
+
+/** Adopts a log from its last writer. The rest of recovery does not know who that was. */
+export function adopt(writer: LastWriter, inventory: SavedInventory | null): Expectations {
+  const foreign: Expectations = {
+    listing: null,
+    recordsAllChanges: false,
+    startsAtFirstEpoch: false,
+    isStartLost: false,
+    cleanedTo: null,
+    denseFrom: Infinity,
+  };
+  switch (writer) {
+    case "other":
+      return foreign;
+    case "unknown":
+      return { ...foreign, listing: inventory, startsAtFirstEpoch: inventory === null, isStartLost: true };
+    case "sluice":
+      return {
+        listing: inventory,
+        recordsAllChanges: true,
+        startsAtFirstEpoch: true,
+        isStartLost: false,
+        cleanedTo: inventory === null ? 0 : inventory.cleanedTo,
+        denseFrom: inventory?.compaction.replacementsEnd ?? 0,
+      };
+  }
+}

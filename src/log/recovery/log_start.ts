@@ -1,40 +1,48 @@
-/** Decides where a log starts. Four notes know something of it, and each may be lost or wrong. */
+/** Decides where a log starts. The checkpoint, the inventory and the leader epochs each say so, and each may be wrong. */
 
 import { LEADER_EPOCH_CHECKPOINT, LOG_START_OFFSET_CHECKPOINT } from "../files/file_names.ts";
-import type { FoundSegments } from "./found_segments.ts";
-import type { OpenLogOptions } from "./log_loader.ts";
+import { decide, START_CASES } from "./recovery_table.ts";
+import type { SavedState } from "./saved_state.ts";
 
 export interface LogStart {
-  /** The records below this offset were deleted by a decision. */
+  /** The records below this offset were deleted on purpose. */
   readonly offset: number;
   /** The files should have records from this offset on; null if the leader epochs, which show that, are lost. */
   readonly heldFrom: number | null;
+  readonly warning: string | null;
 }
 
-/**
- * `trimmedTo` is the start offset in the inventory, and `epochStart` that of the first leader epoch. A checkpoint of Kafka
- * has no checksum. So after a clean stop it must agree with the epochs, or a corrupt number could delete records.
- */
-export function decideStart(
-  found: FoundSegments,
-  { logStartOffset, lastEnd, keeper, directory }: OpenLogOptions,
-  { trimmedTo, epochStart }: { readonly trimmedTo: number; readonly epochStart: number | undefined },
-): LogStart {
-  let offset = Math.max(logStartOffset, trimmedTo);
-  if (epochStart === undefined) return { offset, heldFrom: null };
-  const firstBase = found.list[0]?.baseOffset ?? Infinity;
-  const from = Math.max(epochStart, firstBase, trimmedTo);
-  if (lastEnd === "closed" && from < offset) {
-    found.reportRebuilt(
-      `ignored the start offset ${offset} in ${LOG_START_OFFSET_CHECKPOINT}: ${LEADER_EPOCH_CHECKPOINT} in ` +
-        `${directory} begins at ${epochStart}; if the log was trimmed, repeat "sluice topic trim"`,
-    );
-    offset = from;
-  } else if (lastEnd === "closed" && keeper === "unknown" && Math.max(firstBase, trimmedTo) < from) {
-    found.reportRebuilt(
-      `${LOG_START_OFFSET_CHECKPOINT} is missing or corrupt, so the offsets before ${from} in ${directory} ` +
-        'can be read again: if they were trimmed, repeat "sluice topic trim"',
-    );
+/** `firstBase` is the base offset of the first segment; Infinity if there is none. */
+export function decideStart(saved: SavedState, firstBase: number): LogStart {
+  const { directory, trimmedTo } = saved;
+  const savedStart = Math.max(saved.logStartOffset, trimmedTo);
+  const epochStart = saved.savedEpochs[0]?.startOffset;
+  if (epochStart === undefined) return { offset: savedStart, heldFrom: null, warning: null };
+  const provenStart = Math.max(epochStart, firstBase, trimmedTo);
+  const action = decide(START_CASES, {
+    isClean: saved.shutdown.isClean,
+    isAheadOfEpochs: savedStart > provenStart,
+    mayHaveLostTrim: saved.expected.isStartLost && epochStart > Math.max(firstBase, trimmedTo),
+  });
+  const startAt = (offset: number, warning: string | null) => ({
+    offset,
+    heldFrom: Math.max(offset, Math.min(epochStart, firstBase)),
+    warning,
+  });
+  switch (action) {
+    case "use saved start":
+      return startAt(savedStart, null);
+    case "use epoch start":
+      return startAt(
+        provenStart,
+        `ignored the start offset ${savedStart} in ${LOG_START_OFFSET_CHECKPOINT}: ${LEADER_EPOCH_CHECKPOINT} in ` +
+          `${directory} begins at ${epochStart}; if the log was trimmed, repeat "sluice topic trim"`,
+      );
+    case "warn of trim":
+      return startAt(
+        savedStart,
+        `${LOG_START_OFFSET_CHECKPOINT} is missing or corrupt, so the offsets before ${provenStart} in ${directory} ` +
+          'can be read again: if they were trimmed, repeat "sluice topic trim"',
+      );
   }
-  return { offset, heldFrom: Math.max(offset, Math.min(epochStart, firstBase)) };
 }

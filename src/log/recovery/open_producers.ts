@@ -14,11 +14,11 @@ import {
   snapshotOffsets,
   snapshotsIn,
 } from "../producers/producer_replay.ts";
-import type { OpenLogOptions } from "./log_loader.ts";
+import type { SavedState } from "./saved_state.ts";
 import { rebuildIndexes } from "../segments/index_rebuild.ts";
 
 /** The files and settings that are needed to restore a log's producer state. */
-interface ProducerSources extends Pick<OpenLogOptions, "directory" | "config" | "keeper"> {
+interface ProducerSources extends Pick<SavedState, "directory" | "config" | "expected"> {
   /** The names of all files in the log's directory, including the producer snapshots. */
   readonly names: readonly string[];
   readonly segments: readonly Segment[];
@@ -54,7 +54,7 @@ export function* openProducers(
   for (const segment of rebuilt) {
     yield segment.replaceAbortedTxns().catch((error) => {
       // A full disk must not prevent the start. The next one finds the index unlisted or changed, and rebuilds it again.
-      if (!(sources.keeper === "sluice" && error instanceof DiskError && error.isPassing)) throw error;
+      if (!(sources.expected.recordsAllChanges && error instanceof DiskError && error.isPassing)) throw error;
     });
     if (context.disk.exists(segment.path(OFFSET_INDEX_SUFFIX))) continue;
     // Also rebuilds the missing offset and time indexes. Without them, the next start would replay this segment again.

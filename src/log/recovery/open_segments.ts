@@ -8,6 +8,7 @@ import { rebuildIndexes, resumeSegment } from "../segments/index_rebuild.ts";
 import type { Segment } from "../segments/segment.ts";
 import { correctLastOffset } from "./last_offset.ts";
 import { recoverSegments, type RecoveryOptions } from "./recovery.ts";
+import { decide, END_CASES } from "./recovery_table.ts";
 
 export interface OpenedSegments {
   /** The remaining segments, ascending; may be empty. */
@@ -25,27 +26,30 @@ export interface OpenedSegments {
   readonly sparseTo: number;
 }
 
-/** The log certainly has no compacted batches from `denseFrom` on. Throws DiskError. */
-export function* openSegments(
-  found: Segment[],
-  options: RecoveryOptions & { readonly denseFrom: number },
-): Steps<OpenedSegments> {
-  const { context, directory, config, lastEnd, recoveryPoint, isRepairable = false } = options;
+/** Throws DiskError. */
+export function* openSegments(found: Segment[], options: RecoveryOptions): Steps<OpenedSegments> {
+  const { context, directory, config, shutdown, expected, recoveryPoint, isRepairable } = options;
   const active = found.at(-1);
-  if (active === undefined || lastEnd !== "closed") return yield* recoverSegments(found, options);
-  active.sealed = false;
-  const nextOffset = yield* resumeCleanly(active, config);
-  // A clean stop saves the end as the recovery point. Another end suggests that the header of the last batch is corrupt.
-  const isDoubtful = isRepairable && recoveryPoint > active.baseOffset && nextOffset !== recoveryPoint;
-  if (nextOffset !== null && !isDoubtful) {
-    return { list: found, nextOffset, end: "whole", suspects: [], sparseTo: 0 };
+  if (active === undefined) return yield* recoverSegments(found, options);
+  const nextOffset = shutdown.isClean ? yield* resumeCleanly(active, config) : null;
+  const action = decide(END_CASES, {
+    isClean: shutdown.isClean,
+    isReadable: nextOffset !== null,
+    // A clean shutdown saves the log end offset as the recovery point.
+    hasOtherEnd: isRepairable && recoveryPoint > active.baseOffset && nextOffset !== recoveryPoint,
+    isDense: expected.denseFrom <= active.baseOffset,
+  });
+  if (action === "scan") return yield* recoverSegments(found, options);
+  if (action === "resume") {
+    return { list: found, nextOffset: nextOffset!, end: "whole", suspects: [], sparseTo: 0 };
   }
   const message = `${active.path(LOG_SUFFIX)} or ${OFFSET_INDEX_SUFFIX} is not in the state expected ` +
     "after a clean shutdown";
   const log = baseName(directory);
   context.report({ kind: "rebuilt", log, message });
-  const isDense = options.denseFrom <= active.baseOffset;
-  const corrected = isDoubtful && isDense ? yield* correctLastOffset(active, recoveryPoint) : null;
+  const corrected = action === "correct and scan last"
+    ? yield* correctLastOffset(active, recoveryPoint)
+    : null;
   if (corrected !== null) context.report({ kind: "repaired", log, message: corrected });
   return yield* recoverSegments(found, {
     ...options,
@@ -55,6 +59,7 @@ export function* openSegments(
 
 /** The offset after the last batch of the active segment, or null when its files are inconsistent. */
 function* resumeCleanly(active: Segment, config: LogConfig): Steps<number | null> {
+  active.sealed = false;
   if (active.sizeBytes === 0) {
     active.resetIndexes();
     return active.baseOffset;

@@ -28,11 +28,12 @@ import { CutRecords } from "./cut_records.ts";
 import { EpochLearner } from "./epoch_replay.ts";
 import type { Segment } from "../segments/segment.ts";
 import { TxnIndex } from "../segments/txn_index.ts";
-import type { OpenLogOptions } from "./log_loader.ts";
+import type { SavedState } from "./saved_state.ts";
 import type { OpenedSegments } from "./open_segments.ts";
 import { sparseEndOf } from "./segment_gaps.ts";
 import { rebuildIndexes, resumeSegment } from "../segments/index_rebuild.ts";
 import { scanBatches, type ScanFault } from "../segments/segment_scan.ts";
+import { decide, SCAN_CASES, type ScanFacts } from "./recovery_table.ts";
 
 /** The unit that a disk writes atomically. */
 const SECTOR_BYTES = 512;
@@ -42,7 +43,12 @@ const REWRITE_BYTES = 1024 * 1024;
 /** The limit of unsynced bytes during a rewrite. Syncing a whole segment at once would also delay all other writes. */
 const UNSYNCED_BYTES = 16 * REWRITE_BYTES;
 
-export interface RecoveryOptions extends OpenLogOptions {
+const STOPS: Partial<Record<ScanFault, ScanFacts["stop"]>> = {
+  "truncated": "incomplete batch",
+  "crc mismatch": "wrong checksum",
+};
+
+export interface RecoveryOptions extends SavedState {
   readonly context: LogContext;
   readonly epochs: LeaderEpochCache;
 }
@@ -59,7 +65,8 @@ interface RecoveredSegment {
   readonly isDense: boolean;
   /** Why the batch at {@link end} is invalid; null if all batches are valid. */
   readonly fault: ScanFault | null;
-  readonly oddity: string | null;
+  /** Describes corruption that the scan has passed, such as a bad batch between valid ones; null if there is none. */
+  readonly corruption: string | null;
   /** The file position of the segment's last batch, not counting batches whose offsets are invalid. */
   readonly lastAt: number;
 }
@@ -69,10 +76,15 @@ export function* recoverSegments(
   segments: readonly Segment[],
   options: RecoveryOptions,
 ): Steps<OpenedSegments> {
-  const { context, directory, recoveryPoint, epochs, lastEnd, isRepairable = false } = options;
-  const damageBelow = !isRepairable ? 0 : lastEnd === "unknown" ? recoveryPoint : Infinity;
+  const { context, directory, recoveryPoint, epochs, shutdown, isRepairable } = options;
+  const damageBelow = !isRepairable ? 0 : shutdown.hasAllWrites ? Infinity : recoveryPoint;
   const list: Segment[] = [];
-  let [nextOffset, scannedBytes, cutBytes, isDense] = [0, 0, 0, true];
+  let nextOffset = 0;
+  let scannedBytes = 0;
+  let cutBytes = 0;
+  let isDense = true;
+  let action: typeof SCAN_CASES[number]["action"] = "keep";
+  /** Why the log is truncated; null if it is not. */
   let reason: string | null = null;
   const suspects: OpenedSegments["suspects"][number][] = [];
   const cut = new CutRecords(context, directory);
@@ -87,28 +99,46 @@ export function* recoverSegments(
     scannedBytes += segment.sizeBytes;
     isDense &&= found.isDense;
     const isComplete = endOffset < Infinity && endOffset <= damageBelow;
-    if (isComplete) found = { ...found, end: segment.sizeBytes, oddity: found.oddity ?? found.fault };
+    const following = segments.slice(index + 1);
+    action = decide(SCAN_CASES, {
+      isComplete,
+      stop: found.fault === null ? "none" : STOPS[found.fault] ?? "invalid header",
+      wasWritten: found.nextOffset < damageBelow,
+      mayBeTorn: following.length === 0 && !shutdown.isClean,
+      hasUnsyncedGap: !isComplete && found.fault === null && hasUnsyncedGap(found, following, options),
+      mayBeCompacted: !found.isDense && !options.expected.recordsAllChanges,
+    });
+    if (action === "repair") {
+      found = { ...found, end: segment.sizeBytes, corruption: found.corruption ?? found.fault };
+    }
     // The saved index may be all that is left of an abort marker. The repair of the segment adds what the index lacks.
     const lastAbort = abortedTxns?.entries.at(-1)?.lastOffset;
-    if (isComplete && lastAbort !== undefined && (found.oddity !== null || lastAbort >= found.nextOffset)) {
+    if (
+      isComplete && lastAbort !== undefined && (found.corruption !== null || lastAbort >= found.nextOffset)
+    ) {
       segment.abortedTxns = abortedTxns;
     }
-    reason = isComplete ? null : found.fault ?? lostBetween(found, segments.slice(index + 1), options);
-    if (found.oddity !== null) suspects.push({ baseOffset: segment.baseOffset, reason: found.oddity });
+    if (action !== "keep" && action !== "repair") {
+      reason = found.fault ?? `offsets ${found.nextOffset} to ${endOffset - 1} are missing`;
+    }
+    if (found.corruption !== null) {
+      suspects.push({ baseOffset: segment.baseOffset, reason: found.corruption });
+    }
     cutBytes += segment.sizeBytes - found.end;
     nextOffset = found.nextOffset;
     if (reason !== null) {
       if (found.end < segment.sizeBytes) {
         yield cut.keep(segment, [{ from: found.end, to: segment.sizeBytes }]);
       }
-      cutBytes += yield* removeFollowing(segments.slice(index + 1), cut, options);
+      cutBytes += yield* removeFollowing(following, cut, options);
     }
     const isSealed = endOffset < Infinity && reason === null;
-    yield* finishSegment(segment, found, { isSealed, isDurable: lastEnd !== "killed" });
+    yield* finishSegment(segment, found, { isSealed, isDurable: !shutdown.isCacheIntact });
     if (reason !== null) break;
   }
   if (cutBytes > 0) cut.prune();
-  const [log, segmentsRemoved] = [baseName(directory), segments.length - list.length];
+  const log = baseName(directory);
+  const segmentsRemoved = segments.length - list.length;
   const message = `recovered ${log} from offset ${recoveryPoint}: verified ${scannedBytes} bytes, ` +
     (reason === null
       ? "nothing was truncated"
@@ -123,15 +153,13 @@ export function* recoverSegments(
     logEndOffset: nextOffset,
     message,
   });
-  // A process that is killed during a write leaves one incomplete batch.
-  const isTorn = reason === "truncated" && segmentsRemoved === 0 && lastEnd !== "closed";
-  if (suspects.length > 0 || cutBytes > 0 && !isTorn) options.onLoss?.();
+  if (suspects.length > 0 || (cutBytes > 0 && action !== "truncate torn write")) options.onLoss?.();
   const last = list.at(-1);
   if (last !== undefined) {
     last.sealed = false;
     if (last.indexes === null) yield* rebuildIndexes(last, options.config.indexIntervalBytes);
   }
-  const end = reason === "crc mismatch" && nextOffset < damageBelow ? "in doubt" : "torn";
+  const end = action === "truncate and fetch" ? "in doubt" : "torn";
   return {
     list,
     nextOffset,
@@ -161,25 +189,17 @@ function* removeFollowing(
   return bytes;
 }
 
-/**
- * Detects whether a power cut lost the end of a segment, by looking for an offset gap before the next segment. Returns
- * a description of the missing offsets, or null.
- *
- * A gap is not a loss in these cases:
- * - Kafka may have compacted the segment. This shows as further gaps between its batches.
- * - A later segment has an index file. That file is written only after all earlier data is durable.
- */
-function lostBetween(
+/** Whether offsets are missing before the next segment that a power cut may have taken. */
+function hasUnsyncedGap(
   found: RecoveredSegment,
   following: readonly Segment[],
-  { context, lastEnd, keeper }: RecoveryOptions,
-): string | null {
-  const lostCount = (following[0]?.baseOffset ?? 0) - found.nextOffset;
+  { context, shutdown }: RecoveryOptions,
+): boolean {
+  const missing = (following[0]?.baseOffset ?? 0) - found.nextOffset;
   // A power cut loses the end of only one segment. So a gap with more offsets than a segment can hold is not a loss.
-  if (lastEnd === "killed" || lostCount <= 0 || lostCount > MAX_RELATIVE_OFFSET) return null;
-  if (!found.isDense && keeper !== "sluice") return null;
-  if (following.some((segment) => context.disk.exists(segment.path(OFFSET_INDEX_SUFFIX)))) return null;
-  return `offsets ${found.nextOffset} to ${found.nextOffset + lostCount - 1} are missing`;
+  if (shutdown.isCacheIntact || missing <= 0 || missing > MAX_RELATIVE_OFFSET) return false;
+  // An index file is written only after all earlier records are durable.
+  return !following.some((segment) => context.disk.exists(segment.path(OFFSET_INDEX_SUFFIX)));
 }
 
 interface SegmentRecovery extends RecoveryOptions {
@@ -193,14 +213,16 @@ interface SegmentRecovery extends RecoveryOptions {
  * Does a full scan if any header looks wrong.
  */
 function* recoverSegment(segment: Segment, options: SegmentRecovery): Steps<RecoveredSegment> {
-  if (options.lastEnd === "killed") {
+  if (options.shutdown.isCacheIntact) {
     const { epochs } = options;
     const known = epochs.entries.slice();
     const found = yield* scanAndIndex(segment, { ...options, checkCrc: false });
     if (options.damageBelow === 0) return found;
     // Verifies the checksum of the last batch, because the log end offset depends on its header.
     const last = yield* scanBatches(segment, { from: found.lastAt, checkCrc: true, onBatch() {} });
-    if (found.fault === null && found.oddity === null && found.isDense && last.fault === null) return found;
+    if (found.fault === null && found.corruption === null && found.isDense && last.fault === null) {
+      return found;
+    }
     epochs.clear();
     for (const { epoch, startOffset } of known) epochs.assign(epoch, startOffset);
   }
@@ -226,11 +248,11 @@ function* scanAndIndex(
   let nextOffset = segment.baseOffset;
   let isDense = true;
   let hasMarkers = false;
-  let oddity: string | null = null;
+  let corruption: string | null = null;
   const misplaced = new MisplacedBatches();
   const noteGap = (to: number) => {
     if (!misplaced.mayFill({ from: nextOffset, to })) return;
-    oddity ??= `expected offset ${nextOffset}, but found a batch with another offset`;
+    corruption ??= `expected offset ${nextOffset}, but found a batch with another offset`;
   };
   const { end, fault } = yield* scanBatches(segment, {
     endOffset,
@@ -245,11 +267,11 @@ function* scanAndIndex(
       const { baseOffset, lastOffset, partitionLeaderEpoch: epoch } = batch;
       const firstOffset = firstOffsetOf(batch, nextOffset);
       noteGap(firstOffset);
-      if (skipped !== null) oddity ??= `${skipped} after offset ${nextOffset}`;
+      if (skipped !== null) corruption ??= `${skipped} after offset ${nextOffset}`;
       if (lastOffset < recoveryPoint) unflushedFrom = position + batch.sizeBytes;
       else {
         if (epoch >= 0 && epoch < epochs.lastEpoch) {
-          oddity ??= `leader epoch ${epoch} follows ${epochs.lastEpoch} at offset ${baseOffset}`;
+          corruption ??= `leader epoch ${epoch} follows ${epochs.lastEpoch} at offset ${baseOffset}`;
         }
         epochs.add(epoch, baseOffset);
       }
@@ -259,7 +281,7 @@ function* scanAndIndex(
       const isOfTransaction = batch.isControl || batch.isTransactional && wholeBatch;
       if (isOfTransaction && !checkCrc && verifyBatch(batch.bytes, batch.at) === "crc mismatch") {
         const kind = batch.isControl ? "control" : "transactional";
-        oddity ??= `the ${kind} batch at offset ${baseOffset} is corrupt`;
+        corruption ??= `the ${kind} batch at offset ${baseOffset} is corrupt`;
       }
       segment.indexBatch(batch, position, config.indexIntervalBytes);
       if (firstOffset > nextOffset || batch.recordsCount <= batch.lastOffsetDelta) isDense = false;
@@ -267,7 +289,7 @@ function* scanAndIndex(
       lastAt = position;
     },
     onMisplaced: (batch, position) => {
-      const isTorn = options.lastEnd !== "killed" && hasTornOffset(batch, position, nextOffset);
+      const isTorn = !options.shutdown.isCacheIntact && hasTornOffset(batch, position, nextOffset);
       if (!isTorn) {
         misplaced.add(batch);
         isDense = false;
@@ -280,7 +302,7 @@ function* scanAndIndex(
   // If the segment has transaction markers, its index of aborted transactions is built later, from the producer state.
   // Only the producer state has the first offset of each transaction, which the index needs.
   segment.abortedTxns = hasMarkers ? null : new TxnIndex();
-  return { nextOffset, end, unflushedFrom, isDense, fault, oddity, lastAt };
+  return { nextOffset, end, unflushedFrom, isDense, fault, corruption, lastAt };
 }
 
 /**

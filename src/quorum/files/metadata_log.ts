@@ -79,7 +79,7 @@ export class MetadataLog {
       directory,
       config: metadataLogConfig(options.config),
       lastEnd: "unknown",
-      keeper: "other",
+      lastWriter: "other",
       recoveryPoint: newest?.offset ?? 0,
       logStartOffset: 0,
       highWatermark: 0,

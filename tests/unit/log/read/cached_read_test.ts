@@ -30,7 +30,13 @@ const config = { ...tinyConfig, segmentBytes: 400_000, maxMessageBytes: 300_000 
 async function open(disk: CrashDisk, tailCacheBytes = 0): Promise<PartitionLog> {
   const { context } = logContext(disk, { tailCacheBytes });
   const none = { recoveryPoint: 0, logStartOffset: 0, highWatermark: 0 };
-  return await openLog(context, { directory: "/t-0", config, lastEnd: "closed", keeper: "other", ...none });
+  return await openLog(context, {
+    directory: "/t-0",
+    config,
+    lastEnd: "closed",
+    lastWriter: "other",
+    ...none,
+  });
 }
 
 function append(log: PartitionLog, sizes: readonly number[]): void {
