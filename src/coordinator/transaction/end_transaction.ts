@@ -60,7 +60,10 @@ function judgeWithEpochs(current: TransactionState, request: EndTransactionReque
   const isCurrent = current.producerEpoch === producerEpoch && current.producerId === producerId;
   if (current.status === "Ongoing") return isCurrent ? "end" : ErrorCode.PRODUCER_FENCED;
   if (isRepeated && current.status !== "Empty") {
-    return isCommitted(current) === isCommit ? ErrorCode.NONE : ErrorCode.INVALID_TXN_STATE;
+    if (isCommitted(current) === isCommit) return ErrorCode.NONE;
+    // A commit finds its transaction aborted if the coordinator was first, as after a timeout. Clients recover from
+    // PRODUCER_FENCED, but INVALID_TXN_STATE is fatal for them (KAFKA-20785).
+    return isCommit ? ErrorCode.PRODUCER_FENCED : ErrorCode.INVALID_TXN_STATE;
   }
   if (!isCurrent) return ErrorCode.PRODUCER_FENCED;
   // No transaction is open. An abort is still allowed, because the client may not know whether its last requests opened

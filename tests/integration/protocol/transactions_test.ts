@@ -238,7 +238,7 @@ transactionTest("what lasts too long is aborted, and cannot be committed later",
   const client = await new Client(wire, topic, 2).begin(100);
   assert.equal(await client.produce(topic, "slow"), "NONE");
   await becomes(() => stateOf(wire, topic), "CompleteAbort");
-  assert.equal(await client.end(true), "INVALID_TXN_STATE");
+  assert.equal(await client.end(true), "PRODUCER_FENCED");
   assert.equal(await client.produce(topic, "slower"), "INVALID_PRODUCER_EPOCH");
   await becomes(() => committed(wire, topic), "slow, 1 aborted");
 });
