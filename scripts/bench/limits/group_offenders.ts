@@ -6,6 +6,8 @@ import { joinGroup } from "../../../src/protocol/messages/11_join_group.ts";
 import { syncGroup } from "../../../src/protocol/messages/14_sync_group.ts";
 import { deleteGroups } from "../../../src/protocol/messages/42_delete_groups.ts";
 import { consumerGroupHeartbeat } from "../../../src/protocol/messages/68_consumer_group_heartbeat.ts";
+import { streamsGroupHeartbeat } from "../../../src/protocol/messages/88_streams_group_heartbeat.ts";
+import { StreamThread, topologyOf } from "../../../tests/harness/streams_groups/thread.ts";
 import {
   createThem,
   openClient,
@@ -120,4 +122,24 @@ export async function manyConsumers(target: Target, count: number): Promise<stri
     return ErrorCode.NONE;
   });
   return tally(await Promise.all(codes));
+}
+
+/** The first member of a streams group (KIP-1071), until it has all tasks of a large topology. */
+export async function manyTasks(
+  target: Target,
+  { subtopologies, partitions }: { readonly subtopologies: number; readonly partitions: number },
+): Promise<string> {
+  const groupId = "limits-streams";
+  const connection = await openClient(target);
+  await untilCoordinated(connection, [groupId]);
+  await createThem(connection, [groupId], { partitions });
+  const topology = topologyOf(...new Array(subtopologies).fill({ sourceTopics: [groupId] }));
+  const thread = new StreamThread({ groupId, memberId: "first", topology });
+  while (thread.tasks.activeTasks!.length === 0) {
+    await sleep(500);
+    const response = await connection.send(streamsGroupHeartbeat, thread.request());
+    if (response.errorCode !== ErrorCode.NONE) return tally([response.errorCode]);
+    thread.hear(response);
+  }
+  return `${thread.names("activeTasks").length} tasks`;
 }

@@ -14,7 +14,7 @@ import { fetch as fetchApi } from "../../../src/protocol/messages/01_fetch.ts";
 import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
 import { produce } from "../../../src/protocol/messages/00_produce.ts";
 import { BatchBuilder } from "../../../src/records/batch_builder.ts";
-import { groupsOfLargeTopic, groupsThatGo, largeGroup, manyConsumers } from "./group_offenders.ts";
+import { groupsOfLargeTopic, groupsThatGo, largeGroup, manyConsumers, manyTasks } from "./group_offenders.ts";
 import { fetchFrame, produceFrame, requestFrame } from "../shared/load.ts";
 import {
   abortedTransactions,
@@ -281,6 +281,8 @@ export const offenders: Readonly<Record<string, (target: Target) => Promise<stri
   "20 groups that commit 10,000 partitions and go": (target) =>
     groupsOfLargeTopic(target, { groups: 20, partitions: 10_000 }),
   "1,000 consumers that join at once": (target) => manyConsumers(target, 1_000),
+  "a streams group of 100,000 tasks": (target) =>
+    manyTasks(target, { subtopologies: 1_000, partitions: 100 }),
   "DeleteRecords of 2,000 segments": (target) => deleteSegments(target, 2_000),
   "DeleteTopics of 5,000 segments": (target) => deleteLargeTopic(target, 5_000),
   "100,000 producers": (target) => manyProducers(target, 100_000),

@@ -54,7 +54,6 @@
  * - OffsetFetch never returns the offsets of a deleted topic for a new topic with the same name, in any version.
  * - If only classic members remain in a consumer group, its partitions are reassigned.
  * - A member of a streams group gets its tasks again if it reports other ones, so a lost response does no harm.
- * - A member of a streams group gets an active task in the heartbeat in which it gives up its standby, not in the next.
  *
  * The bytes in requests, replies and records belong to the shard and must not be changed.
  */
@@ -251,7 +250,8 @@ function stepRequest(state: GroupShardState, event: GroupRequest): void {
     case "shareHeartbeat":
       return state.defer(event.groupId, event) ? undefined : stepShareHeartbeat(state, event);
     case "streamsHeartbeat":
-      return state.defer(event.request.groupId, event) ? undefined : stepStreamsHeartbeat(state, event);
+      if (state.defer(event.request.groupId, event)) return;
+      return state.runInSlices(event.request.groupId, event, () => stepStreamsHeartbeat(state, event));
     case "describeStreamsGroup":
       return stepDescribeStreamsGroup(state, event);
     case "shareState":
@@ -315,7 +315,7 @@ function onTick(state: GroupShardState): void {
   state.inFlight.giveUp(monotonicMs);
   while (true) {
     const due = state.deadlines.takeDue(monotonicMs);
-    if (due === undefined) return;
+    if (due === undefined) return state.resumePaused();
     onDeadline(state, due);
   }
 }

@@ -5,6 +5,7 @@
 
 import { assert } from "../../core/assert.ts";
 import { Deque } from "../../core/collections/deque.ts";
+import type { PlainSteps } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { appendErrorToResponse } from "../append_error.ts";
 import { ClassicGroup, type GroupTimer, type Member } from "./classic/classic_group.ts";
@@ -37,6 +38,9 @@ const MAX_REASON_LENGTH = 300;
  */
 const MAX_NAME_LENGTH = 10_000;
 
+/** How often a request may yield before it is paused until the next tick. So many steps take a few milliseconds. */
+const SLICE_STEPS = 4_000;
+
 /** Records to append, and the callbacks for the result of the append. */
 interface AppendOptions extends Omit<InFlightAppend, "appendId" | "dueMs" | "waiters" | "settled"> {
   /** Called when the append is committed, fails or times out. */
@@ -63,10 +67,12 @@ export class GroupShardState {
   #appends: Append[] = [];
   #transitions: Transition[] = [];
   #tooLarge: string[] = [];
-  /** Groups with records in flight, and the requests that wait for these records. */
+  /** Groups with records in flight or with a paused request, and the requests that wait for them. */
   readonly #writing = new Map<string, Deque<GroupRequest>>();
   /** Requests that waited for a write of their group and can now be processed, keyed by group id. */
   readonly #ready = new Map<string, Deque<GroupRequest>>();
+  /** The remaining work of each paused request, by group id. The request is the first one that waits for its group. */
+  readonly #paused = new Map<string, PlainSteps<void>>();
 
   constructor(config: GroupConfig, newUuid: MemberIdSource) {
     this.config = config;
@@ -80,7 +86,9 @@ export class GroupShardState {
       appends: this.#appends,
       transitions: this.#transitions,
       tooLarge: this.#tooLarge,
-      nextDeadlineMs: Math.min(this.deadlines.nextMs, this.inFlight.nextDueMs),
+      nextDeadlineMs: this.#paused.size > 0
+        ? this.now.monotonicMs
+        : Math.min(this.deadlines.nextMs, this.inFlight.nextDueMs),
     };
     this.#replies = [];
     this.#appends = [];
@@ -146,22 +154,51 @@ export class GroupShardState {
     onSettled: OnSettled,
     onFate: () => void = () => {},
   ): void {
-    assert(!this.isWriting(groupId), "a group takes one step at a time");
-    // Only one request at a time may change a group. So the group's other queued requests must wait again, until this
-    // write ends.
-    this.#writing.set(groupId, this.#ready.get(groupId) ?? new Deque());
-    this.#ready.delete(groupId);
+    this.#block(groupId);
     this.append({
       group: null,
       records,
       onSettled,
       onFate: () => {
-        const waiting = this.#writing.get(groupId);
-        this.#writing.delete(groupId);
-        if (waiting !== undefined && waiting.size > 0) this.#ready.set(groupId, waiting);
+        this.#unblock(groupId);
         onFate();
       },
     });
+  }
+
+  /**
+   * Starts or continues a request that may take long. After one slice, the request is paused until the next tick, so
+   * that the broker serves other clients. Its group counts as writing meanwhile, and therefore does not change.
+   */
+  runInSlices(groupId: string, request: GroupRequest, start: () => PlainSteps<void>): void {
+    const steps = this.#paused.get(groupId) ?? start();
+    this.#paused.delete(groupId);
+    for (let count = 0; count < SLICE_STEPS; count++) {
+      if (steps.next().done) return;
+    }
+    this.#paused.set(groupId, steps);
+    this.#block(groupId).pushFirst(request);
+  }
+
+  /** Makes the request that has been paused longest ready for its next slice. */
+  resumePaused(): void {
+    const [groupId] = this.#paused.keys();
+    if (groupId !== undefined) this.#unblock(groupId);
+  }
+
+  /** Only one request at a time may change a group, so its other requests must wait again. Returns their queue. */
+  #block(groupId: string): Deque<GroupRequest> {
+    assert(!this.isWriting(groupId), "a group takes one step at a time");
+    const waiting = this.#ready.get(groupId) ?? new Deque();
+    this.#writing.set(groupId, waiting);
+    this.#ready.delete(groupId);
+    return waiting;
+  }
+
+  #unblock(groupId: string): void {
+    const waiting = this.#writing.get(groupId);
+    this.#writing.delete(groupId);
+    if (waiting !== undefined && waiting.size > 0) this.#ready.set(groupId, waiting);
   }
 
   isWriting(groupId: string): boolean {
@@ -192,6 +229,7 @@ export class GroupShardState {
     const waiting = [...this.#ready.values(), ...this.#writing.values()].flatMap((requests) => [...requests]);
     this.#ready.clear();
     this.#writing.clear();
+    this.#paused.clear();
     return waiting;
   }
 

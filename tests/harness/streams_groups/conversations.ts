@@ -55,6 +55,36 @@ class Talk {
     this.answers[step] = answer;
   }
 
+  /**
+   * Lets the threads send heartbeats in turn until the group is stable, and notes how each response changes the roles of
+   * the thread's tasks. The task numbers are left out, because assignors may break ties differently.
+   */
+  async rebalance(step: string, threads: readonly StreamThread[]): Promise<void> {
+    const history: string[] = [];
+    for (let round = 1; round <= 5; round++) {
+      for (const thread of threads) {
+        const before = thread.roles;
+        const { errorCode, memberEpoch } = await thread.beat(this.client);
+        const after = thread.roles;
+        const changes = [...new Set([...before.keys(), ...after.keys()])]
+          .map((task) => `${before.get(task) ?? "none"} to ${after.get(task) ?? "none"}`);
+        history.push(
+          `${thread.identity.memberId}, error ${errorCode}, epoch ${memberEpoch}: ${
+            changes.sort().join(", ")
+          }`,
+        );
+      }
+    }
+    this.answers[step] = history;
+  }
+
+  /** Returns a topology with state, after creating its topics. */
+  async statefulTopology(partitions: number) {
+    const [input, changelog] = [`${this.groupId}-in`, `${this.groupId}-log`];
+    for (const topic of [input, changelog]) await createTopic(this.client, topic, { partitions });
+    return topologyOf({ sourceTopics: [input], stateChangelogTopics: [internal(changelog)] });
+  }
+
   async describe(step: string, version = 1): Promise<void> {
     const request = {
       groupIds: [this.groupId],
@@ -326,6 +356,32 @@ const conversations: Record<string, (talk: Talk) => Promise<void>> = {
     await talk.describe("described");
     await talk.beat("b moves", b, { userEndpoint: { host: "elsewhere", port: 9 } });
     await talk.beat("a learns of the move", a);
+  },
+
+  async scalingAndFailover(talk) {
+    await talk.configure({ "streams.num.standby.replicas": "2" });
+    const topology = await talk.statefulTopology(6);
+    const a = talk.thread("a", { topology });
+    const b = talk.thread("b", { topology });
+    const c = talk.thread("c", { topology });
+    await talk.rebalance("one instance", [a]);
+    await talk.rebalance("two instances", [b, a]);
+    await talk.rebalance("three instances", [c, a, b]);
+    await a.beat(talk.client, { memberEpoch: -1 });
+    await talk.rebalance("a has left", [b, c]);
+    await talk.rebalance("a returns", [a, b, c]);
+    for (const thread of [b, c]) await thread.beat(talk.client, { memberEpoch: -1 });
+    await talk.rebalance("b and c have left", [a]);
+  },
+
+  async promotionBehindRevocation(talk) {
+    await talk.configure({ "streams.num.standby.replicas": "2" });
+    const topology = await talk.statefulTopology(6);
+    const threads = ["a", "b", "c"].map((name) => talk.thread(name, { topology }));
+    for (const count of [1, 2, 3]) await talk.rebalance(`${count} instances`, threads.slice(0, count));
+    await talk.configure({ "streams.num.standby.replicas": "0" });
+    await threads.pop()!.beat(talk.client, { memberEpoch: -1 });
+    await talk.rebalance("one standby becomes active, and the others are closed", threads);
   },
 
   async statuses(talk) {

@@ -87,6 +87,14 @@ export class StreamThread {
     return answer;
   }
 
+  /** The role of each of its tasks, by the task's name. */
+  get roles(): Map<string, "active" | "standby"> {
+    return new Map<string, "active" | "standby">([
+      ...this.names("standbyTasks").map((task) => [task, "standby"] as const),
+      ...this.names("activeTasks").map((task) => [task, "active"] as const),
+    ]);
+  }
+
   /** The names of its tasks in one role, as Kafka Streams writes them: "0_1" is partition 1 of subtopology 0. */
   names(role: keyof typeof NO_TASKS): string[] {
     return this.tasks[role]!.flatMap(({ subtopologyId, partitions }) =>

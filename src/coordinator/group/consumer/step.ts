@@ -1,5 +1,6 @@
 /** Computes the next state of a member from the committed state and the member's heartbeat. */
 
+import { finish } from "../../../core/work/steps.ts";
 import { isSameList } from "../../../core/collections/lists.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";
 import type { GroupShardState } from "../shard_state.ts";
@@ -53,14 +54,14 @@ export function planStep(
     preferredAssignor(group.members.values()) !== preferredAssignor(draft.members.values());
   draft.advance(isNewSubscription || isMatched || isNewAssignor);
   draft.assign();
-  const member = reconcile(updated, {
+  const member = finish(reconcile(updated, {
     epoch: draft.assignmentEpoch,
     target: draft.targetOf(updated.memberId),
     keys: draft.topicIdsOf(updated),
     isNewSubscription,
     held: held && heldOf(held),
     isOwned: (topicId, partition) => group.ownerOf(topicId, partition) !== undefined,
-  });
+  }));
   if (member !== updated || isNew) records.push(currentRecord(groupId, member));
   return { records, member };
 }

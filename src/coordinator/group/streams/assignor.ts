@@ -9,6 +9,7 @@
 
 import { Heap } from "../../../core/collections/heap.ts";
 import { addTo, sum } from "../../../core/collections/lists.ts";
+import type { PlainSteps } from "../../../core/work/steps.ts";
 import type { Target } from "../assigned/member.ts";
 import { partsOf, type Role, type TaskKey, taskKey } from "./tasks.ts";
 
@@ -58,12 +59,12 @@ interface Thread {
   size: number;
 }
 
-/** Returns the target assignment of every member. */
-export function assignTasks(
+/** Returns the target assignment of every member. It yields for each task. */
+export function* assignTasks(
   assignees: readonly Assignee[],
   sets: readonly TaskSet[],
   { standbys }: { readonly standbys: number },
-): Map<string, Target<TaskKey>> {
+): PlainSteps<Map<string, Target<TaskKey>>> {
   const processes = new Map<string, Process>();
   const threads = assignees.map((assignee) => {
     const { processId, tags } = assignee;
@@ -74,9 +75,9 @@ export function assignTasks(
     return thread;
   });
   if (threads.length > 0) {
-    const tasks = tasksOf(sets, threads);
-    assignActive(tasks, [...processes.values()]);
-    assignStandbys(tasks, [...processes.values()], Math.min(standbys, processes.size - 1));
+    const tasks = yield* tasksOf(sets, threads);
+    yield* assignActive(tasks, [...processes.values()]);
+    yield* assignStandbys(tasks, [...processes.values()], Math.min(standbys, processes.size - 1));
   }
   for (const { target } of threads) {
     for (const partitions of target.values()) partitions.sort((a, b) => a - b);
@@ -84,16 +85,23 @@ export function assignTasks(
   return new Map(threads.map(({ assignee, target }) => [assignee.memberId, target]));
 }
 
-function tasksOf(sets: readonly TaskSet[], threads: readonly Thread[]): Task[] {
-  const bySubtopology = new Map(sets.map((set) => [
-    set.subtopologyId,
-    Array.from(
-      { length: set.tasks },
-      (_, partition): Task => ({ set, partition, owner: null, copies: new Map(), holders: [] }),
-    ),
-  ]));
+function* tasksOf(sets: readonly TaskSet[], threads: readonly Thread[]): PlainSteps<Task[]> {
+  const bySubtopology = new Map<string, Task[]>();
+  for (const set of sets) {
+    for (let partition = 0; partition < set.tasks; partition++) {
+      yield;
+      addTo(bySubtopology, set.subtopologyId, {
+        set,
+        partition,
+        owner: null,
+        copies: new Map(),
+        holders: [],
+      });
+    }
+  }
   for (const thread of threads) {
     for (const { subtopologyId, partition, offset } of thread.assignee.offsets) {
+      yield;
       bySubtopology.get(subtopologyId)?.[partition]?.copies.set(thread, offset);
     }
     for (const [key, partitions] of thread.assignee.before) {
@@ -101,6 +109,7 @@ function tasksOf(sets: readonly TaskSet[], threads: readonly Thread[]): Task[] {
       for (
         const task of partitions.flatMap((partition) => bySubtopology.get(subtopologyId)?.[partition] ?? [])
       ) {
+        yield;
         if (role === "activeTasks") task.owner = thread;
         // A standby follows the changelog, so it counts as ahead of any state that was left behind.
         else task.copies.set(thread, Number.MAX_SAFE_INTEGER);
@@ -124,7 +133,7 @@ function bestCopies({ copies }: Task): Thread[] {
   ) => one);
 }
 
-function assignActive(tasks: readonly Task[], processes: readonly Process[]): void {
+function* assignActive(tasks: readonly Task[], processes: readonly Process[]): PlainSteps<void> {
   const members = sum(processes.map(({ threads }) => threads.length));
   const share = Math.floor(tasks.length / members);
   /** How many more members may get one task above the share. */
@@ -136,13 +145,18 @@ function assignActive(tasks: readonly Task[], processes: readonly Process[]): vo
     give(task, "activeTasks", thread);
   };
   // In the order of partitions, a member that must give up tasks keeps some of each subtopology.
-  const byPartition = tasks.toSorted((one, other) => one.partition - other.partition);
-  for (const task of byPartition) activate(task, task.owner);
+  const byPartition = [...Map.groupBy(tasks, ({ partition }) => partition).values()].flat();
   for (const task of byPartition) {
+    yield;
+    activate(task, task.owner);
+  }
+  for (const task of byPartition) {
+    yield;
     if (task.holders.length === 0) activate(task, bestCopies(task).find(hasRoom));
   }
   const queue = new LoadQueue(processes);
   for (const task of tasks) {
+    yield;
     while (task.holders.length === 0) {
       const thread = queue.first!;
       if (hasRoom(thread)) queue.update(() => activate(task, thread));
@@ -151,7 +165,11 @@ function assignActive(tasks: readonly Task[], processes: readonly Process[]): vo
   }
 }
 
-function assignStandbys(all: readonly Task[], processes: readonly Process[], replicas: number): void {
+function* assignStandbys(
+  all: readonly Task[],
+  processes: readonly Process[],
+  replicas: number,
+): PlainSteps<void> {
   if (replicas === 0) return;
   const tasks = all.filter(({ set }) => set.isStateful);
   const share = Math.ceil(
@@ -167,6 +185,7 @@ function assignStandbys(all: readonly Task[], processes: readonly Process[], rep
     return { least, zones: free.filter((zone) => overlap(task, zone[0]!) === least) };
   };
   for (const task of tasks) {
+    yield;
     for (const thread of [...task.owner ? [task.owner] : [], ...bestCopies(task)]) {
       const isFree = task.holders.length <= replicas && thread.size < share &&
         !task.holders.includes(thread.process);
@@ -177,6 +196,7 @@ function assignStandbys(all: readonly Task[], processes: readonly Process[], rep
   }
   const queues = new Map(zones.map((zone) => [zone, new LoadQueue(zone)]));
   for (const task of tasks) {
+    yield;
     while (task.holders.length <= replicas) {
       const open = bestZones(task).zones.map((zone) => queues.get(zone)!);
       for (const queue of open) queue.skip(task.holders);

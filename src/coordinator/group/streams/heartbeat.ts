@@ -4,6 +4,7 @@
  * this step are committed.
  */
 
+import type { PlainSteps } from "../../../core/work/steps.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { appendErrorToResponse } from "../../append_error.ts";
@@ -18,11 +19,11 @@ import { inputPartitions, type Layout } from "./layout.ts";
 import { currentRecord, memberTombstones, type StreamsMember, targetsRecord } from "./records.ts";
 import { type AdmittedHeartbeat, type Plan, planStep, samePairs } from "./step.ts";
 import { sameEndpoint, sameTasks, StreamsGroup } from "./streams_group.ts";
-import { fromLists, type TaskIds, toLists, withoutEpochs } from "./tasks.ts";
+import { fromLists, type TaskIds, toLists, withoutEpochs, withPromotions } from "./tasks.ts";
 import { Status } from "./topology.ts";
 import type { StreamsHeartbeat, StreamsHeartbeatResponse } from "./types.ts";
 
-export function stepStreamsHeartbeat(shard: GroupShardState, event: StreamsHeartbeat): void {
+export function* stepStreamsHeartbeat(shard: GroupShardState, event: StreamsHeartbeat): PlainSteps<void> {
   const { token, request } = event;
   const { groupId } = request;
   const { topics } = shard;
@@ -39,7 +40,7 @@ export function stepStreamsHeartbeat(shard: GroupShardState, event: StreamsHeart
   }
   const heartbeat = admit(shard, group, event);
   if (isRefusal(heartbeat)) return fail(heartbeat);
-  const plan = planStep(shard, heartbeat);
+  const plan = yield* planStep(shard, heartbeat);
   if (isRefusal(plan)) return fail(plan);
 
   const isFirst = group.members.size === 0;
@@ -101,9 +102,10 @@ function admit(
   const { request } = event;
   const { memberEpoch, topology, userEndpoint, clientTags } = request;
   const held = request.activeTasks === null ? null : fromLists(request);
+  const known = group.members.get(request.memberId);
   const found = memberEpoch === 0
     ? findJoining(group, request, shard.config.streams)
-    : findStaying(group, request, held);
+    : findStaying(group, request, held && known ? withPromotions(held, known) : held);
   if (isRefusal(found)) return found;
   const { member } = found;
   // A missing endpoint means "unchanged", except in a join.

@@ -1,5 +1,6 @@
 /** Computes the next state of a streams group and of one member, from the committed state and the member's heartbeat. */
 
+import type { PlainSteps } from "../../../core/work/steps.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { type Held, NO_PARTITIONS, sameOwned, type Target } from "../assigned/member.ts";
 import type { FoundMember } from "../assigned/membership.ts";
@@ -19,7 +20,7 @@ import {
   targetsRecord,
 } from "./records.ts";
 import type { StreamsGroup, TaskOffsets } from "./streams_group.ts";
-import { partsOf, type TaskKey } from "./tasks.ts";
+import { partsOf, type TaskKey, taskRoles, withPromotions } from "./tasks.ts";
 import { sameTopology, type Topology } from "./topology.ts";
 import type { StreamsSettings } from "./types.ts";
 
@@ -48,7 +49,7 @@ export interface Plan {
 
 const ALL_KEYS = { has: () => true };
 
-export function planStep(shard: GroupShardState, heartbeat: AdmittedHeartbeat): Plan | Refusal {
+export function* planStep(shard: GroupShardState, heartbeat: AdmittedHeartbeat): PlainSteps<Plan | Refusal> {
   const { group, member: before, updated, isNew, replaces, held } = heartbeat;
   const { groupId } = group;
   const { memberId } = updated;
@@ -76,7 +77,7 @@ export function planStep(shard: GroupShardState, heartbeat: AdmittedHeartbeat): 
   const { wallMs } = shard.now;
   if (delay === null && assignmentEpoch < epoch) {
     if (isAssignmentDue(group, wallMs, shard.config.streams)) {
-      const targets = assign(heartbeat, layout, target);
+      const targets = yield* assign(heartbeat, layout, target);
       for (const [id, next] of targets) {
         const previous = group.targets.get(id);
         if (previous === undefined || !sameAssignment(previous, next)) {
@@ -89,8 +90,13 @@ export function planStep(shard: GroupShardState, heartbeat: AdmittedHeartbeat): 
   }
   // A static member that returns takes the place of its old entry, whose tasks it must not wait for.
   const self = { ...updated, memberId: (replaces ?? updated).memberId };
-  const member = reconcile<TaskKey, StreamsMember>(updated, {
-    ...{ epoch: assignmentEpoch, target, held, keys: ALL_KEYS, isNewSubscription: false },
+  const member = yield* reconcile<TaskKey, StreamsMember>(updated, {
+    epoch: assignmentEpoch,
+    target,
+    held: held && withPromotions(held, before),
+    keys: ALL_KEYS,
+    isNewSubscription: false,
+    roles: taskRoles,
     isOwned: (key, partition) => group.isTaken(self, key, partition),
   });
   if (isNew || hasProgressed(group.members.get(memberId)!, member)) {

@@ -3,7 +3,8 @@
  * it processes an active task, and only copies the state of a standby or warm-up task.
  */
 
-import type { Held, Owned } from "../assigned/member.ts";
+import type { AssignedMember, Held, Owned } from "../assigned/member.ts";
+import type { Roles } from "../assigned/reconcile.ts";
 
 /** The roles, by the names of their lists in messages and records. */
 export const ROLES = ["activeTasks", "standbyTasks", "warmupTasks"] as const;
@@ -24,6 +25,32 @@ export function taskKey(role: Role, subtopologyId: string): TaskKey {
 export function partsOf(key: TaskKey): { readonly role: Role; readonly subtopologyId: string } {
   const space = key.indexOf(" ");
   return { role: key.slice(0, space) as Role, subtopologyId: key.slice(space + 1) };
+}
+
+export const taskRoles: Roles<TaskKey> = {
+  othersOf(key) {
+    const { role, subtopologyId } = partsOf(key);
+    return ROLES.filter((one) => one !== role).map((one) => taskKey(one, subtopologyId));
+  },
+  isExclusive: (key) => partsOf(key).role === "activeTasks",
+};
+
+/**
+ * Returns the tasks that a member reports, with its promoted standbys as active tasks. A member that has missed the
+ * promotion still reports the standby. It must not be fenced for that, and has not released the task either.
+ */
+export function withPromotions(
+  held: Held<TaskKey>,
+  { assigned, revoking }: AssignedMember<TaskKey>,
+): Held<TaskKey> {
+  return held.flatMap(([key, partitions]): Held<TaskKey> => {
+    const activeKey = taskKey("activeTasks", partsOf(key).subtopologyId);
+    if (key === activeKey) return [[key, partitions]];
+    const isPromoted = (one: number) =>
+      !assigned.get(key)?.has(one) &&
+      (assigned.get(activeKey)?.has(one) || revoking.get(activeKey)?.has(one));
+    return [...Map.groupBy(partitions, (one) => isPromoted(one) ? activeKey : key)];
+  });
 }
 
 /** Reads the three lists of a message or record. */

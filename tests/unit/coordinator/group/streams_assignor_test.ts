@@ -4,10 +4,13 @@ import assert from "node:assert/strict";
 import { Prng } from "../../../../src/core/prng.ts";
 import {
   type Assignee,
-  assignTasks,
+  assignTasks as assignInSteps,
   type TaskSet,
 } from "../../../../src/coordinator/group/streams/assignor.ts";
 import { type Role, toLists } from "../../../../src/coordinator/group/streams/tasks.ts";
+import { finish } from "../../../../src/core/work/steps.ts";
+
+const assignTasks = (...args: Parameters<typeof assignInSteps>) => finish(assignInSteps(...args));
 
 type Targets = ReturnType<typeof assignTasks>;
 

@@ -26,9 +26,11 @@ const TASKS = ["0_0", "0_1", "0_2", "1_0", "1_1", "1_2"];
 const { streams } = defaultGroupConfig;
 
 class World extends ConsumerWorld {
-  constructor() {
+  constructor(partitions = 3) {
     const settingsOf = () => ({ ...streams.settingsOf(GROUP), numStandbyReplicas: 1 });
-    super(topicsOf({ in: 3, keyed: 3, log: 3 }), { streams: { ...streams, settingsOf } });
+    super(topicsOf({ in: partitions, keyed: partitions, log: partitions }), {
+      streams: { ...streams, settingsOf },
+    });
   }
 
   heartbeat(thread: StreamThread, fields: Fields = {}): number {
@@ -165,12 +167,68 @@ Deno.test("streams groups: a member that keeps a revoked task is removed after i
   assert.deepEqual(b.names("activeTasks"), TASKS);
 });
 
-Deno.test("streams groups: a standby becomes active in the heartbeat that reports it as closed", () => {
-  const world = new World();
-  const [a, b] = [threadOf("a"), threadOf("b")];
-  world.rounds([a, b], 5);
-  assert.notDeepEqual(a.names("standbyTasks"), []);
-  world.heartbeat(b, { memberEpoch: -1 });
-  world.rounds([a], 2);
-  assert.deepEqual([a.names("activeTasks"), a.names("standbyTasks")], [TASKS, []]);
+for (const isLost of [false, true]) {
+  Deno.test(`streams groups: a standby becomes active in one response${isLost ? ", after a lost one" : ""}`, () => {
+    const world = new World();
+    const [a, b] = [threadOf("a"), threadOf("b")];
+    world.rounds([a, b], 5);
+    assert.notDeepEqual(a.names("standbyTasks"), []);
+    world.heartbeat(b, { memberEpoch: -1 });
+    if (isLost) world.heartbeat(a);
+    world.rounds([a], 1);
+    assert.deepEqual([a.names("activeTasks"), a.names("standbyTasks")], [TASKS, []]);
+  });
+}
+
+Deno.test("streams groups: no thread closes a task that it has before and after a rebalance", () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const [prng, world] = [new Prng(seed), new World(6)];
+    const threads: StreamThread[] = [];
+    for (let change = 0; change < 12; change++) {
+      if (threads.length < 2 || prng.chance(0.6)) {
+        threads.unshift(threadOf(`m${change}`, `p${prng.below(3)}`));
+      } else world.heartbeat(threads.splice(prng.below(threads.length), 1)[0]!, { memberEpoch: -1 });
+      const histories = threads.map(({ roles }) => [roles]);
+      for (let round = 0; round < 5; round++) {
+        world.rounds(threads, 1);
+        threads.forEach(({ roles }, index) => histories[index]!.push(roles));
+      }
+      assert.equal(world.described.groupState, "Stable", `seed ${seed}`);
+      for (const history of histories) {
+        const staying = [...history[0]!.keys()].filter((task) => history.at(-1)!.has(task));
+        assert.deepEqual(
+          staying.filter((task) => history.some((roles) => !roles.has(task))),
+          [],
+          `seed ${seed}`,
+        );
+      }
+    }
+  }
+});
+
+/** Returns a group whose first assignment, of 4,000 tasks, has begun. A second join waits behind it. */
+function largeAssignment() {
+  const world = new World(2_000);
+  const a = threadOf("a");
+  world.rounds([a], 1);
+  world.driver.advance(5_000);
+  const tokens = [world.heartbeat(a), world.heartbeat(threadOf("b"))];
+  const errorCodes = () => tokens.map((token) => (world.replies.get(token) as Answer | undefined)?.errorCode);
+  assert.deepEqual(errorCodes(), [undefined, undefined]);
+  return { world, a, tokens, errorCodes };
+}
+
+Deno.test("streams groups: the coordinator serves other requests during a large assignment", () => {
+  const { world, a, tokens, errorCodes } = largeAssignment();
+  assert.equal(world.described.groupState, "Assigning");
+  world.driver.advance(1);
+  assert.deepEqual(errorCodes(), [ErrorCode.NONE, ErrorCode.NONE]);
+  world.deliver(a, tokens[0]!);
+  assert.equal(a.names("activeTasks").length, 4_000);
+});
+
+Deno.test("streams groups: a coordinator that resigns during a large assignment responds to all members", () => {
+  const { world, errorCodes } = largeAssignment();
+  world.driver.step({ type: "unload" });
+  assert.deepEqual(errorCodes(), [ErrorCode.NOT_COORDINATOR, ErrorCode.NOT_COORDINATOR]);
 });
