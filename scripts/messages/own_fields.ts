@@ -50,6 +50,10 @@ const acknowledgement = [
   "/** For a release: true if the consumer has not used the records, so that the delivery does not count. */",
   'isUnused: bool("0+", { tag: OWN_TAGS + 2 }),',
 ];
+const storedEpoch = [
+  "/** Sluice extension: the session epoch up to which the acknowledgements of earlier requests are stored. */",
+  'storedEpoch: int32("0+", { tag: OWN_TAGS + 1 }),',
+];
 
 const logStart = [
   "/** Sluice extension: a leader's log start offset, and the leader epoch at that offset; null for no news. */",
@@ -68,6 +72,8 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
     'isSluiceWorker: bool("0+", { tag: OWN_TAGS }),',
     "/** Sluice extension: the worker goes on with its locks at the next leader of a partition. */",
     'followsLocks: bool("0+", { tag: OWN_TAGS + 1 }),',
+    "/** Sluice extension: asks for `storedEpoch` in a later response, once these acknowledgements are stored. */",
+    'wantsStoredEpoch: bool("0+", { tag: OWN_TAGS + 2 }),',
   ],
   ShareFetchResponse: [
     "/** Sluice extension: true if the broker acts on `retryAfterMs` and `isUnused`. */",
@@ -78,7 +84,9 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
   "ShareFetchResponse.responses.partitions": [
     "/** Sluice extension: unfinished records that were deleted since a worker was last told. */",
     'deletedRecords: int64("0+", { tag: OWN_TAGS }),',
+    ...storedEpoch,
   ],
+  "ShareAcknowledgeResponse.responses.partitions": storedEpoch,
   MetadataRequest: [
     "/** Sluice extension: asks for `clockMs`. */",
     'wantsClock: bool("9+", { tag: OWN_TAGS }),',

@@ -586,6 +586,7 @@ export class Broker {
   /** Announces to the controller that this broker will stop, and hands its partitions over to their new leaders. */
   async leave(): Promise<void> {
     const { metadata, replicas, shares, nodeId } = this.#context;
+    await shares.drain();
     const hasHeirs = metadata.aliveBrokers().some((id) => id !== nodeId);
     const isDismissed = await this.#lifecycle?.stop();
     // The controller's response can arrive before the metadata that names the new leaders.

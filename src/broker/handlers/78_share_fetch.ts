@@ -81,7 +81,11 @@ export function shareFetchHandler(broker: BrokerContext): Handler {
     const fetched = epoch === CLOSE_EPOCH || request.isRenewAck ? [] : await fetch(broker, asked);
     const mayPostpone = request.isSluiceWorker && fetched.some((one) => one.fetched.byteLength > 0);
     const nowMs = broker.platform.clock.monotonicMs();
-    const acknowledged = await confirm(session, own, { mayPostpone, nowMs });
+    const acknowledged = await confirm(session, own, {
+      mayPostpone,
+      nowMs,
+      epoch: request.wantsStoredEpoch ? epoch : undefined,
+    });
     if (epoch === CLOSE_EPOCH) sessions.close(session);
     return respond(broker, asked, { acknowledged, fetched });
   });
@@ -204,17 +208,24 @@ function respond(
   for (const { topicId, index, fetched } of results.fetched) {
     merged.set(partitionKey(topicId, index), { topicId, index, fetched, error: NO_ERROR });
   }
-  for (const { topicId, index, error } of results.acknowledged) {
+  for (const { topicId, index, error, storedEpoch } of results.acknowledged) {
     const key = partitionKey(topicId, index);
-    merged.set(key, { topicId, index, error, fetched: merged.get(key)?.fetched ?? new Fetched() });
+    merged.set(key, {
+      topicId,
+      index,
+      error,
+      storedEpoch,
+      fetched: merged.get(key)?.fetched ?? new Fetched(),
+    });
   }
-  const answers = Array.from(merged.values(), ({ topicId, index, fetched, error }) => ({
+  const answers = Array.from(merged.values(), ({ topicId, index, fetched, error, storedEpoch = 0 }) => ({
     topicId,
     index,
     errorCode: fetched.error.errorCode,
     errorMessage: fetched.error.errorMessage,
     acknowledgeErrorCode: error.errorCode,
     acknowledgeErrorMessage: error.errorMessage,
+    storedEpoch,
     records: fetched,
     acquiredRecords: fetched.acquired,
     deletedRecords: fetched.deletedRecords,

@@ -161,6 +161,22 @@ export class LedShare {
       (this.#loadedWith.delays !== delays || this.#loadedWith.ordersKeys !== ordersKeys);
   }
 
+  /** Whether the broker is stopping, and no other broker can take over the locks. */
+  get isDraining(): boolean {
+    return this.#parts.broker.shares.isStopping && this.partition.state.isr.length <= 1;
+  }
+
+  /** Whether fetches may acquire records. */
+  get mayAcquire(): boolean {
+    return !this.isOutdated && !this.isDraining;
+  }
+
+  /** Whether a job is running, or an outcome is not stored yet. */
+  get isBusy(): boolean {
+    const { state } = this;
+    return state !== null && (state.counts.acquired > 0 || state.hasWrite || this.#writing !== null);
+  }
+
   /** Counts and logs unfinished offsets whose records are gone. The next fetch of a worker tells it, too. */
   onDeleted(offsets: number, reason: string): void {
     if (offsets === 0) return;
@@ -450,7 +466,7 @@ export class LedShare {
   /** Whether a waiting fetch should try again, because there may be records to acquire or an error to report. */
   get #hasNews(): boolean {
     if (this.error !== null) return true;
-    return !this.isOutdated && (this.stateToFetch?.nextOffset ?? Infinity) < this.readableEnd;
+    return this.mayAcquire && (this.stateToFetch?.nextOffset ?? Infinity) < this.readableEnd;
   }
 
   #wakeWaiters(): void {

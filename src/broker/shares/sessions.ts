@@ -34,6 +34,17 @@ export interface AcknowledgeResult {
   readonly topicId: Uuid;
   readonly index: number;
   readonly error: RequestError;
+  /** The session epoch up to which the partition's postponed acknowledgements are stored, whatever `error` says. */
+  readonly storedEpoch?: number | undefined;
+}
+
+/** Acknowledgements whose response has left before they were stored. */
+interface Postponed {
+  readonly result: Promise<AcknowledgeResult>;
+  /** The time of that response. */
+  readonly sinceMs: number;
+  /** The session epoch of their request, if the worker wants it back as `storedEpoch`. */
+  readonly epoch: number | undefined;
 }
 
 /** The acknowledgements of one partition in a request; a promise while they are being stored. */
@@ -49,8 +60,8 @@ export interface ShareSession {
   followsLocks: boolean;
   /** The session's ShareFetch request that is still waiting for its response; null if there is none. */
   fetch: { finish(): void } | null;
-  /** The acknowledgements whose response has left before they were stored, oldest first, with the time of that response. */
-  readonly postponed: { readonly result: Promise<AcknowledgeResult>; readonly sinceMs: number }[];
+  /** Oldest first. */
+  readonly postponed: Postponed[];
   /** Stops watching the connection. */
   unwatch: () => void;
 }

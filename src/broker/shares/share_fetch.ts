@@ -135,7 +135,7 @@ export class ShareFetch implements ShareWaiter {
       if (this.#isDone) return;
       const state = share.stateToFetch;
       if (share.error !== null) this.#resultOf(share).error = share.error;
-      if (!isEnough || state === null || share.isOutdated || state.nextOffset === null) continue;
+      if (!isEnough || state === null || !share.mayAcquire || state.nextOffset === null) continue;
       const fetched = this.#resultOf(share);
       const maxRecords = this.#limits.maxRecords - this.#records;
       if (maxRecords <= 0 || this.#bytes >= this.#limits.maxBytes) continue;
@@ -180,7 +180,7 @@ export class ShareFetch implements ShareWaiter {
     const { errorCode, batches } = kept === undefined
       ? yield* share.reader.read({ offset, maxBytes })
       : { errorCode: ErrorCode.NONE, batches: [kept] };
-    const isCurrent = () => !this.#isDone && share.stateToFetch === state;
+    const isCurrent = () => !this.#isDone && !share.isDraining && share.stateToFetch === state;
     if (state === null || !isCurrent()) return false;
     if (batches.length === 0) {
       // OFFSET_OUT_OF_RANGE is not reported to the client. The log start offset has advanced, and the next read starts

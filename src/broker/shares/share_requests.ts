@@ -162,21 +162,29 @@ export function hasAcknowledgements({ topics }: Pick<ShareAcknowledgeRequest, "t
 export async function confirm(
   { postponed, group }: Pick<ShareSession, "postponed"> & { readonly group: { hurry(): void } },
   own: readonly Acknowledging[],
-  { mayPostpone, nowMs }: { readonly mayPostpone: boolean; readonly nowMs: number },
+  { mayPostpone, nowMs, epoch }: {
+    readonly mayPostpone: boolean;
+    readonly nowMs: number;
+    readonly epoch?: number | undefined;
+  },
 ): Promise<AcknowledgeResult[]> {
-  const due: Acknowledging[] = [];
+  const due: { readonly result: Acknowledging; readonly epoch?: number | undefined }[] = [];
   const dueMs = mayPostpone ? nowMs - POSTPONED_MS : Infinity;
-  while (postponed.length > 0 && postponed[0]!.sinceMs <= dueMs) due.push(postponed.shift()!.result);
+  while (postponed.length > 0 && postponed[0]!.sinceMs <= dueMs) due.push(postponed.shift()!);
   for (const result of own) {
-    if (mayPostpone && result instanceof Promise) postponed.push({ result, sinceMs: nowMs });
-    else due.push(result);
+    if (mayPostpone && result instanceof Promise) postponed.push({ result, sinceMs: nowMs, epoch });
+    else due.push({ result });
   }
   if (!mayPostpone && due.length > 0) group.hurry();
   const results = new Map<string, AcknowledgeResult>();
   for (const one of due) {
-    const result = await one;
+    const result = await one.result;
     const key = partitionKey(result.topicId, result.index);
-    if (result.error !== NO_ERROR || !results.has(key)) results.set(key, result);
+    const earlier = results.get(key);
+    const isStored = result.error === NO_ERROR;
+    if (isStored && earlier !== undefined && earlier.error !== NO_ERROR) continue;
+    const storedEpoch = (isStored ? one.epoch : undefined) ?? earlier?.storedEpoch;
+    results.set(key, storedEpoch === undefined ? result : { ...result, storedEpoch });
   }
   return [...results.values()];
 }

@@ -13,6 +13,7 @@ import type { NodeId } from "../../core/ids.ts";
 import type { GroupCoordinator } from "../groups/group_coordinator.ts";
 import type { ShareServices } from "./led_share.ts";
 import type { Peers } from "../peers.ts";
+import { drainJobs } from "./drain.ts";
 import { LeaderCalls, type LocalHandlers } from "./leader_calls.ts";
 import { LockHandover } from "./lock_handover.ts";
 import { OpenBatches } from "./open_batches.ts";
@@ -57,6 +58,8 @@ export class Shares {
   readonly leaders: LeaderCalls;
   readonly sessions: ShareSessions;
   readonly handover: LockHandover;
+  /** Whether the broker has begun to shut down. */
+  isStopping = false;
   readonly #broker: SharesParts;
   readonly #warnings = new Repeats();
 
@@ -138,6 +141,13 @@ export class Shares {
       failed: partitions.filter((_, index) => !isDone(index)),
     });
     return responses.map((one) => one.errorCode === ErrorCode.NONE ? { ...one, errorCode } : one);
+  }
+
+  /** Stops handing out the jobs that no other broker can take over, and waits for those that are running. */
+  async drain(): Promise<void> {
+    this.isStopping = true;
+    // An ephemeral broker never starts again with its jobs.
+    if (!this.#broker.config.get("ephemeral")) await drainJobs(this.sessions, this.#broker);
   }
 
   stop(): void {

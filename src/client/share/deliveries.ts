@@ -46,6 +46,8 @@ export interface Acknowledgement {
   readonly type: keyof typeof ACKNOWLEDGE_TYPES;
   readonly reason?: string | undefined;
   readonly retryAfterMs?: number | undefined;
+  /** Called once: with true when the broker has stored it, and with false if no broker will confirm that. */
+  onResult?: ((isStored: boolean) => void) | undefined;
 }
 
 interface AcquiredRange {

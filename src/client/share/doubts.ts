@@ -4,6 +4,7 @@
  */
 
 import type { Clock } from "../../platform/platform.ts";
+import { reportResult } from "./confirmations.ts";
 import type { Acknowledgement, SharePlace } from "./deliveries.ts";
 
 /** How long a worker looks for the leader that has its locks, and how long it then waits for that one. */
@@ -62,6 +63,14 @@ export class Doubts {
     this.#byPlace.delete(key);
   }
 
+  /** Ends a doubt whose acknowledgements will not be sent. Returns whether it had any. */
+  giveUp(place: SharePlace): boolean {
+    const { unconfirmed = [], unsent = [] } = this.of(place) ?? {};
+    this.end(place);
+    reportResult([...unconfirmed, ...unsent], false);
+    return unconfirmed.length + unsent.length > 0;
+  }
+
   /** Takes the acknowledgements of partitions in doubt out of `settled`. */
   holdBack(settled: Acknowledgement[]): void {
     if (this.size === 0) return;
@@ -76,6 +85,7 @@ export class Doubts {
       firstOffset === lastOffset
         ? !offsets.has(firstOffset)
         : ![...offsets].some((offset) => firstOffset <= offset && offset <= lastOffset);
+    reportResult([...doubt.unconfirmed, ...doubt.unsent].filter((one) => !isOther(one)), false);
     doubt.unconfirmed = doubt.unconfirmed.filter(isOther);
     doubt.unsent = doubt.unsent.filter(isOther);
   }

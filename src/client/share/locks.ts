@@ -25,6 +25,8 @@ export class Lock {
   renewalMs = 0;
   /** Changes when the lock goes to a new leader. */
   locks: Locks;
+  /** The listener for the acknowledgement of the job's outcome. */
+  onResult: Acknowledgement["onResult"];
   /** Created lazily, because most jobs never read their signal. */
   #controller: AbortController | null = null;
 
@@ -47,11 +49,19 @@ export class Lock {
 
   /** Queues the outcome of the record for the next request. */
   settle(outcome: Outcome): void {
-    const { place, delivery: { offset }, locks } = this;
+    const { place, delivery: { offset }, locks, onResult } = this;
     // The broker would reject the acknowledgement of a lost lock, and with it all others for the partition.
-    if (!locks.end(this)) return;
+    if (!locks.end(this)) return onResult?.(false);
     const { type, reason, retryAfterMs }: Omit<Acknowledgement, "place" | `${string}Offset`> = outcome;
-    locks.settled.push({ place, firstOffset: offset, lastOffset: offset, type, reason, retryAfterMs });
+    locks.settled.push({
+      place,
+      firstOffset: offset,
+      lastOffset: offset,
+      type,
+      reason,
+      retryAfterMs,
+      onResult,
+    });
   }
 
   abort(reason: Error): void {

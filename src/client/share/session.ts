@@ -15,6 +15,7 @@ import type { Cluster } from "../cluster.ts";
 import { ClientConnection } from "../connection/connection.ts";
 import { BrokerError, isConnectionError, isRetriable, mustSucceed } from "../errors.ts";
 import { keyOf } from "../group/topic_partitions.ts";
+import { Confirmations, hasListener, reportResult } from "./confirmations.ts";
 import {
   type Acknowledgement,
   acquiredIn,
@@ -90,6 +91,7 @@ export class ShareSession {
   readonly #cluster: Cluster;
   readonly #options: SessionOptions;
   readonly #doubts: Doubts;
+  readonly #confirmations = new Confirmations();
   /** The acknowledgements of the request in flight. */
   #sent: readonly Acknowledgement[] = [];
   /** Whether the broker hands locks to the next leader. Sluice does, and Kafka does not. */
@@ -128,6 +130,11 @@ export class ShareSession {
     return this.#doubts.size === 0 ? Infinity : Math.max(this.#doubts.retryMs, this.retries.notBeforeMs);
   }
 
+  /** When the broker is to be asked whether it has stored earlier acknowledgements; Infinity if nobody waits for that. */
+  get confirmMs(): number {
+    return this.#confirmations.dueMs;
+  }
+
   /** The partitions whose locks may be with another broker. None while a request may still tell. */
   get placesInDoubt(): SharePlace[] {
     return this.locks.isAsking && this.#connection !== null ? [] : this.#doubts.all.map(({ place }) => place);
@@ -163,8 +170,10 @@ export class ShareSession {
       if (this.renewalMs <= nowMs) await this.#renew(locks.all.filter((one) => one.renewalMs < Infinity));
       this.#doubts.holdBack(settled);
       // Acknowledgements are normally sent in the fetch request. They need a separate request if one of them is for a
-      // revoked partition, because the fetch would add that partition to the session again.
-      const fitsFetch = limits !== null && settled.every(({ place }) => this.wanted.has(place.key));
+      // revoked partition, because the fetch would add that partition to the session again. A separate
+      // request also brings overdue confirmations.
+      const fitsFetch = limits !== null && this.confirmMs > nowMs &&
+        settled.every(({ place }) => this.wanted.has(place.key));
       if (!fitsFetch) await this.#acknowledge(settled.splice(0));
       return limits === null ? [] : await this.#fetch(limits, fitsFetch ? settled.splice(0) : []);
     } catch (error) {
@@ -212,10 +221,11 @@ export class ShareSession {
     this.#sent = sent;
     const connection = this.#connection ??= await this.#connect();
     const askedMs = this.#nowMs();
+    const epoch = this.#nextEpoch();
     const response = await connection.send(shareFetch, {
       groupId: this.#options.groupId,
       memberId: this.#options.memberId,
-      shareSessionEpoch: this.#nextEpoch(),
+      shareSessionEpoch: epoch,
       maxWaitMs,
       minBytes: 1,
       maxBytes: MAX_BYTES,
@@ -224,6 +234,7 @@ export class ShareSession {
       shareAcquireMode: RECORD_LIMIT_MODE,
       isSluiceWorker: true,
       followsLocks: true,
+      wantsStoredEpoch: sent.some(hasListener),
       topics: shareTopics(onlyIn(wanted, before), sent),
       forgottenTopicsData: before === wanted
         ? []
@@ -238,6 +249,9 @@ export class ShareSession {
     this.fetchedMs = this.#nowMs();
     this.locks.takesBackUnused = response.knowsSluiceWorkers;
     this.#handsLocksOver = response.handsLocksOver;
+    const isComplete = !response.knowsSluiceWorkers ||
+      response.responses.every(({ partitions }) => partitions.every(({ records }) => !records?.length));
+    this.#confirmations.onResponse(response.responses, { sent, epoch, isComplete, nowMs: this.fetchedMs });
     const grant = { askedMs, lockMs: response.acquisitionLockTimeoutMs };
     const acquired: Lock[] = [];
     let isRefused = false;
@@ -304,11 +318,7 @@ export class ShareSession {
   #lose(place: SharePlace, why: string): void {
     this.locks.lose(this.locks.of(place), why);
     this.#doubts.holdBack(this.locks.settled);
-    const doubt = this.#doubts.of(place);
-    this.#doubts.end(place);
-    if (doubt?.unconfirmed.length || doubt?.unsent.length) {
-      this.#warnOfAcknowledgements(`${keyOf(place)}: ${why}`);
-    }
+    if (this.#doubts.giveUp(place)) this.#warnOfAcknowledgements(`${keyOf(place)}: ${why}`);
   }
 
   /** Forgets the earlier deliveries of records that the leader has delivered again. */
@@ -336,7 +346,7 @@ export class ShareSession {
   }
 
   async #acknowledge(acknowledgements: readonly Acknowledgement[]): Promise<void> {
-    if (acknowledgements.length === 0) return;
+    if (acknowledgements.length === 0 && this.confirmMs === Infinity) return;
     const { results } = await this.#send(this.#sent = acknowledgements);
     for (const { place, errorCode, errorMessage } of results) {
       this.#checkAcknowledged(place, errorCode, errorMessage);
@@ -377,14 +387,20 @@ export class ShareSession {
   }
 
   async #send(acknowledgements: readonly Acknowledgement[]) {
+    const epoch = this.#nextEpoch();
+    const isRenewAck = acknowledgements[0]?.type === "renew";
     const response = await this.#connection!.send(shareAcknowledge, {
       groupId: this.#options.groupId,
       memberId: this.#options.memberId,
-      shareSessionEpoch: this.#nextEpoch(),
-      isRenewAck: acknowledgements[0]?.type === "renew",
+      shareSessionEpoch: epoch,
+      isRenewAck,
       topics: shareTopics([], acknowledgements),
     });
     mustSucceed(`cannot acknowledge for share group "${this.#options.groupId}"`, response);
+    if (!isRenewAck) {
+      const exchange = { sent: acknowledgements, epoch, isComplete: true, nowMs: this.#nowMs() };
+      this.#confirmations.onResponse(response.responses, exchange);
+    }
     const places = new Map(acknowledgements.map(({ place }) => [place.key, place]));
     const results = response.responses.flatMap(({ topicId, partitions }) =>
       partitions.flatMap((answer) => {
@@ -400,9 +416,9 @@ export class ShareSession {
   #checkAcknowledged(place: SharePlace, errorCode: number, errorMessage: string | null): void {
     if (errorCode === ErrorCode.NONE) return;
     const { message, retriable } = new BrokerError(keyOf(place), errorCode, errorMessage);
-    const again = this.#handsLocksOver && retriable
-      ? this.#sent.filter((one) => one.place.key === place.key)
-      : [];
+    const refused = this.#sent.filter((one) => one.place.key === place.key);
+    const again = this.#handsLocksOver && retriable ? refused : [];
+    if (again.length === 0) reportResult(refused, false);
     // With another error, earlier acknowledgements may have failed, whose result this response brings too.
     if (again.length === 0 || !WHY_DROPPED.has(errorCode)) {
       // A broker that has just started or lost the partition calls it unknown, which would mislead.
@@ -450,6 +466,7 @@ export class ShareSession {
     this.#connection = null;
     this.#epoch = OPEN_EPOCH;
     this.#named = new Map();
+    this.#confirmations.endAll(false);
     if (this.#handsLocksOver) {
       for (const one of this.#sent) this.#doubts.raise(one.place).unconfirmed.push(one);
       const all = [...this.locks.all, ...this.locks.settled, ...this.#doubts.all];
@@ -458,8 +475,8 @@ export class ShareSession {
       }
     } else {
       this.locks.lose(this.locks.all, SESSION_ENDED);
-      this.locks.settled.length = 0;
-      for (const { place } of this.#doubts.all) this.#doubts.end(place);
+      reportResult([...this.#sent, ...this.locks.settled.splice(0)], false);
+      for (const { place } of this.#doubts.all) this.#doubts.giveUp(place);
     }
     this.#sent = [];
     this.isDry = true;

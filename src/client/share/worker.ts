@@ -22,7 +22,7 @@ import type { FetchLimits, ShareSession } from "./session.ts";
 import { TopicFeed } from "./topic_feed.ts";
 
 /** The part of a lock that its job uses. */
-export type JobLock = Pick<Lock, "signal" | "abort" | "isHeld">;
+export type JobLock = Pick<Lock, "signal" | "abort" | "isHeld" | "onResult">;
 
 export interface WorkerOptions {
   /** A topic, or several in their order of priority. A later one is served only while the earlier ones have no job. */
@@ -261,7 +261,7 @@ export class ShareWorker {
     if (isJoining) wakeAt(this.#joinedByMs);
     for (const session of this.#sessions) {
       const { renewalMs, expiresMs } = session.locks.next;
-      const careMs = Math.min(renewalMs, session.reclaimMs);
+      const careMs = Math.min(renewalMs, session.reclaimMs, session.confirmMs);
       const limits = plan.get(session) ?? null;
       if (expiresMs <= nowMs) {
         session.locks.expire();
@@ -295,7 +295,7 @@ export class ShareWorker {
     if (this.#slots.isIdle || this.#slots.free > 0 || session.hasAcknowledgements) return this.#pumpSoon();
     // No slot is free, so nothing is to be sent before a job ends or a lock needs care.
     const { renewalMs, expiresMs } = session.locks.next;
-    this.#alarm.set(Math.min(renewalMs, expiresMs, session.reclaimMs, this.#slots.wakeMs));
+    this.#alarm.set(Math.min(renewalMs, expiresMs, session.reclaimMs, session.confirmMs, this.#slots.wakeMs));
   }
 
   #runJob(lock: Lock): Promise<Outcome | Deferral> {

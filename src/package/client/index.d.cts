@@ -129,7 +129,10 @@ export type ClientEvent =
   | JobEvent & { readonly type: "job.started" }
   | JobEvent & {
     readonly type: "job.ended";
-    /** "lost" if the worker no longer had the lock, so that the job runs again. */
+    /**
+     * The event comes when the broker has stored the result, so later jobs may have started. "lost" if the worker no
+     * longer had the lock or got no confirmation, so that the job may run again.
+     */
     readonly result: "accepted" | "postponed" | "lost";
     readonly durationMs: number;
   }

@@ -170,7 +170,7 @@ function onUnreadable<V, K>(
   return outcome;
 }
 
-/** Emits the end of a job, and warns if it has failed. */
+/** Emits the failure of a job and warns of it. Any other end is emitted when the broker has stored it. */
 function report<V, K>(
   { outcome, error }: Ending,
   { delivery, lock, startMs }: { delivery: Delivery; lock: JobLock; startMs: number | undefined },
@@ -186,8 +186,9 @@ function report<V, K>(
       const final = isHeld && (outcome.type === "reject" || end !== null);
       events.emit({ type: "job.failed", ...facts, reason: outcome.reason, error, final });
     } else {
-      const result = !isHeld ? "lost" : outcome.type === "accept" ? "accepted" : "postponed";
-      events.emit({ type: "job.ended", ...facts, result });
+      const result = outcome.type === "accept" ? "accepted" : "postponed";
+      lock.onResult = (isStored) =>
+        events.emit({ type: "job.ended", ...facts, result: isStored ? result : "lost" });
     }
   }
   if (!isHeld || !("reason" in outcome)) return;

@@ -61,6 +61,8 @@ export const shareFetchRequest = message("ShareFetchRequest", {
     isSluiceWorker: bool("0+", { tag: OWN_TAGS }),
     /** Sluice extension: the worker goes on with its locks at the next leader of a partition. */
     followsLocks: bool("0+", { tag: OWN_TAGS + 1 }),
+    /** Sluice extension: asks for `storedEpoch` in a later response, once these acknowledgements are stored. */
+    wantsStoredEpoch: bool("0+", { tag: OWN_TAGS + 2 }),
   },
 });
 
@@ -92,6 +94,8 @@ export const shareFetchResponse = message("ShareFetchResponse", {
         }),
         /** Sluice extension: unfinished records that were deleted since a worker was last told. */
         deletedRecords: int64("0+", { tag: OWN_TAGS }),
+        /** Sluice extension: the session epoch up to which the acknowledgements of earlier requests are stored. */
+        storedEpoch: int32("0+", { tag: OWN_TAGS + 1 }),
       }),
     }),
     nodeEndpoints: array("0+", {

@@ -66,6 +66,8 @@ export const shareAcknowledgeResponse = message("ShareAcknowledgeResponse", {
           leaderId: int32("0+"),
           leaderEpoch: int32("0+"),
         }),
+        /** Sluice extension: the session epoch up to which the acknowledgements of earlier requests are stored. */
+        storedEpoch: int32("0+", { tag: OWN_TAGS + 1 }),
       }),
     }),
     nodeEndpoints: array("0+", {

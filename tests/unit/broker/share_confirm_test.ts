@@ -45,3 +45,15 @@ Deno.test("a response that postpones nothing hurries the write, and reports the 
   assert.deepEqual(await next, [failed], "a later success of the partition does not hide the failure");
   assert.deepEqual(session.postponed, []);
 });
+
+Deno.test("the stored epoch ends before the first failure of its partition", async () => {
+  const session = newSession();
+  const failed = resultOf(0, failure(ErrorCode.COORDINATOR_NOT_AVAILABLE));
+  for (const [index, result] of [resultOf(0), resultOf(0), failed, resultOf(0)].entries()) {
+    await confirm(session, [Promise.resolve(result)], { mayPostpone: true, nowMs: 0, epoch: index + 1 });
+  }
+  assert.deepEqual(await confirm(session, [], { mayPostpone: false, nowMs: 0 }), [{
+    ...failed,
+    storedEpoch: 2,
+  }]);
+});
