@@ -22,6 +22,12 @@ export const exactIntegers: readonly string[] = [
   "WriteTxnMarkersResponse.producerId",
 ];
 
+/** Fields in which real clients send null, although Kafka's definitions do not allow it. */
+export const toleratedNulls: readonly string[] = [
+  // librdkafka 2.6 to 2.8, if it has nothing to report.
+  "PushTelemetryRequest.metrics",
+];
+
 const fullLogDirs = "/** Sluice extension: the broker's log directories whose disk is nearly full. */";
 const machine = "/** Sluice extension: an id of the machine that the broker runs on; empty if unknown. */";
 

@@ -2,7 +2,7 @@
 
 import { parseVersions, type VersionRange } from "../../src/protocol/versions.ts";
 import type { KafkaField, KafkaMessage } from "./definitions.ts";
-import { exactIntegers, ownFields } from "./own_fields.ts";
+import { exactIntegers, ownFields, toleratedNulls } from "./own_fields.ts";
 
 const PRIMITIVES = "bool int8 int16 uint16 int32 uint32 int64 float64 string bytes records uuid".split(" ");
 
@@ -69,7 +69,9 @@ class Renderer {
   /** What a field says about itself. It may be left out when encoding if it has a default, or not all versions have it. */
   #options(field: KafkaField, { isWhole }: { isWhole: boolean }): string {
     const options: string[] = [];
-    if (field.nullableVersions !== undefined) options.push(`nullable: "${field.nullableVersions}"`);
+    const isTolerated = toleratedNulls.includes(`${this.#message.name}.${lowerFirst(field.name)}`);
+    const nullable = isTolerated ? field.versions : field.nullableVersions;
+    if (nullable !== undefined) options.push(`nullable: "${nullable}"`);
     if (field.flexibleVersions !== undefined) options.push(`flexible: "${field.flexibleVersions}"`);
     if (field.default !== undefined && field.default !== null) options.push(`default: ${defaultOf(field)}`);
     else if (!isWhole || field.name === "ThrottleTimeMs") {

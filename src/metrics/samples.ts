@@ -224,6 +224,8 @@ export interface ClientSample {
   /** The group of a consumer; empty for other clients. */
   readonly groupId: string;
   readonly connectionId: number;
+  /** The time since its last push to this broker. */
+  readonly ageMs: number;
   readonly series: readonly ClientSeries[];
   /** The number of values of its last push that found no room. */
   readonly leftOut: number;

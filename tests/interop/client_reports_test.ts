@@ -12,45 +12,69 @@ import { otlp, subscribed } from "../harness/telemetry.ts";
 import { WireClient } from "../harness/wire.ts";
 
 const python = Deno.env.get("SLUICE_PYTHON");
+/** Has a directory for each old release of confluent-kafka. */
+const oldReleases = Deno.env.get("SLUICE_OLD_LIBRDKAFKA");
 const browserPath = findBrowser();
 const shared = sharedBroker({ http: "127.0.0.1:0", configs: { "offsets.topic.num.partitions": 1 } });
 
-async function subscribe(intervalMs: number): Promise<void> {
-  const words = ["telemetry", "subscribe", "all", "--interval-ms", String(intervalMs)];
+async function subscribe(intervalMs: number, ...flags: string[]): Promise<void> {
+  const words = ["telemetry", "subscribe", "all", "--interval-ms", String(intervalMs), ...flags];
   assert.equal((await runCommand([...words, "-b", bootstrapOf(shared.address)])).code, 0);
 }
 
-Deno.test({
-  name: "librdkafka reports its latency, queue time and rebalances, and is forgotten when it ends",
-  ignore: python === undefined && Deno.env.get("CI") === undefined,
-  async fn() {
-    await subscribe(300);
-    using client = await WireClient.connect(shared.address);
-    await createTopic(client, "reported");
-    const script = new URL("./clients/reporting_client.py", import.meta.url).pathname;
-    const child = new Deno.Command(python!, {
-      args: ["-B", script, bootstrapOf(shared.address)],
-      stdin: "piped",
-    }).spawn();
-    const reported = async () =>
-      (await Scrape.of(shared.broker.httpUrl)).samples.filter(({ name }) =>
-        name.startsWith("sluice_client_reported")
-      )
-        .map(({ labels }) => `${labels["client_id"]} ${labels["group"]} ${labels["name"]}`);
-    try {
-      await eventually(async () => {
-        const text = (await reported()).join("\n");
-        assert.match(text, /^writer {2}org.apache.kafka.producer.record.queue.time.avg$/m);
-        assert.match(text, /^writer {2}org.apache.kafka.producer.node.request.latency.avg$/m);
-        assert.match(text, /^reader readers org.apache.kafka.consumer.coordinator.rebalance.latency.total$/m);
-      });
-    } finally {
-      await child.stdin.close();
-      await child.status;
-    }
-    await becomes(async () => (await reported()).length, 0);
-  },
-});
+async function reported(): Promise<string> {
+  const { samples } = await Scrape.of(shared.broker.httpUrl);
+  return samples.filter(({ name }) => name.startsWith("sluice_client_reported"))
+    .map(({ labels }) => `${labels["client_id"]} ${labels["group"]} ${labels["name"]}`).join("\n");
+}
+
+for (const release of [null, "2.5.0", "2.6.1", "2.8.0"]) {
+  Deno.test({
+    name: `librdkafka ${release ?? "(newest)"} reports under any subscription, and is forgotten when it ends`,
+    ignore: (python === undefined || (release !== null && oldReleases === undefined)) &&
+      Deno.env.get("CI") === undefined,
+    async fn() {
+      await subscribe(300);
+      using client = await WireClient.connect(shared.address);
+      const topic = `reported-${release}`;
+      await createTopic(client, topic);
+      const script = new URL("./clients/reporting_client.py", import.meta.url).pathname;
+      const child = new Deno.Command(python!, {
+        args: ["-B", script, bootstrapOf(shared.address), topic],
+        env: release === null ? {} : { PYTHONPATH: `${oldReleases}/${release}` },
+        stdin: "piped",
+        stdout: "piped",
+        stderr: "piped",
+      }).spawn();
+      const output = child.output();
+      try {
+        await eventually(async () => {
+          const text = await reported();
+          assert.match(text, /^writer {2}org.apache.kafka.producer.record.queue.time.avg$/m);
+          assert.match(text, /^writer {2}org.apache.kafka.producer.node.request.latency.avg$/m);
+          assert.match(text, /^reader readers org.apache.kafka.consumer.coordinator.assigned.partitions$/m);
+          if (release !== null) return;
+          assert.match(
+            text,
+            /^reader readers org.apache.kafka.consumer.coordinator.rebalance.latency.total$/m,
+          );
+        });
+        // The consumer has no metric with this prefix.
+        await subscribe(300, "--metrics", "producer.record.queue.time.max");
+        await becomes(reported, "writer  org.apache.kafka.producer.record.queue.time.max");
+      } finally {
+        await child.stdin.close();
+        await output;
+      }
+      const { code, stdout, stderr } = await output;
+      const log = new TextDecoder().decode(stderr);
+      assert.equal(code, 0, log);
+      assert.doesNotMatch(log, /Disconnected/);
+      if (release !== null) assert.equal(new TextDecoder().decode(stdout).trim(), release);
+      await becomes(reported, "");
+    },
+  });
+}
 
 Deno.test({
   name: "the dashboard shows a client's report beside its connection, as text",

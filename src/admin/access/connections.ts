@@ -9,7 +9,6 @@ import { brokerId } from "../fields.ts";
 import { operation } from "../operation.ts";
 import {
   boolean,
-  type Infer,
   integer,
   list,
   named,
@@ -21,6 +20,7 @@ import {
   withDefault,
 } from "../schema.ts";
 import { otherBrokers, runningBrokers } from "../cluster/brokers.ts";
+import { clientTotals } from "./client_totals.ts";
 
 const openConnection = named(
   "Connection",
@@ -43,11 +43,11 @@ const openConnection = named(
     isThrottled: boolean({ description: "True if a quota has delayed it in the last ten seconds." }),
     metrics: optional(list(struct({ name: string(), attributes: string(), value: number() }), {
       description:
-        "With `metrics`: the last values that the client has reported on this connection (KIP-714).",
+        "With `metrics`: the values of the client whose last report came on this connection (KIP-714). " +
+        "Its counters are summed over the listed brokers.",
     })),
   }),
 );
-type OpenConnection = Infer<typeof openConnection>;
 
 export const listConnections = operation({
   name: "listConnections",
@@ -90,7 +90,10 @@ export const listConnections = operation({
     const results = await Promise.all(running.map((id) => connectionsOf(cluster, id, metrics)));
     const down = broker === undefined ? await otherBrokers(cluster, running) : [];
     const text = match.toLowerCase();
-    const matching = results.flatMap((one) => "reason" in one ? [] : one)
+    const listed = results.flatMap((one) => "reason" in one ? [] : one);
+    const totals = clientTotals(listed.map((one) => one.metrics));
+    const matching = listed
+      .map(({ metrics: _parts, ...one }, index) => ({ ...one, ...metrics && { metrics: totals[index]! } }))
       .filter(({ user, clientId, host, software }) =>
         [user, clientId, host, software].some((name) => name?.toLowerCase().includes(text))
       )
@@ -110,15 +113,11 @@ async function connectionsOf(
   cluster: Cluster,
   broker: number,
   withMetrics: boolean,
-): Promise<OpenConnection[] | { readonly broker: number; readonly reason: string }> {
+) {
   try {
     const response = await cluster.send(broker, listConnectionsApi, { withMetrics });
     mustSucceed("cannot list connections", response);
-    return response.connections.map(({ metrics, ...one }) => ({
-      broker,
-      ...one,
-      ...withMetrics && { metrics },
-    }));
+    return response.connections.map((one) => ({ broker, ...one }));
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error;
     const reason = error instanceof NotServedError

@@ -10,6 +10,7 @@ import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError, mustSucceed } from "../../client/errors.ts";
 import { CLIENT_TRAITS, parseClientMatch } from "../../config/changes/client_match.ts";
 import { parseList } from "../../config/values.ts";
+import { fullMetricName } from "../../core/client_metric_names.ts";
 import { matcherOf } from "../../core/text/patterns.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { listConfigResources } from "../../protocol/messages/74_list_config_resources.ts";
@@ -30,7 +31,7 @@ const USUAL_METRICS = [
     `consumer.coordinator.${one}`
   ),
   ...["producer.produce.throttle.time", "producer.connection.creation", "consumer.connection.creation"],
-].map((one) => `org.apache.kafka.${one}`);
+];
 
 const name = string({ description: "The name of the subscription.", minLength: 1, maxLength: 255 });
 const resourceOf = (name: string) => ({ type: ResourceType.CLIENT_METRICS, name });
@@ -103,8 +104,9 @@ export const subscribeToClients = changeOperation({
   async plan(cluster, { name, metrics = [], match = [], intervalMs }) {
     for (const prefix of metrics) checkPrefixes(prefix);
     for (const entry of match) await checkMatch(entry);
+    const prefixes = metrics.length === 0 ? USUAL_METRICS : metrics.flatMap((text) => parseList(text));
     const configs = [
-      { name: "metrics", value: (metrics.length === 0 ? USUAL_METRICS : metrics).join(",") },
+      { name: "metrics", value: prefixes.map(fullMetricName).join(",") },
       { name: "match", value: match.length === 0 ? null : match.join(",") },
       { name: "interval.ms", value: String(intervalMs) },
     ];

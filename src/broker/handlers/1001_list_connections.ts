@@ -39,7 +39,9 @@ export function listConnectionsHandler(broker: BrokerContext): Handler {
         // A client that waits for a response is not idle.
         idleMs: idle ? Math.round(nowMs - lastActiveMs) : 0,
         isThrottled: activity.throttledUntilMs > sinceMs,
-        metrics: reporting.get(connection.id)?.flatMap(({ series }) => series) ?? [],
+        metrics: reporting.get(connection.id)?.flatMap(({ series, instanceId, ageMs }) =>
+          series.map((one) => ({ ...one, instanceId, ageMs }))
+        ) ?? [],
       };
     });
     return { errorCode: ErrorCode.NONE, connections };

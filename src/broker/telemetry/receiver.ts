@@ -1,6 +1,7 @@
 /**
- * Tells clients which metrics to push, and keeps their last pushes (KIP-714). A client pushes to one broker of its
- * choice. The broker forgets it when that connection closes, or when it misses three pushes.
+ * Tells clients which metrics to push, and keeps their last pushes (KIP-714). A client may choose another broker for
+ * each push, so each broker has a part of its counters. A broker keeps that part until the connection closes, and the
+ * gauges until the client has missed three pushes.
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
@@ -24,7 +25,7 @@ import {
 import type { ConnectionInfo, RequestContext } from "../../server/handlers.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import { readDataPoints } from "./otlp.ts";
-import { nextReport, NO_REPORT, type Report } from "./series.ts";
+import { countersOf, nextReport, NO_REPORT, type Report } from "./series.ts";
 import { type Subscription, SubscriptionMatcher, type Traits, type Wanted } from "./subscriptions.ts";
 
 export interface ReceiverParts extends Pick<Platform, "clock" | "random"> {
@@ -76,7 +77,7 @@ export class TelemetryReceiver {
     const { clock, random, config } = this.#parts;
     const id = askedId === ZERO_UUID ? uuidFromRandom((length) => random.bytes(length)) : askedId;
     const instance = await this.#instanceOf(id, context);
-    const { subscriptionId, metrics, intervalMs } = instance.wanted;
+    const { subscriptionId, requested, intervalMs } = instance.wanted;
     const nowMs = clock.monotonicMs();
     if (nowMs < Math.max(instance.askedAtMs, instance.pushedAtMs) + intervalMs && !instance.mayAskAgain) {
       return {
@@ -95,7 +96,7 @@ export class TelemetryReceiver {
         acceptedCompressionTypes: CODECS,
       },
       ...{ pushIntervalMs: intervalMs, telemetryMaxBytes: config.get("telemetry.max.bytes") },
-      ...{ deltaTemporality: true, requestedMetrics: [...metrics] },
+      ...{ deltaTemporality: true, requestedMetrics: [...requested] },
     };
   }
 
@@ -119,8 +120,8 @@ export class TelemetryReceiver {
     if (isStale) return ErrorCode.UNKNOWN_SUBSCRIPTION_ID;
     if (codec === undefined) return ErrorCode.UNSUPPORTED_COMPRESSION_TYPE;
     const maxBytes = this.#parts.config.get("telemetry.max.bytes");
+    if (metrics === null || metrics.length === 0) return ErrorCode.NONE;
     if (metrics.length > maxBytes) return ErrorCode.TELEMETRY_TOO_LARGE;
-    if (metrics.length === 0) return ErrorCode.NONE;
     try {
       const points = yield* readDataPoints(decompress(codec, metrics, maxBytes));
       const room = this.#parts.config.get("metrics.max.client.series") - this.#seriesCount +
@@ -141,13 +142,16 @@ export class TelemetryReceiver {
     const isWanted = this.#subscriptions().length > 0;
     const samples: ClientSample[] = [];
     for (const instance of this.#instances.values()) {
-      const { id, clientId, connection, report, wanted } = instance;
-      const silentMs = nowMs - Math.max(instance.askedAtMs, instance.pushedAtMs);
-      if (!isWanted || silentMs > Math.max(MIN_EXPIRY_MS, MISSED_PUSHES * wanted.intervalMs)) {
-        this.#forget(instance);
-      } else if (report !== NO_REPORT) {
+      const { id, clientId, connection, wanted, askedAtMs, pushedAtMs } = instance;
+      const silentMs = nowMs - Math.max(askedAtMs, pushedAtMs);
+      const isSilent = silentMs > Math.max(MIN_EXPIRY_MS, MISSED_PUSHES * wanted.intervalMs);
+      if (isSilent) this.#setReport(instance, countersOf(instance.report));
+      const { report } = instance;
+      if (!isWanted || (isSilent && report.series.size === 0)) this.#forget(instance);
+      else if (report !== NO_REPORT) {
         const series = [...report.series.values()];
-        samples.push({ ...report, instanceId: id, clientId, connectionId: connection.id, series });
+        const ageMs = Math.round(nowMs - pushedAtMs);
+        samples.push({ ...report, instanceId: id, clientId, connectionId: connection.id, ageMs, series });
       }
     }
     return samples;

@@ -53,3 +53,8 @@ export function nextReport(
   const group = points.map(({ resource }) => resource.find(([key]) => key === "group_id")).find(Boolean);
   return { series, leftOut, groupId: group?.[1].slice(0, MAX_NAME_LENGTH).toWellFormed() ?? before.groupId };
 }
+
+/** Returns a report without its gauges. */
+export function countersOf(report: Report): Report {
+  return { ...report, series: new Map([...report.series].filter(([, { isCounter }]) => isCounter)) };
+}

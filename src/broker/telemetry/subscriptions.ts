@@ -4,6 +4,7 @@ import { parseClientMatch } from "../../config/changes/client_match.ts";
 import { clientMetricsTable } from "../../config/table.ts";
 import { parseList } from "../../config/values.ts";
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { STANDARD_PREFIX } from "../../core/client_metric_names.ts";
 import type { Logger } from "../../core/logger.ts";
 import { crc32c } from "../../records/checksums/crc32c.ts";
 import { type Matcher, matcherOf } from "../../core/text/patterns.ts";
@@ -20,6 +21,8 @@ export interface Wanted {
   readonly subscriptionId: number;
   /** Prefixes of names, or only "*". */
   readonly metrics: readonly string[];
+  /** The prefixes that the client is asked for. They may cover more than `metrics`, which filters its pushes. */
+  readonly requested: readonly string[];
   readonly intervalMs: number;
 }
 
@@ -47,7 +50,8 @@ export class SubscriptionMatcher {
     const intervalMs = intervalsMs.length === 0 ? DEFAULT_INTERVAL_MS : Math.min(...intervalsMs);
     const subscriptionId =
       crc32c(encodeUtf8(JSON.stringify([traits.client_instance_id, metrics, intervalMs]))) | 0;
-    return { subscriptionId, metrics, intervalMs };
+    const requested = requestedFrom(traits["client_software_name"] ?? "", metrics);
+    return { subscriptionId, metrics, requested, intervalMs };
   }
 
   #compile(subscription: Subscription) {
@@ -67,4 +71,18 @@ export class SubscriptionMatcher {
       }),
     );
   }
+}
+
+/**
+ * librdkafka 2.5 to 2.8 understands only the last prefix of a list. If that prefix matches none of its metrics, it
+ * aborts the application or sends a malformed push. So its last prefix covers all its metrics, which are few.
+ *
+ * Its wrappers choose their own software names, so only the Java client gets the exact standard prefixes. That client
+ * has thousands of metrics.
+ */
+function requestedFrom(software: string, prefixes: readonly string[]): readonly string[] {
+  if (prefixes.length === 0 || software === "apache-kafka-java") return prefixes;
+  if (/rdkafka|confluent-kafka/.test(software)) return [STANDARD_PREFIX];
+  const others = prefixes.filter((one) => !one.startsWith(STANDARD_PREFIX));
+  return others.length === prefixes.length ? prefixes : [...others, STANDARD_PREFIX];
 }

@@ -1,14 +1,18 @@
 /** `sluice cluster connections`. */
 
 import { listConnections } from "../../admin/access/connections.ts";
+import type { OutputOf } from "../../admin/operation.ts";
+import { shortMetricName } from "../../core/client_metric_names.ts";
 import { defineCommand } from "../command.ts";
-import { sayLine, warn } from "../context.ts";
+import { type CliContext, sayLine, warn } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { formatAddress } from "../../platform/network/address.ts";
 import { readCluster, resultFlags } from "../shared/connection/connect.ts";
 import { printResult, sizeCell } from "../shared/terminal/output.ts";
 import { integer, message, option, optional, string } from "../shared/values/options.ts";
 import { leftOutText } from "../../admin/cluster/brokers.ts";
+
+type Connections = OutputOf<typeof listConnections>["connections"];
 
 export const connectionsCommand = defineCommand({
   options: {
@@ -21,6 +25,9 @@ export const connectionsCommand = defineCommand({
     limit: optional(option("--limit", integer({ metavar: "N", min: 1 }), {
       description: message`The most connections to list (default: 1000).`,
     })),
+    metrics: option("--metrics", {
+      description: message`List the metrics that the clients report, with one total for each client.`,
+    }),
   },
   sharedOptions: resultFlags,
   description:
@@ -30,22 +37,17 @@ export const connectionsCommand = defineCommand({
     ["sluice cluster connections --match librdkafka", "Those that use one library"],
   ],
   async run(options, context) {
-    const { broker, match, limit } = options;
-    const { connections, total, unlisted } = await readCluster(listConnections, { broker, match, limit }, {
+    const { broker, match, limit, metrics } = options;
+    const { connections, total, unlisted } = await readCluster(listConnections, {
+      broker,
+      match,
+      limit,
+      metrics,
+    }, {
       options,
       context,
     });
-    await printResult(context, connections, {
-      BROKER: (one) => one.broker,
-      CLIENT: formatAddress,
-      USER: (one) => one.user ?? "-",
-      "CLIENT ID": (one) => one.clientId ?? "-",
-      SOFTWARE: (one) => one.software ?? "-",
-      "LAST REQUEST": (one) => one.lastApi ?? "-",
-      "IDLE S": (one) => Math.floor(one.idleMs / 1_000),
-      RECEIVED: (one) => sizeCell(one.receivedBytes, context),
-      SENT: (one) => sizeCell(one.sentBytes, context),
-    });
+    await (metrics ? printMetrics : printConnections)(context, connections);
     if (total > connections.length) {
       await sayLine(
         context,
@@ -61,3 +63,30 @@ export const connectionsCommand = defineCommand({
     throw new CommandError(`cannot list the connections of broker ${brokers}: ${first.reason}`);
   },
 });
+
+async function printConnections(context: CliContext, connections: Connections): Promise<void> {
+  await printResult(context, connections, {
+    BROKER: (one) => one.broker,
+    CLIENT: formatAddress,
+    USER: (one) => one.user ?? "-",
+    "CLIENT ID": (one) => one.clientId ?? "-",
+    SOFTWARE: (one) => one.software ?? "-",
+    "LAST REQUEST": (one) => one.lastApi ?? "-",
+    "IDLE S": (one) => Math.floor(one.idleMs / 1_000),
+    RECEIVED: (one) => sizeCell(one.receivedBytes, context),
+    SENT: (one) => sizeCell(one.sentBytes, context),
+  });
+}
+
+async function printMetrics(context: CliContext, connections: Connections): Promise<void> {
+  const rows = connections.flatMap(({ host, port, clientId, metrics = [] }) =>
+    metrics.map((one) => ({ host, port, clientId, ...one }))
+  );
+  await printResult(context, rows, {
+    CLIENT: formatAddress,
+    "CLIENT ID": (one) => one.clientId ?? "-",
+    METRIC: (one) => shortMetricName(one.name),
+    ATTRIBUTES: (one) => one.attributes || "-",
+    VALUE: (one) => Number(one.value.toFixed(3)),
+  });
+}

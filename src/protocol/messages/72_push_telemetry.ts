@@ -23,7 +23,7 @@ export const pushTelemetryRequest = message("PushTelemetryRequest", {
     subscriptionId: int32("0+"),
     terminating: bool("0+"),
     compressionType: int8("0+"),
-    metrics: bytes("0+"),
+    metrics: bytes("0+", { nullable: "0+" }),
   },
 });
 

@@ -37,9 +37,16 @@ const listConnectionsResponse = message("ListConnectionsResponse", {
       /** Whether a quota delays the connection, or did so in the last seconds. */
       isThrottled: bool("0+", { default: false, tag: 0 }),
       /** With `withMetrics`: the last metrics that the client has pushed on this connection (KIP-714). */
-      metrics: array("0+", { name: string("0+"), attributes: string("0+"), value: float64("0+") }, {
-        tag: 1,
-      }),
+      metrics: array("0+", {
+        name: string("0+"),
+        attributes: string("0+"),
+        value: float64("0+"),
+        isCounter: bool("0+", { default: false, tag: 0 }),
+        /** The client's instance id, which is the same at all brokers. Empty from an older broker. */
+        instanceId: string("0+", { default: "", tag: 1 }),
+        /** The time since the push. */
+        ageMs: int64("0+", { default: 0, tag: 2 }),
+      }, { tag: 1 }),
     }),
   },
 });

@@ -90,6 +90,40 @@ test("telemetry: a client gets the union of the subscriptions that match it", as
   assert.equal(await other.push(otlp([])), ErrorCode.NONE);
 });
 
+test(
+  "telemetry: a client that may be librdkafka gets a last prefix that covers all its metrics",
+  async (_, connect) => {
+    await done("subscribe s --metrics producer.record,org.apache.kafka.consumer.x --metrics z.");
+    const expected = {
+      "apache-kafka-java": ["org.apache.kafka.consumer.x", "org.apache.kafka.producer.record", "z."],
+      "confluent-kafka-python": ["org.apache.kafka."],
+      "some-wrapper": ["z.", "org.apache.kafka."],
+    };
+    for (const [software, prefixes] of Object.entries(expected)) {
+      const client = await connect();
+      await offered(client, software);
+      const { requestedMetrics, push } = await subscribed(client);
+      assert.deepEqual(requestedMetrics, prefixes);
+      assert.equal(await push(otlp([]), { metrics: null, compressionType: 4 }), ErrorCode.NONE);
+    }
+  },
+);
+
+test("telemetry: the command lists the reported values by their short names", async (client) => {
+  await done("subscribe s --metrics producer.record.error.total");
+  await (await subscribed(client)).push(
+    otlp([{ name: "org.apache.kafka.producer.record.error.total", delta: 3 }]),
+  );
+  const { stdout } = await runCommand([
+    "cluster",
+    "connections",
+    "--metrics",
+    "-b",
+    bootstrapOf(shared.address),
+  ]);
+  assert.match(stdout, /wire-test\s+producer\.record\.error\.total\s+-\s+3$/m);
+});
+
 test("telemetry: wrong pushes get Kafka's errors", async (client) => {
   await done("subscribe s --metrics * --interval-ms 3600000");
   const first = async (metrics: Uint8Array, fields = {}) =>

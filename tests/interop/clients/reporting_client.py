@@ -3,14 +3,16 @@
 import select
 import sys
 
-from confluent_kafka import Consumer, Producer
+from confluent_kafka import Consumer, Producer, libversion
 
+print(libversion()[0])
+topic = sys.argv[2]
 config = {"bootstrap.servers": sys.argv[1]}
 producer = Producer({**config, "client.id": "writer"})
 consumer = Consumer({**config, "client.id": "reader", "group.id": "readers"})
-consumer.subscribe(["reported"])
+consumer.subscribe([topic])
 while not select.select([sys.stdin], [], [], 0)[0]:
-    producer.produce("reported", b"x")
+    producer.produce(topic, b"x")
     producer.poll(0)
     consumer.consume(100, 0.05)
 consumer.close()

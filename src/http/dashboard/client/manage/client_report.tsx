@@ -1,6 +1,7 @@
 /** @jsxImportSource preact */
 /** The metrics that a client reports about itself (KIP-714): a summary that opens to all values. */
 
+import { shortMetricName } from "../../../../core/client_metric_names.ts";
 import { visible } from "../../../../core/text/visible.ts";
 import { count } from "../format.ts";
 
@@ -9,8 +10,6 @@ interface Reported {
   readonly attributes: string;
   readonly value: number;
 }
-
-const PREFIX = /^org\.apache\.kafka\./;
 
 /** The label, the unit and the names of each value of the summary. Of several series, the largest is shown. */
 const SUMMARY = [
@@ -31,7 +30,7 @@ export function ClientReport({ metrics = [] }: { metrics?: readonly Reported[] |
     return values.length === 0 ? [] : `${label} ${numberText(Math.max(...values))}${unit}`;
   });
   const lines = metrics.map(({ name, attributes, value }) =>
-    `${visible(`${name.replace(PREFIX, "")} ${attributes}`.trim())}: ${numberText(value)}`
+    `${visible(`${shortMetricName(name)} ${attributes}`.trim())}: ${numberText(value)}`
   );
   return (
     <details>
