@@ -1,5 +1,6 @@
 /** The declarations of `admin` in `sluice/client`, from the JSON Schemas of the operations' inputs and outputs. */
 
+import { TAKES_DATE } from "../../src/admin/fields.ts";
 import { operations } from "../../src/admin/operations.ts";
 import { COMPONENT, type Component, type JsonSchema, struct } from "../../src/admin/schema.ts";
 import { shownPlanSchema } from "../../src/admin/change_schema.ts";
@@ -19,6 +20,7 @@ function typeOf(json: JsonSchema): string {
   const choices = type === undefined
     ? anyOf?.map(typeOf)
     : [type].flat().map((name) => namedType(name, json));
+  if (TAKES_DATE in json) choices?.push("Date");
   return choices === undefined ? "unknown" : [...new Set(choices.flatMap(partsOf))].join(" | ");
 }
 

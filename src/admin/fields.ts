@@ -8,6 +8,7 @@ import type { ConfigChange } from "../client/admin/configs.ts";
 import type { Position } from "../client/consumer/positions.ts";
 import { parseTime, POSITION_FORMS, positionOf, type Time } from "./positions.ts";
 import { NO_TIMESTAMP } from "../records/batch.ts";
+import { typeOf } from "../schemas/typed.ts";
 import {
   boolean,
   either,
@@ -114,17 +115,28 @@ function parsePosition(text: string): Position {
   return position;
 }
 
+/** Marks the JSON Schema of a field that also takes a `Date` in `sluice/client`. A symbol is not serialized. */
+export const TAKES_DATE: unique symbol = Symbol("takes a date");
+
+/** Makes a schema that reads a time as text also read a `Date`. */
+function orDate<T>(schema: Schema<T>): Schema<T> {
+  const json = { ...schema.json, [TAKES_DATE]: true };
+  const read = (value: unknown) =>
+    schema.read(typeOf(value) === "Date" ? (value as Date).toJSON() ?? String(value) : value);
+  return { ...schema, json, read };
+}
+
 /** The schema of a timestamp: Unix milliseconds, or a date and time as text. -1 means no timestamp. */
 export const timestamp: Schema<Long> = either("Unix milliseconds or a time such as 2026-01-31T12:00:00Z", [
   long({ minimum: NO_TIMESTAMP }),
-  {
+  orDate<Long>({
     json: { type: "string", pattern: `^${MOMENT_PATTERN}$`, examples: ["2026-01-31T12:00:00Z"] },
     read: (value) => {
       const ms = typeof value === "string" ? parseMoment(value) : null;
       if (ms === null) throw new InvalidValue("is not a time");
       return ms;
     },
-  } satisfies Schema<Long>,
+  }),
 ]);
 
 /** Creates the schema of a time in a URL query: Unix milliseconds, or text. */
@@ -143,12 +155,12 @@ export function timeParameter(description: string): Schema<Time> {
   };
   const read = (value: unknown): Time =>
     typeof value === "string" ? parse(value) : { at: "time", timestampMs: timestamp.read(value) };
-  return { json, read, parse };
+  return orDate({ json, read, parse });
 }
 
 /** Creates the schema of an input field that holds a position in a log, such as an offset or a time. */
 export function position(description: string): Schema<Position> {
-  return {
+  return orDate({
     json: {
       type: ["string", "integer"],
       minimum: 0,
@@ -167,7 +179,7 @@ export function position(description: string): Schema<Position> {
       );
     },
     parse: parsePosition,
-  };
+  });
 }
 
 /** Creates the schema of an optional start position in a log. The default is `otherwise`. */

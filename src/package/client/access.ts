@@ -18,7 +18,7 @@ import { parseAddresses } from "../../platform/network/address.ts";
 import type { Clock, Platform } from "../../platform/platform.ts";
 import { within } from "../../platform/time/within.ts";
 import type { ClientLogin } from "../../security/sasl/client_login.ts";
-import { msOf } from "../../stream/dsl/groups/windows.ts";
+import { timeoutMsOf } from "./durations.ts";
 import { SIGNAL } from "./calls.ts";
 import { callListener, Events } from "./events.ts";
 import { TELEMETRY_API } from "./tracing.ts";
@@ -89,7 +89,7 @@ export async function clientAccess(
   } = options;
   const flags = {
     bootstrap: parseAddresses(String(brokers)),
-    timeout: msOf(timeout, "connect: timeout", 1),
+    timeout: timeoutMsOf(timeout, "connect: timeout"),
     set: await configsOf(options),
     registry: registry && (await import("../../cli/shared/schemas/registry_url.ts")).parseUrl(registry),
     context: undefined,
@@ -109,7 +109,7 @@ export async function clientAccess(
     bootstrap: flags.bootstrap,
     clientId,
     softwareVersion: VERSION,
-    requestTimeoutMs: msOf(requestTimeout, "connect: requestTimeout", 1),
+    requestTimeoutMs: timeoutMsOf(requestTimeout, "connect: requestTimeout"),
     connectTimeoutMs: flags.timeout,
   };
   // An empty `clientConfig` prevents the use of the file named in SLUICE_CLIENT_CONFIG.

@@ -11,6 +11,10 @@ import { RegistryOutage } from "../../stream/serdes/schemas.ts";
 import { TaskError } from "../../stream/task/task_error.ts";
 
 export const SIGNAL: Rule = ["an AbortSignal", (value) => typeof Object(value).aborted === "boolean"];
+export const ON_UNREADABLE: Rule = [
+  "throw, skip or a function",
+  (value) => value === "throw" || value === "skip" || typeof value === "function",
+];
 export const PARTITION = integer(0, 2 ** 31 - 1);
 
 /**

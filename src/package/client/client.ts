@@ -5,7 +5,7 @@ import { Cluster, type ClusterOptions } from "../../client/cluster.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { Delays } from "../../client/share/due_time.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
-import { msOf } from "../../stream/dsl/groups/windows.ts";
+import { timeoutMsOf } from "./durations.ts";
 import { type ClientAccess, clientAccess } from "./access.ts";
 import { adminOf } from "./admin.ts";
 import { orAborted, publicErrorOf, publicly, throwPublic } from "./calls.ts";
@@ -56,7 +56,7 @@ function clientOf(
   options: ConnectOptions,
 ): Client {
   const { acks = "all", transactionTimeout = TRANSACTION_TIMEOUT_MS } = options;
-  const timeoutMs = msOf(transactionTimeout, "connect: transactionTimeout", 1);
+  const timeoutMs = timeoutMsOf(transactionTimeout, "connect: transactionTimeout");
   const formats = new ClientFormats(access);
   const settings = sendSettingsOf(options, cluster.options.requestTimeoutMs);
   const producer = new Producer(cluster, { ...settings, acks: acks === "all" ? -1 : acks });

@@ -13,8 +13,8 @@ import { keyOf } from "../../client/group/topic_partitions.ts";
 import { UsageError } from "../../core/errors.ts";
 import { checkOptions } from "../../core/input/options.ts";
 import { ANY, BOOLEAN, FUNCTION, oneOf, type Rule, TEXT } from "../../core/input/rules.ts";
-import { msOf } from "../../stream/dsl/groups/windows.ts";
-import { SIGNAL } from "./calls.ts";
+import { timeoutMsOf } from "./durations.ts";
+import { ON_UNREADABLE, SIGNAL } from "./calls.ts";
 import { positionOf, START } from "./places.ts";
 import { LOOKUP_INTERVAL_MS, type Subscription } from "./subscription.ts";
 
@@ -38,10 +38,7 @@ const OPTIONS: Readonly<Record<keyof ConsumeOptions, Rule>> = {
   sessionTimeout: ANY,
   processingTimeout: ANY,
   outageTimeout: ANY,
-  onUnreadable: [
-    "throw, skip or a function",
-    (value) => value === "throw" || value === "skip" || typeof value === "function",
-  ],
+  onUnreadable: ON_UNREADABLE,
   onAssigned: FUNCTION,
   onRevoked: FUNCTION,
   key: ANY,
@@ -76,17 +73,17 @@ export function checkConsumeOptions(options: Options): void {
 export function outageTimeoutMsOf(
   { outageTimeout = defaultFetcherOptions.outageTimeoutMs }: Options,
 ): number {
-  return outageTimeout === Infinity ? Infinity : msOf(outageTimeout, "consume: outageTimeout", 1);
+  return outageTimeout === Infinity ? Infinity : timeoutMsOf(outageTimeout, "consume: outageTimeout");
 }
 
 function timeoutsOf(options: Options) {
   const defaults = defaultGroupConsumerOptions;
   const { sessionTimeout = defaults.sessionTimeoutMs, processingTimeout = defaults.rebalanceTimeoutMs } =
     options;
-  const sessionTimeoutMs = msOf(sessionTimeout, "consume: sessionTimeout", 1);
+  const sessionTimeoutMs = timeoutMsOf(sessionTimeout, "consume: sessionTimeout");
   return {
     sessionTimeoutMs,
-    rebalanceTimeoutMs: msOf(processingTimeout, "consume: processingTimeout", 1),
+    rebalanceTimeoutMs: timeoutMsOf(processingTimeout, "consume: processingTimeout"),
     heartbeatIntervalMs: Math.min(defaults.heartbeatIntervalMs, sessionTimeoutMs / 3),
   };
 }

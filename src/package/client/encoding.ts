@@ -7,7 +7,6 @@ import { UsageError } from "../../core/errors.ts";
 import { checkOptions, checkValue } from "../../core/input/options.ts";
 import { ANY, integer, type Rule, STRING } from "../../core/input/rules.ts";
 import type { RecordHeader } from "../../records/record.ts";
-import { msOf } from "../../stream/dsl/groups/windows.ts";
 import { type AnySerde, isBytes, type Serdes } from "../../stream/serdes/serde.ts";
 import { bytesOfText, textOfBytes } from "../../stream/serdes/small_bytes.ts";
 import { typeOf } from "../../schemas/typed.ts";
@@ -26,12 +25,20 @@ export interface Encoding {
   readonly traced?: (record: ProducerRecord) => ProducerRecord;
 }
 
+function timeFrom(leastMs: number): Rule {
+  const [expected, accepts] = integer(leastMs, Number.MAX_SAFE_INTEGER);
+  return [
+    `${expected}, or a Date`,
+    (value) => accepts(value) || (typeOf(value) === "Date" && Number(value) >= 0),
+  ];
+}
+
 const FIELDS: Readonly<Record<keyof RecordToSend, Rule>> = {
   key: ANY,
   value: ANY,
   headers: ["an object or an array", (value) => typeOf(value) === "Object" || Array.isArray(value)],
   partition: PARTITION,
-  timestamp: integer(0, Number.MAX_SAFE_INTEGER),
+  timestamp: timeFrom(0),
   delay: ANY,
 };
 /** A received record or job also tells where it came from. Its timestamp is -1 if it has none. */
@@ -48,7 +55,7 @@ const RECEIVED_FIELDS: Readonly<Record<string, Rule>> = {
     retryIn: ANY,
     postpone: ANY,
   },
-  timestamp: integer(-1, Number.MAX_SAFE_INTEGER),
+  timestamp: timeFrom(-1),
 };
 const HEADER_VALUE: Rule = ["a string, a Uint8Array or null", (value) => value === null || isBytes(value)];
 const NO_HEADERS: readonly RecordHeader[] = [];
@@ -65,20 +72,10 @@ export function encodeRecord(record: RecordToSend, encoding: Encoding): Producer
     value: bytesOf(value, serdes.valueSerde, topic),
     headers: headers === undefined ? NO_HEADERS : headersOf(headers),
     partition,
-    timestamp,
+    timestamp: timestamp?.valueOf(),
   };
   const due = delay === undefined ? encoded : encoding.delayed(encoded, delay);
   return encoding.traced?.(due) ?? due;
-}
-
-/** Returns the milliseconds from `nowMs` to the end of a delay; 0 for a date that has passed. */
-export function delayMsOf(delay: Duration | Date, what: string, nowMs: number): number {
-  // Rounds a numeric delay up, because callers that add jitter pass fractions.
-  if (typeOf(delay) !== "Date") {
-    return msOf(typeof delay === "number" ? Math.ceil(delay) : delay as string, what);
-  }
-  if (Number.isNaN(Number(delay))) throw new UsageError(`${what}: invalid date`);
-  return Math.max(0, Math.ceil(Number(delay) - nowMs));
 }
 
 /** Encodes a record that was read. Each part that the program has not changed keeps its bytes. */
@@ -101,7 +98,7 @@ function encodeReceived(record: RecordToSend, source: Source, encoding: Encoding
     headers: headers === undefined ? NO_HEADERS : receivedHeadersOf(headers, rawHeaders),
     // The partition from which the record came means nothing in another topic.
     partition: partition === source.partition ? undefined : partition,
-    timestamp: timestamp === -1 || isNewJob ? undefined : timestamp,
+    timestamp: timestamp === -1 || isNewJob ? undefined : timestamp?.valueOf(),
   };
 }
 

@@ -4,7 +4,7 @@ import type { Health, HealthOptions } from "./index.d.cts";
 import { checkOptions } from "../../core/input/options.ts";
 import { ANY } from "../../core/input/rules.ts";
 import type { Clock } from "../../platform/platform.ts";
-import { msOf } from "../../stream/dsl/groups/windows.ts";
+import { timeoutMsOf } from "./durations.ts";
 
 const STALLED_AFTER_MS = 60_000;
 
@@ -44,7 +44,7 @@ export class SendProgress implements Watched {
 
 export function healthOf(parts: Iterable<Watched>, options: HealthOptions, isOpen: boolean): Health {
   checkOptions("health", options, { stalledAfter: ANY });
-  const limitMs = msOf(options.stalledAfter ?? STALLED_AFTER_MS, "health: stalledAfter", 1);
+  const limitMs = timeoutMsOf(options.stalledAfter ?? STALLED_AFTER_MS, "health: stalledAfter");
   const stalled = Array.from(parts, (part) => part.stall()).filter(({ forMs }) => forMs >= limitMs)
     .map((one) => ({ ...one, forMs: Math.round(one.forMs) }));
   return { ok: isOpen && stalled.length === 0, stalled };

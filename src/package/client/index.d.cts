@@ -3,7 +3,7 @@
 
 import type { Operations, Plan } from "./admin.cjs";
 
-/** Milliseconds, or a text such as "500ms" or "5m". */
+/** Milliseconds, or a text such as "500ms" or "5m". A timeout may also be `Infinity`. */
 export type Duration = number | string;
 
 /** An `AbortSignal`, declared without the types of Node or of browsers. */
@@ -250,11 +250,11 @@ export interface RecordToSend<V = unknown, K = unknown> {
     | undefined;
   /** The target partition. By default, the key determines the partition, in the same way as in Kafka's Java client. */
   readonly partition?: number | undefined;
-  /** Milliseconds since 1970; now by default. */
-  readonly timestamp?: number | undefined;
+  /** A date, or milliseconds since 1970; now by default. */
+  readonly timestamp?: number | Date | undefined;
   /**
-   * Delays the delivery to workers ({@link Client.work}) by this duration, or until this time, which may have passed.
-   * Ordinary consumers get the record at once. Apache Kafka ignores the delay.
+   * Delays the delivery to workers ({@link Client.work}) by this duration, or until this time. A negative number or
+   * a time that has passed means now. Ordinary consumers get the record at once. Apache Kafka ignores the delay.
    */
   readonly delay?: Duration | Date | undefined;
 }
@@ -482,6 +482,11 @@ export interface WorkOptions<V = unknown, K = string> extends Formats<V, K> {
   readonly backoff?: Duration | undefined;
   /** The longest pause before a retry; 5 minutes in a new group. */
   readonly maxBackoff?: Duration | undefined;
+  /**
+   * What happens to a record whose key or value does not have its format. With "throw", the default, the job fails as
+   * if its handler had thrown. "skip" warns and accepts the record. A function runs in place of the handler.
+   */
+  readonly onUnreadable?: ConsumeOptions["onUnreadable"];
   /** Aborting this signal has the same effect as {@link Worker.close}. */
   readonly signal?: Signal | undefined;
 }

@@ -1,6 +1,13 @@
 /** Runs the handler of `work` for one record, and turns what it does into the record's outcome. */
 
-import type { Duration, Job, JobEvent, ReceivedRecord } from "./index.d.cts";
+import type {
+  Duration,
+  Job,
+  JobEvent,
+  ReceivedRecord,
+  UnreadableRecordError,
+  WorkOptions,
+} from "./index.d.cts";
 import type { ClusterOptions } from "../../client/cluster.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { type Delivery, idOf, MAX_RETRY_AFTER_MS, type Outcome } from "../../client/share/deliveries.ts";
@@ -11,7 +18,7 @@ import { messageOf, UsageError } from "../../core/errors.ts";
 import { RegistryOutage } from "../../stream/serdes/schemas.ts";
 import type { Serdes } from "../../stream/serdes/serde.ts";
 import { publicErrorOf, UnreadableError } from "./calls.ts";
-import { delayMsOf } from "./encoding.ts";
+import { delayMsOf } from "./durations.ts";
 import type { Events } from "./events.ts";
 import { decodeRecord, schemasFor } from "./formats.ts";
 import type { JobTimeouts } from "./job_timeouts.ts";
@@ -29,6 +36,7 @@ export interface JobRunner<V, K> {
   readonly member: ShareWorker;
   /** The objects whose `close` waits for the jobs. */
   readonly owners: readonly object[];
+  readonly onUnreadable: NonNullable<WorkOptions["onUnreadable"]>;
   handle(job: Job<V, K>): unknown;
 }
 
@@ -159,12 +167,20 @@ function onUnreadable<V, K>(
   delivery: Delivery,
   lock: JobLock,
   runner: JobRunner<V, K>,
-): Outcome | Deferral {
+): Outcome | Deferral | Promise<Outcome | Deferral> {
   if (error instanceof RegistryOutage) {
     runner.reminders.warn(delivery.topic, "a worker waits for the schema registry", error.message);
     return { type: "defer" };
   }
   if (!(error instanceof UnreadableError)) throw error;
+  const { onUnreadable: choice, platform: { logger } } = runner;
+  if (choice !== "throw") {
+    const handle = () =>
+      choice === "skip"
+        ? logger.warn("skipped a record that cannot be read", { reason: error.message })
+        : choice(publicErrorOf(error) as UnreadableRecordError);
+    return new JobRun<unknown, unknown>(delivery, lock, { ...runner, handle }).run(error.record);
+  }
   const outcome = { type: "release", reason: error.message } as const;
   report({ outcome, error: publicErrorOf(error) }, { delivery, lock, startMs: undefined }, runner);
   return outcome;

@@ -6,7 +6,7 @@ import { defaultProducerOptions, type ProducerOptions } from "../../client/produ
 import { SendBuffer } from "../../client/producer/send_buffer.ts";
 import { parseSize } from "../../config/units.ts";
 import { UsageError } from "../../core/errors.ts";
-import { msOf } from "../../stream/dsl/groups/windows.ts";
+import { durationMsOf, timeoutMsOf } from "./durations.ts";
 
 const SEND_BUFFER_BYTES = 268_435_456;
 
@@ -14,12 +14,12 @@ const SEND_BUFFER_BYTES = 268_435_456;
 export function sendSettingsOf(options: ConnectOptions, requestTimeoutMs: number) {
   const { compression = "none", linger = 0, deliveryTimeout = defaultProducerOptions.deliveryTimeoutMs } =
     options;
-  const lingerMs = msOf(linger, "connect: linger");
+  const lingerMs = durationMsOf(linger, "connect: linger");
   return {
     compression,
     lingerMs,
     requestTimeoutMs,
-    deliveryTimeoutMs: msOf(deliveryTimeout, "connect: deliveryTimeout", lingerMs + 1),
+    deliveryTimeoutMs: timeoutMsOf(deliveryTimeout, "connect: deliveryTimeout", lingerMs + 1),
     partitioner: partitionerOf(options.partitioner),
     // Records that are sent in the same iteration of the event loop share a batch.
     isShared: true,

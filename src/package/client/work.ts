@@ -11,8 +11,8 @@ import { UsageError } from "../../core/errors.ts";
 import { checkOptions, checkValue } from "../../core/input/options.ts";
 import { ANY, FUNCTION, integer, type Rule, TEXT } from "../../core/input/rules.ts";
 import { Alarm } from "../../platform/time/alarm.ts";
-import { msOf } from "../../stream/dsl/groups/windows.ts";
-import { onAbort, SIGNAL, throwPublic } from "./calls.ts";
+import { durationMsOf, timeoutMsOf } from "./durations.ts";
+import { ON_UNREADABLE, onAbort, SIGNAL, throwPublic } from "./calls.ts";
 import { type JobRunner, runJob } from "./job_run.ts";
 import { JobTimeouts } from "./job_timeouts.ts";
 import type { ReaderParts } from "./reader_parts.ts";
@@ -32,6 +32,7 @@ const WORK_OPTIONS: Readonly<Record<keyof WorkOptions, Rule>> = {
   attempts: integer(1, MAX_ATTEMPTS),
   backoff: ANY,
   maxBackoff: ANY,
+  onUnreadable: ON_UNREADABLE,
   key: ANY,
   value: ANY,
   signal: SIGNAL,
@@ -54,7 +55,8 @@ export function startWorker<V, K>(
   checkValue("work: the handler", parts.handle, FUNCTION);
   checkValue("work: the handler", parts.handle, NO_GENERATOR);
   const serdes = parts.formats.serdes(options, "deserialize");
-  const timeoutMs = options.timeout === undefined ? null : msOf(options.timeout, "work: timeout", 1);
+  const { timeout = Infinity, onUnreadable = "throw" } = options;
+  const timeoutMs = timeout === Infinity ? null : timeoutMsOf(timeout, "work: timeout");
   const timeouts = timeoutMs === null ? null : new JobTimeouts(parts.cluster, timeoutMs);
   const { clock, logger } = parts.cluster;
   const cluster = new Cluster(parts.cluster);
@@ -69,7 +71,13 @@ export function startWorker<V, K>(
     handle: isolated((delivery, lock) => runJob(delivery, lock, runner)),
   });
   const runner: JobRunner<V, K> = {
-    ...{ serdes, timeouts, member, handle: parts.handle, events: parts.events, tracing: parts.tracing },
+    serdes,
+    timeouts,
+    member,
+    onUnreadable,
+    handle: parts.handle,
+    events: parts.events,
+    tracing: parts.tracing,
     platform: parts.cluster,
     reminders: new Reminders(parts.cluster),
     owners: [member, parts.open],
@@ -123,13 +131,13 @@ function topicsOf(given: string | readonly string[]): string[] {
 function rateOf(rate: NonNullable<WorkOptions["rate"]>): Rate {
   checkOptions("work: rate", rate, { jobs: ANY, per: ANY });
   checkValue("work: rate: jobs", rate.jobs, integer(1, MAX_RATE_JOBS));
-  return { jobs: rate.jobs, perMs: msOf(rate.per, "work: rate: per", 1) };
+  return { jobs: rate.jobs, perMs: durationMsOf(rate.per, "work: rate: per", 1) };
 }
 
 function retriesOf(options: WorkOptions<unknown, unknown>): RetryChoices {
   const pauseMs = (name: "backoff" | "maxBackoff") => {
     if (options[name] === undefined) return undefined;
-    const ms = msOf(options[name], `work: ${name}`);
+    const ms = durationMsOf(options[name], `work: ${name}`);
     checkValue(`work: ${name} in ms`, ms, integer(0, MAX_RETRY_AFTER_MS));
     return ms;
   };
