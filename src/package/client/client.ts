@@ -12,7 +12,7 @@ import { orAborted, publicErrorOf, publicly, throwPublic } from "./calls.ts";
 import { RecordConsumer } from "./consumer.ts";
 import { Events } from "./events.ts";
 import { ClientFormats } from "./formats.ts";
-import { healthOf, SendProgress } from "./health.ts";
+import { Failures, healthOf, SendProgress } from "./health.ts";
 import { PartitionCounts } from "./partitions.ts";
 import type { ReaderParts } from "./reader_parts.ts";
 import { closeOwner } from "./running_jobs.ts";
@@ -85,6 +85,7 @@ function clientOf(
     formats,
     events: access.events,
     tracing,
+    failures: new Failures(clock),
     open: new Set(),
   };
   let closing: Promise<void> | null = null;
@@ -115,7 +116,8 @@ function clientOf(
     transaction: (id, run, given = {}) => later(() => transactions.run(id, run, given)),
     // Expires the cached partition counts afterwards, because an admin operation may add partitions.
     admin: adminOf(adminCluster, (run) => later(run).finally(() => partitions.expire())),
-    health: (given = {}) => publicly(() => healthOf([progress, ...readers.open], given, closing === null)),
+    health: (given = {}) =>
+      publicly(() => healthOf([progress, ...readers.open, ...readers.failures], given, closing === null)),
     close,
     [Symbol.asyncDispose]: close,
   };

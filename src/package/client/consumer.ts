@@ -51,6 +51,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
   /** The consumer's own connections. A waiting fetch would block other requests on a shared connection. */
   readonly #cluster: Cluster;
   readonly #subscription: Subscription;
+  readonly #onFailure: (error: unknown) => void;
   readonly #pauses = new Pauses();
   /** The partitions that the program was told of, by their keys. */
   readonly #assigned = new Map<string, TopicPartition>();
@@ -82,6 +83,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
         'consume: partitions cannot be chosen with the option "group", which assigns them',
       );
     }
+    this.#onFailure = parts.failures.onStart("consumer", this.#subscription.description, options.group);
     parts.open.add(this);
   }
 
@@ -103,6 +105,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
         await (span === undefined ? handle(record) : span.run(() => handle(record)));
       } catch (error) {
         span?.fail(error);
+        if (this.#closing === null) this.#onFailure(error);
         throw error;
       }
     }
@@ -165,7 +168,9 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
         }
       }
     } catch (error) {
-      if (this.#closing === null) throwPublic(error);
+      if (this.#closing !== null) return;
+      this.#onFailure(error);
+      throwPublic(error);
     } finally {
       this.#endBody();
       stopListening();

@@ -1,12 +1,15 @@
 /** Implements `client.health`. */
 
 import type { Health, HealthOptions } from "./index.d.cts";
+import { messageOf } from "../../core/errors.ts";
 import { checkOptions } from "../../core/input/options.ts";
 import { ANY } from "../../core/input/rules.ts";
 import type { Clock } from "../../platform/platform.ts";
 import { timeoutMsOf } from "./durations.ts";
 
 const STALLED_AFTER_MS = 60_000;
+/** An application may start any number of consumers that fail. */
+const MAX_FAILURES = 100;
 
 /** A part of a client that may stall. */
 export interface Watched {
@@ -42,10 +45,43 @@ export class SendProgress implements Watched {
   }
 }
 
+/** The consumers and workers that have ended with an error, until the application starts them again. */
+export class Failures implements Iterable<Watched> {
+  readonly #clock: Clock;
+  readonly #byKey = new Map<string, Watched>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Forgets the failure of a predecessor with these topics and this group. Returns the function to call on a failure. */
+  onStart(
+    part: "consumer" | "worker",
+    topics: readonly string[],
+    group: string | undefined,
+  ): (error: unknown) => void {
+    const key = JSON.stringify([part, topics.toSorted(), group]);
+    this.#byKey.delete(key);
+    return (thrown) => {
+      const error = messageOf(thrown);
+      const sinceMs = this.#clock.monotonicMs();
+      this.#byKey.set(key, {
+        stall: () => ({ part, topics, forMs: this.#clock.monotonicMs() - sinceMs, error }),
+      });
+      if (this.#byKey.size > MAX_FAILURES) this.#byKey.delete(this.#byKey.keys().next().value!);
+    };
+  }
+
+  [Symbol.iterator](): Iterator<Watched> {
+    return this.#byKey.values();
+  }
+}
+
 export function healthOf(parts: Iterable<Watched>, options: HealthOptions, isOpen: boolean): Health {
   checkOptions("health", options, { stalledAfter: ANY });
   const limitMs = timeoutMsOf(options.stalledAfter ?? STALLED_AFTER_MS, "health: stalledAfter");
-  const stalled = Array.from(parts, (part) => part.stall()).filter(({ forMs }) => forMs >= limitMs)
+  const stalled = Array.from(parts, (part) => part.stall())
+    .filter(({ forMs, error }) => forMs >= limitMs || error !== undefined)
     .map((one) => ({ ...one, forMs: Math.round(one.forMs) }));
   return { ok: isOpen && stalled.length === 0, stalled };
 }

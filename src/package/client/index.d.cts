@@ -167,13 +167,18 @@ export interface HealthOptions {
 }
 
 export interface Health {
-  /** False if a part has stalled, or the client is closed. */
+  /** False if a part has stalled or failed, or the client is closed. */
   readonly ok: boolean;
   readonly stalled: readonly {
     readonly part: "send" | "consumer" | "worker";
     /** The topics of a consumer or worker. */
     readonly topics: readonly string[];
     readonly forMs: number;
+    /**
+     * The message of the error with which a consumer or worker has ended. It is listed until the client starts another
+     * one with the same topics and group.
+     */
+    readonly error?: string;
   }[];
 }
 

@@ -3,13 +3,14 @@
 import type { ClusterOptions } from "../../client/cluster.ts";
 import type { Events } from "./events.ts";
 import type { ClientFormats } from "./formats.ts";
-import type { Watched } from "./health.ts";
+import type { Failures, Watched } from "./health.ts";
 import type { Tracing } from "./tracing.ts";
 
 export interface ReaderParts {
   readonly cluster: ClusterOptions;
   readonly formats: ClientFormats;
   readonly events: Events;
+  readonly failures: Failures;
   readonly tracing: Tracing | null;
   /** The consumers and workers that are not closed yet. */
   readonly open: Set<Watched & { close(): Promise<void> }>;

@@ -56,6 +56,11 @@ export class Subscription {
     return [...this.#misses.keys()];
   }
 
+  /** The topics and patterns that the application has named. */
+  get description(): string[] {
+    return [...this.#named, ...this.#patterns.map(String)];
+  }
+
   /** Whether the consumer has something else to read or to wait for if `topic` is gone. */
   outlives(topic: string): boolean {
     return this.#patterns.length > 0 ||

@@ -102,6 +102,7 @@ export function startWorker<V, K>(
     cluster.close();
     parts.open.delete(reader);
   });
+  ended.catch(parts.failures.onStart("worker", topics, options.group));
   const close = () =>
     closeOwner(member, () => {
       stop();
