@@ -36,7 +36,7 @@ export interface MetBrokers {
 }
 
 /** The services and timeouts of a client. */
-export interface ClusterOptions {
+export interface ClusterOptions extends Pick<ClientConnectionOptions, "verify"> {
   readonly network: Network;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -218,6 +218,13 @@ export class Cluster {
   /** Removes a topic from the cache. */
   forget(topic: string): void {
     this.#topics.delete(topic);
+  }
+
+  /** Empties the cache, because another cluster has taken the brokers' addresses. */
+  forgetAll(): void {
+    this.#topics.clear();
+    this.controllerId = -1;
+    this.#second?.forgetAll();
   }
 
   /**

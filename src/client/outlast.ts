@@ -34,8 +34,13 @@ export async function outlast<T>(
   }
 }
 
+/** For a cluster that has replaced another one, in which the application's topics are still to be created. */
+export function isOutageOrMissingTopic(error: unknown): boolean {
+  return isRetriable(error) || isConnectionError(error);
+}
+
 /** Kafka calls a missing topic retriable, but nobody may ever create it. */
 export function isOutage(error: unknown): boolean {
   if (error instanceof BrokerError && error.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return false;
-  return isRetriable(error) || isConnectionError(error);
+  return isOutageOrMissingTopic(error);
 }

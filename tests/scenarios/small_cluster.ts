@@ -1,4 +1,4 @@
-/** A controller and two brokers, which a test starts, cuts off and ends. */
+/** A controller and two brokers, or a single node, which a test starts, cuts off and ends. */
 
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
@@ -30,9 +30,17 @@ const plan: ClusterPlan = {
   minInSync: 2,
 };
 
+export const SINGLE_NODE: ClusterPlan = {
+  ...plan,
+  nodes: [{ ...node(3, "broker"), roles: ["broker", "controller"] }],
+  quorum: "alone",
+  replicationFactor: 1,
+  minInSync: 1,
+};
+
 type Settings = Readonly<Record<string, string | number>>;
 
-function buildCluster(world: World, settings: Settings): SimCluster {
+function buildCluster(world: World, plan: ClusterPlan, settings: Settings): SimCluster {
   const nodes = plan.nodes.map((each) => {
     const config = () =>
       BrokerConfig.of({
@@ -55,8 +63,8 @@ export class SmallCluster {
   readonly cluster: SimCluster;
   readonly #platform: Platform;
 
-  constructor(settings: Settings = {}) {
-    this.cluster = buildCluster(this.world, settings);
+  constructor(settings: Settings = {}, layout = plan) {
+    this.cluster = buildCluster(this.world, layout, settings);
     this.#platform = this.world.addMachine("10.0.1.1").boot().platform;
   }
 

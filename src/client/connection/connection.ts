@@ -49,6 +49,8 @@ export interface ClientConnectionOptions {
   readonly login?: ClientLogin | null;
   /** The user as whom brokers must treat this connection, instead of the node that opens it. */
   readonly impersonation?: Impersonation;
+  /** Checks each new connection before its first use. If it rejects, so does the attempt to connect. */
+  readonly verify?: (connection: ClientConnection) => Promise<void>;
   /** Called when an open connection fails, or the other side closes it. */
   readonly onLost?: (address: Address, error: unknown) => void;
 }
@@ -165,6 +167,7 @@ export class ClientConnection {
       // Connections within the process need no login.
       if (options.login && address.host !== MEMORY_HOST) await connection.#logIn(options.login, timeoutMs);
       if (options.impersonation) await connection.#impersonate(options.impersonation, timeoutMs);
+      if (options.verify) await options.verify(connection);
     } catch (error) {
       connection.close();
       const { login } = options;

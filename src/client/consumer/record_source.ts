@@ -19,4 +19,6 @@ export interface RecordSource {
   /** Continues an assigned partition at another offset. */
   seek(place: TopicPartition, to: number | Position): void;
   close(): Promise<void>;
+  /** Closes at once, without a commit or a call of the listener, because the cluster is gone. */
+  abandon(): void;
 }

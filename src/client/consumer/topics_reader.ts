@@ -96,9 +96,14 @@ export class TopicsReader implements RecordSource {
     this.#fetcher.seek(place, to);
   }
 
-  async close(): Promise<void> {
+  /** Closes without calling the listener. */
+  abandon(): void {
     this.#isClosed = true;
     this.#fetcher.close();
+  }
+
+  async close(): Promise<void> {
+    this.abandon();
     await this.#options.listener.onRevoked?.(this.#owned ?? new Map());
   }
 

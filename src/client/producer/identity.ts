@@ -38,7 +38,7 @@ export class IdentitySource {
     return this.#isWanted;
   }
 
-  /** Marks that a new producer id is needed, because the old id has reached its maximum epoch. */
+  /** Marks that a new producer id is needed, because the old id has reached its maximum epoch or is of another cluster. */
   renew(): void {
     this.#isWanted = true;
   }

@@ -16,6 +16,8 @@ export interface LookupOptions {
   readonly retryBackoffMs: number;
   /** Called after a metadata refresh, because leaders or partitions may have changed. */
   readonly onMetadata: () => void;
+  /** Whether the brokers may create a topic that is missing. */
+  readonly mayCreate: (topic: string) => boolean;
   /** Called for a topic that was deleted, or that the client may no longer use. */
   readonly onTopicGone: (topic: string, error: Error) => void;
 }
@@ -71,6 +73,8 @@ export class LeaderLookup {
   }
 
   async #lookUp(topics: readonly string[]): Promise<void> {
+    const creatable = topics.filter(this.#options.mayCreate);
+    if (creatable.length > 0) await this.#cluster.refresh(creatable, { allowAutoCreate: true });
     const response = await this.#cluster.refresh(topics);
     for (const topic of this.#missing.update(response)) this.#options.onTopicGone(topic, topicDeleted(topic));
     for (const { name, errorCode } of response.topics) {

@@ -58,6 +58,7 @@ export class Producer {
       },
       onDone: (batch, error, answer) => this.#onDone(batch, error, answer),
       onMetadata: () => this.#onMetadata(),
+      mayCreate: (topic) => this.#options.createsTopics && this.#topics.get(topic)!.isOfFormerCluster,
       onTopicGone: (topic) => this.#topics.get(topic)!.exists = false,
     });
   }
@@ -126,6 +127,20 @@ export class Producer {
     }
   }
 
+  /** Continues in a cluster that has replaced the former one: with a new producer id, and as if each topic were new. */
+  startOver(): void {
+    assert(this.#options.transaction === undefined, "a transaction stays in its cluster");
+    this.#sender.renewIdentity();
+    for (const writer of this.#topics.values()) writer.isOfFormerCluster = true;
+  }
+
+  /** Fails the records of a topic that have no result yet. */
+  giveUp(topic: string, error: Error): void {
+    for (const queue of this.#topics.get(topic)?.queues ?? []) {
+      while (queue.oldest !== undefined) this.#sender.outcomes.giveUp(queue, queue.oldest, error);
+    }
+  }
+
   /** Resolves when every accepted record is stored or has failed. */
   async flush(): Promise<void> {
     if (this.#pendingBatches === 0) return;
@@ -191,9 +206,13 @@ export class Producer {
 
   /** Applies new metadata. If the topic was created again with other partitions, waiting records are placed anew. */
   #update(writer: TopicWriter, metadata: TopicMetadata): void {
-    if (metadata.topicId === writer.topicId) return writer.update(metadata);
+    if (metadata.topicId === writer.topicId && !writer.isOfFormerCluster) return writer.update(metadata);
     // Batches in flight come back first, to keep the order. The queues then have no leader, which causes a lookup.
     if (writer.queues.some((queue) => queue.inFlight.length > 0)) return;
+    if (writer.isOfFormerCluster) {
+      for (const queue of writer.queues) queue.forgetIdentity();
+      writer.isOfFormerCluster = false;
+    }
     // Counts as a pending batch, so that a flush does not end while the records are outside of batches.
     this.#pendingBatches++;
     const held = metadata.partitions.length === writer.partitionCount

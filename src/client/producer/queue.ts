@@ -200,6 +200,12 @@ export class PartitionQueue {
     this.#mustRestart = this.#options.idempotent;
   }
 
+  /** Numbers the waiting batches anew, with the producer's next id. A new cluster has none of their earlier attempts. */
+  forgetIdentity(): void {
+    this.#identity = null;
+    this.#restart();
+  }
+
   #restart(): void {
     assert(this.inFlight.length === 0, "sequence numbers restart while no batch is in flight");
     this.#mustRestart = this.isUnresolved = false;

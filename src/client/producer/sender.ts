@@ -30,6 +30,8 @@ export interface SenderEvents extends BatchEvents {
   seal(batch: ProducerBatch): void;
   /** Called after a metadata refresh, because leaders or partitions may have changed. */
   onMetadata(): void;
+  /** Whether the brokers may create a topic that is missing. */
+  mayCreate(topic: string): boolean;
   /** A topic was deleted or may not be used, and its waiting records have failed. */
   onTopicGone(topic: string): void;
 }
@@ -74,6 +76,7 @@ export class Sender {
     this.#lookup = new LeaderLookup(cluster, this.#active, {
       retryBackoffMs: options.retryBackoffMs,
       onMetadata: () => events.onMetadata(),
+      mayCreate: (topic) => events.mayCreate(topic),
       onTopicGone: (topic, error) => this.#giveUpTopic(topic, error),
     });
     this.#settings = {
@@ -109,6 +112,11 @@ export class Sender {
       this.#pumpIsComing = false;
       this.pump();
     });
+  }
+
+  /** Requests a new producer id before the next batch is sent. */
+  renewIdentity(): void {
+    if (this.#options.idempotent) this.#identity.renew();
   }
 
   close(): void {

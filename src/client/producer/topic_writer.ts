@@ -18,6 +18,8 @@ export class TopicWriter {
   partitionCount = 0;
   /** False after the topic was deleted, until it is looked up again. */
   exists = true;
+  /** True after the cluster was replaced, until the topic is found in the new one. */
+  isOfFormerCluster = false;
   readonly #options: ProducerOptions;
   readonly #sticky: StickyPartitioner;
   /** Partitions that have a leader. */

@@ -10,7 +10,7 @@ import { asError } from "../../core/errors.ts";
 import { Alarm } from "../../platform/time/alarm.ts";
 import type { Cluster } from "../cluster.ts";
 import { isRetriable } from "../errors.ts";
-import { outlast } from "../outlast.ts";
+import { isOutage, isOutageOrMissingTopic, outlast } from "../outlast.ts";
 import { Repeater } from "../repeater.ts";
 import { fetchDueMs, planFetches } from "./fetch_plan.ts";
 import type { Delivery, Outcome } from "./deliveries.ts";
@@ -74,7 +74,7 @@ interface Busy {
 }
 
 export class ShareWorker {
-  readonly #cluster: Cluster;
+  #cluster: Cluster;
   readonly #options: WorkerOptions;
   /** By topic, in the order of priority. */
   readonly #feeds = new Map<string, TopicFeed>();
@@ -97,7 +97,7 @@ export class ShareWorker {
   #tellWaitingMs: number | null = null;
 
   constructor(cluster: Cluster, options: WorkerOptions) {
-    const { parallel, rate, retries = {} } = options;
+    const { parallel, rate } = options;
     this.#cluster = cluster;
     this.#options = options;
     this.#mayAcquire = options.ready === undefined;
@@ -112,15 +112,7 @@ export class ShareWorker {
     });
     this.#alarm = new Alarm(cluster.options, () => this.#pump());
     this.#emptyChecks = new Repeater(cluster.options.timers, () => this.#stopIfEmpty());
-    for (const [rank, topic] of [options.topic].flat().entries()) {
-      const feed = new TopicFeed(cluster, {
-        ...{ topic, groupId: options.groupId ?? `${topic}-workers`, rank, retries },
-        onSession: (session) => this.#sessions.push(session),
-        onChange: () => this.#pumpSoon(),
-        onFailure: (error) => this.#fail(error),
-      });
-      this.#feeds.set(topic, feed);
-    }
+    this.#createFeeds();
   }
 
   /** Whether no job runs or waits for a slot. */
@@ -144,24 +136,20 @@ export class ShareWorker {
    * - `UnreachableError`, if no broker responds at the start
    */
   async run(): Promise<void> {
-    const { stopsWhenEmpty, waitsAtStart = false } = this.#options;
-    const prepared = outlast(this.#cluster.options, () => this.#prepare(), {
-      what: "start a worker",
-      timeoutMs: stopsWhenEmpty ? OUTAGE_TIMEOUT_MS : Infinity,
-      isWanted: () => !this.#isStopping && (waitsAtStart || this.#cluster.brokers.size > 0),
-    });
-    await Promise.race([prepared, this.#drained.promise]);
-    if (this.#isStopping) return;
-    for (const feed of this.#feeds.values()) feed.join();
-    if (this.#feeds.size > 1) this.#joinedByMs = this.#nowMs() + JOIN_PATIENCE_MS;
-    void this.#options.ready?.then(() => {
-      this.#mayAcquire = true;
-      if (!this.#isStopping) this.#pumpSoon();
-    });
-    if (stopsWhenEmpty) void this.#emptyChecks.run();
+    void this.#start(isOutage);
     await this.#drained.promise;
     await Promise.all([...this.#feeds.values()].map((feed) => feed.close()));
     if (this.#failure !== null) throw this.#failure;
+  }
+
+  /** Continues in a cluster that has replaced the former one. Running jobs lose their locks, and keep their slots. */
+  startOver(cluster: Cluster): void {
+    this.#cluster = cluster;
+    for (const { locks } of this.#sessions.splice(0)) locks.lose(locks.all, "the cluster was replaced");
+    for (const feed of this.#feeds.values()) void feed.close();
+    this.#createFeeds();
+    if (this.#isStopping) this.#pumpSoon();
+    else void this.#start(isOutageOrMissingTopic);
   }
 
   /**
@@ -200,11 +188,55 @@ export class ShareWorker {
     return `given up at the delivery limit${settings.valueOf(DeadLetterConfig.topic) ? "" : " and dropped"}`;
   }
 
+  #createFeeds(): void {
+    const cluster = this.#cluster;
+    const { topic: topics, groupId, retries = {} } = this.#options;
+    for (const [rank, topic] of [topics].flat().entries()) {
+      const feed = new TopicFeed(cluster, {
+        topic,
+        groupId: groupId ?? `${topic}-workers`,
+        rank,
+        retries,
+        onSession: (session) => this.#sessions.push(session),
+        onChange: () => this.#pumpSoon(),
+        onFailure: (error) => {
+          if (cluster === this.#cluster) this.#fail(error);
+        },
+      });
+      this.#feeds.set(topic, feed);
+    }
+  }
+
+  /** Prepares the groups and joins them. `mayPass` chooses the errors to retry; any other one stops the worker. */
+  async #start(mayPass: (error: unknown) => boolean): Promise<void> {
+    const cluster = this.#cluster;
+    const { stopsWhenEmpty, waitsAtStart = false } = this.#options;
+    const isWanted = () => !this.#isStopping && cluster === this.#cluster;
+    try {
+      await outlast(cluster.options, () => this.#prepare(isWanted), {
+        what: "start a worker",
+        timeoutMs: stopsWhenEmpty ? OUTAGE_TIMEOUT_MS : Infinity,
+        isWanted: () => isWanted() && (waitsAtStart || cluster.brokers.size > 0),
+        mayPass,
+      });
+    } catch (error) {
+      if (isWanted()) this.#fail(error);
+    }
+    if (!isWanted()) return;
+    for (const feed of this.#feeds.values()) feed.join();
+    if (this.#feeds.size > 1) this.#joinedByMs = this.#nowMs() + JOIN_PATIENCE_MS;
+    void this.#options.ready?.then(() => {
+      this.#mayAcquire = true;
+      if (!this.#isStopping) this.#pumpSoon();
+    });
+    if (stopsWhenEmpty) void this.#emptyChecks.run();
+  }
+
   /** One topic after the other, because they may share a group, which only the first finds new. */
-  async #prepare(): Promise<void> {
+  async #prepare(isWanted: () => boolean): Promise<void> {
     for (const { topic, queue } of this.#feeds.values()) {
       await this.#cluster.topic(topic, { allowAutoCreate: !this.#options.stopsWhenEmpty });
-      if (this.#isStopping) return;
+      if (!isWanted()) return;
       await queue.prepare();
     }
   }
@@ -288,7 +320,8 @@ export class ShareWorker {
     try {
       for (const lock of await session.exchange(limits)) this.#slots.add(lock);
     } catch (error) {
-      this.#fail(error);
+      // A session with a former cluster is no longer listed.
+      if (this.#sessions.includes(session)) this.#fail(error);
     }
     this.#busy.delete(session);
     this.#slots.start();

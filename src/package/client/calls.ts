@@ -134,7 +134,7 @@ function kindOfCode(errorCode: number): Kind {
   const { name: code, retriable } = errorInfo(errorCode);
   // The client has a new producer id for the next transaction by the time that it throws these.
   const isMended = errorCode === ErrorCode.INVALID_PRODUCER_ID_MAPPING ||
-    errorCode === ErrorCode.TRANSACTION_ABORTABLE;
+    errorCode === ErrorCode.TRANSACTION_ABORTABLE || errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID;
   return { code, errorCode, retriable: retriable || isMended };
 }
 

@@ -9,6 +9,7 @@ import { timeoutMsOf } from "./durations.ts";
 import { type ClientAccess, clientAccess } from "./access.ts";
 import { adminOf } from "./admin.ts";
 import { orAborted, publicErrorOf, publicly, throwPublic } from "./calls.ts";
+import { ClusterIdentity, replacedError } from "./cluster_identity.ts";
 import { RecordConsumer } from "./consumer.ts";
 import { Events } from "./events.ts";
 import { ClientFormats } from "./formats.ts";
@@ -38,10 +39,11 @@ export async function connectWith(given: ClientAccess, options: ConnectOptions):
   });
   const onLost: ClusterOptions["onLost"] = ({ host, port }, error) =>
     events.emit({ type: "connection.lost", address: `${host}:${port}`, error: publicErrorOf(error) });
-  const access = { ...given, cluster: { ...given.cluster, onLost } };
+  const identity = new ClusterIdentity({ ...given.cluster, onLost });
+  const access = { ...given, cluster: identity.options };
   const cluster = new Cluster(access.cluster);
   try {
-    const client = clientOf(cluster, { ...access, events }, options);
+    const client = clientOf(cluster, { ...access, events, identity }, options);
     await orAborted(options.signal, () => cluster.refresh([]));
     return client;
   } catch (error) {
@@ -52,11 +54,12 @@ export async function connectWith(given: ClientAccess, options: ConnectOptions):
 
 function clientOf(
   cluster: Cluster,
-  access: ClientAccess & { readonly events: Events },
+  access: ClientAccess & { readonly events: Events; readonly identity: ClusterIdentity },
   options: ConnectOptions,
 ): Client {
   const { acks = "all", transactionTimeout = TRANSACTION_TIMEOUT_MS } = options;
   const timeoutMs = timeoutMsOf(transactionTimeout, "connect: transactionTimeout");
+  const { identity, events } = access;
   const formats = new ClientFormats(access);
   const settings = sendSettingsOf(options, cluster.options.requestTimeoutMs);
   const producer = new Producer(cluster, { ...settings, acks: acks === "all" ? -1 : acks });
@@ -76,18 +79,41 @@ function clientOf(
     deliveryTimeoutMs,
   };
   const sender = new RecordSender(producer, parts);
-  const transactions = new Transactions(cluster, { ...parts, producer: { ...settings, timeoutMs } });
+  const transactions = new Transactions(cluster, {
+    ...parts,
+    identity,
+    producer: { ...settings, timeoutMs },
+  });
   // Admin operations get their own connections. On a shared connection, an admin request that waits for the controller
   // would delay the records behind it.
   const adminCluster = new Cluster(access.cluster);
   const readers: ReaderParts = {
     cluster: access.cluster,
     formats,
-    events: access.events,
+    identity,
+    events,
     tracing,
     failures: new Failures(clock),
     open: new Set(),
   };
+  identity.onReplaced((replacement) => {
+    cluster.forgetAll();
+    adminCluster.forgetAll();
+    formats.forgetSchemas();
+    for (const topic of sender.schemaTopics) {
+      const error = replacedError(`topic "${topic}": cannot send records with the former schema ids`);
+      sender.giveUp(topic, error);
+      producer.giveUp(topic, error);
+    }
+    producer.startOver();
+    transactions.startOver();
+    if (options.onEvent === undefined) {
+      cluster.options.logger.warn("the cluster was replaced; the client continues with the new one", {
+        reason: `its id has changed from ${replacement.previousId} to ${replacement.clusterId}`,
+      });
+    }
+    events.emit({ type: "cluster.replaced", ...replacement });
+  });
   let closing: Promise<void> | null = null;
   let isClosed = false;
 

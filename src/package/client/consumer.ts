@@ -20,7 +20,7 @@ import { BrokerError } from "../../client/errors.ts";
 import type { TopicPartitions } from "../../client/group/consumer_protocol.ts";
 import { GroupConsumer } from "../../client/group/member/group_consumer.ts";
 import { flatten, keyOf } from "../../client/group/topic_partitions.ts";
-import { outlast } from "../../client/outlast.ts";
+import { isOutage, isOutageOrMissingTopic, outlast } from "../../client/outlast.ts";
 import { UsageError } from "../../core/errors.ts";
 import { checkOptions, checkValue } from "../../core/input/options.ts";
 import { FUNCTION, integer, TEXT } from "../../core/input/rules.ts";
@@ -29,6 +29,7 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { RegistryOutage } from "../../stream/serdes/schemas.ts";
 import type { Serdes } from "../../stream/serdes/serde.ts";
 import { onAbort, publicErrorOf, publicly, throwPublic, UnreadableError } from "./calls.ts";
+import { replacedError } from "./cluster_identity.ts";
 import { checkConsumeOptions, outageTimeoutMsOf, prepareReader } from "./consume_settings.ts";
 import { checkPlace, COMMIT_FIELDS, Pauses, positionOf, SEEK_FIELDS } from "./places.ts";
 import type { ReaderParts } from "./reader_parts.ts";
@@ -45,12 +46,15 @@ const TURN_MS = 100;
 const BATCH_SIZE = 500;
 
 export class RecordConsumer<V, K> implements Consumer<V, K> {
-  readonly #options: ConsumeOptions<V, K>;
+  #options: ConsumeOptions<V, K>;
   readonly #parts: ReaderParts;
-  readonly #serdes: Serdes;
+  #serdes: Serdes;
   /** The consumer's own connections. A waiting fetch would block other requests on a shared connection. */
-  readonly #cluster: Cluster;
-  readonly #subscription: Subscription;
+  #cluster: Cluster;
+  #subscription: Subscription;
+  /** Whether the cluster was replaced, and the loop has not started over in the new one yet. */
+  #isReplaced = false;
+  readonly #stopFollowing: () => void;
   readonly #onFailure: (error: unknown) => void;
   readonly #pauses = new Pauses();
   /** The partitions that the program was told of, by their keys. */
@@ -76,7 +80,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     this.#options = { ...options };
     this.#parts = parts;
     this.#serdes = parts.formats.serdes(options, "deserialize");
-    this.#cluster = new Cluster(parts.cluster);
+    this.#cluster = new Cluster(parts.identity.pinned());
     this.#subscription = new Subscription(this.#cluster, topics, positionOf(options.from ?? "start"));
     if (options.group !== undefined && this.#subscription.chosen.length > 0) {
       throw new UsageError(
@@ -84,6 +88,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
       );
     }
     this.#onFailure = parts.failures.onStart("consumer", this.#subscription.description, options.group);
+    this.#stopFollowing = parts.identity.onReplaced(() => this.#onReplaced());
     parts.open.add(this);
   }
 
@@ -144,7 +149,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     // only after that record, so that the last commit includes the record.
     const stopListening = onAbort(signal, () => void (this.#isInBody || this.close()));
     try {
-      await this.#open();
+      await this.#unlessReplaced(this.#open(isOutage));
       for (let run = await this.#nextRun(); run !== null; run = await this.#nextRun()) {
         while (!run.isInterrupted && this.#closing === null) {
           let item;
@@ -191,7 +196,8 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
   /** Waits for a registry that is down, or does with an unreadable record what the program has chosen. */
   async #getPast(error: unknown, run: RecordRun<V, K>): Promise<void> {
     const { onUnreadable = "throw" } = this.#options;
-    if (error instanceof RegistryOutage) return await this.#awaitRegistry(run);
+    if (this.#isReplaced) return;
+    if (error instanceof RegistryOutage) return void await this.#unlessReplaced(this.#awaitRegistry(run));
     if (!(error instanceof UnreadableError) || onUnreadable === "throw") throw error;
     if (onUnreadable === "skip") {
       this.#cluster.options.logger.warn("skipped a record that cannot be read", { reason: error.message });
@@ -219,7 +225,11 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
   }
 
   #patience(what: string) {
-    return { what, timeoutMs: outageTimeoutMsOf(this.#options), isWanted: () => this.#closing === null };
+    return {
+      what,
+      timeoutMs: outageTimeoutMsOf(this.#options),
+      isWanted: () => this.#closing === null && !this.#isReplaced,
+    };
   }
 
   /** Ends the current run, and waits for the next one. Resolves with null when the consumer is closed. */
@@ -229,7 +239,12 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     this.#reportProcessed();
     if (this.#run?.isOver === false) this.#reader!.putBack(this.#run.processedTo);
     this.#run = null;
-    const fetched = await this.#reader!.next();
+    let fetched;
+    do {
+      while (this.#isReplaced && this.#closing === null) await this.#startOver();
+      if (this.#closing !== null) return null;
+      fetched = await this.#unlessReplaced(this.#reader!.next());
+    } while (this.#isReplaced);
     if (fetched === null || this.#closing !== null) return null;
     const run = this.#run = new RecordRun<V, K>(fetched, this.#serdes);
     // The program may have paused or moved the partition since the reader chose the records.
@@ -242,13 +257,15 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
   }
 
   async commit(offsets?: readonly PartitionOffset[]): Promise<void> {
-    await publicly(() => this.#member("commit", offsets).commit(offsets?.map(offsetToCommit))).catch(
-      throwPublic,
-    );
+    // The records of a former cluster are gone, so nothing is left to commit.
+    if (this.#isReplaced) return;
+    const committed = publicly(() => this.#member("commit", offsets).commit(offsets?.map(offsetToCommit)));
+    await this.#unlessReplaced(committed).catch(throwPublic);
   }
 
   /** Returns the offsets and the group membership that `Transaction.commitOffsets` needs. */
   async progress(offsets?: readonly PartitionOffset[]): Promise<ReturnType<GroupConsumer["progress"]>> {
+    if (this.#isReplaced) throw replacedError("cannot commit offsets");
     if (this.#options.autoCommit === false) {
       const member = this.#member("commitOffsets", offsets);
       const seeks = offsets === undefined ? member.awaitSeeks() : null;
@@ -279,7 +296,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
       }
       this.#reportProcessed();
       if (this.#run !== null && keyOf(this.#run.fetched) === keyOf(place)) this.#dropRun();
-      this.#reader!.seek(place, positionOf(to.offset));
+      this.#reader?.seek(place, positionOf(to.offset));
     });
   }
 
@@ -303,7 +320,8 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     const { timers, requestTimeoutMs, logger } = this.#cluster.options;
     const reader = this.#reader;
     this.#subscription.stop();
-    if (reader === null) return;
+    this.#stopFollowing();
+    if (reader === null) return await Promise.resolve().then(() => this.#onRevoked(null, true));
     this.#reportProcessed();
     this.#dropRun();
     // Waits for a moment, so that `#closing` is set before `onRevoked` can call `close`.
@@ -320,7 +338,46 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     }
   }
 
-  async #open(): Promise<void> {
+  /** Gives up all that belongs to the former cluster. The loop starts over after the application's current record. */
+  #onReplaced(): void {
+    this.#isReplaced = true;
+    this.#dropRun();
+    this.#subscription.stop();
+    this.#reader?.abandon();
+    this.#reader = null;
+    this.#cluster.close();
+  }
+
+  /** Resolves with null if the work fails because its cluster was replaced. */
+  #unlessReplaced<T>(work: Promise<T>): Promise<T | null> {
+    const cluster = this.#cluster;
+    return work.catch((error) => {
+      if (this.#isReplaced || cluster !== this.#cluster) return null;
+      throw error;
+    });
+  }
+
+  async #startOver(): Promise<void> {
+    await this.#onRevoked(null, true);
+    if (this.#closing !== null) return;
+    const { identity, formats, cluster: { clock } } = this.#parts;
+    if (this.#options.from === "end" && this.#responseMs > 0) {
+      // The end of the new cluster would skip the records that producers have sent to it already.
+      const silentMs = clock.monotonicMs() - this.#responseMs;
+      this.#options = { ...this.#options, from: new Date(clock.wallMs() - silentMs) };
+    }
+    this.#isReplaced = false;
+    this.#serdes = formats.serdes(this.#options, "deserialize");
+    this.#cluster = new Cluster(identity.pinned());
+    this.#subscription = this.#subscription.inCluster(
+      this.#cluster,
+      positionOf(this.#options.from ?? "start"),
+    );
+    await this.#unlessReplaced(this.#open(isOutageOrMissingTopic));
+  }
+
+  /** Creates the reader. `mayPass` chooses the errors to retry. */
+  async #open(mayPass: (error: unknown) => boolean): Promise<void> {
     const listener = {
       onAssigned: (partitions: TopicPartitions) => this.#onAssigned(partitions),
       onRevoked: (partitions: TopicPartitions) => this.#onRevoked(partitions, false),
@@ -330,8 +387,8 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     const onResponse = () => this.#responseMs = platform.clock.monotonicMs();
     const parts = { subscription: this.#subscription, listener, onResponse };
     const prepare = () => prepareReader(this.#cluster, this.#options, parts);
-    const create = await outlast(platform, prepare, this.#patience("start a consumer"));
-    if (this.#closing !== null) return;
+    const create = await outlast(platform, prepare, { ...this.#patience("start a consumer"), mayPass });
+    if (this.#closing !== null || this.#isReplaced) return;
     const reader = this.#reader = create();
     this.#subscription.follow((topics) => reader.subscribe(topics));
   }

@@ -70,14 +70,17 @@ export class ClientFormats {
   readonly #withSchemas = new Map<string, AnySerde>();
   readonly #register: (subject: string, text: Exclude<Writer, number>) => Promise<number>;
   #closeRegistry = () => {};
+  readonly #forgetRegistry: () => void;
 
   constructor({ cluster, flags }: ClientAccess) {
-    const open = lazily(async () => {
+    const connect = async () => {
       const { registryOf } = await import("../../cli/stream/schemas.ts");
       const registry = registryOf(new Cluster(cluster), flags, await commandContext());
       this.#closeRegistry = registry.close;
       return registry;
-    });
+    };
+    let open = lazily(connect);
+    this.#forgetRegistry = () => void (open = lazily(connect));
     const registry: SchemaRegistry = {
       find: async (name, topic) => await (await open()).find(name, topic),
       newest: async (subject) => await (await open()).newest(subject),
@@ -89,6 +92,13 @@ export class ClientFormats {
   /** Returns the serdes for the given key and value formats. Throws {@link UsageError} for an invalid format. */
   serdes({ key, value }: Formats<unknown, unknown>, use: "serialize" | "deserialize"): Serdes {
     return { keySerde: this.#serde("key", key, use), valueSerde: this.#serde("value", value, use) };
+  }
+
+  /** Makes later serdes fetch their schemas anew, because the ids of a new cluster name other schemas. */
+  forgetSchemas(): void {
+    this.#closeRegistry();
+    this.#forgetRegistry();
+    this.#withSchemas.clear();
   }
 
   close(): void {

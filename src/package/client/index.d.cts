@@ -159,6 +159,8 @@ export type ClientEvent =
   }
   /** The client connects again when it needs that broker. */
   | { readonly type: "connection.lost"; readonly address: string; readonly error: unknown }
+  /** A new cluster has the brokers' addresses, as after their data was deleted. The client continues with it. */
+  | { readonly type: "cluster.replaced"; readonly previousId: string; readonly clusterId: string }
   | { readonly type: "warning"; readonly message: string; readonly reason: string | undefined };
 
 export interface HealthOptions {

@@ -26,7 +26,8 @@ import { JobScope } from "./running_jobs.ts";
 import type { Processing, Tracing } from "./tracing.ts";
 
 export interface JobRunner<V, K> {
-  readonly serdes: Serdes;
+  /** Changes when the cluster is replaced. */
+  serdes: Serdes;
   /** Null for no limit. */
   readonly timeouts: JobTimeouts | null;
   readonly platform: Pick<ClusterOptions, "logger" | "clock">;

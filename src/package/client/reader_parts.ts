@@ -1,6 +1,7 @@
 /** What the consumers and workers of a client share. */
 
 import type { ClusterOptions } from "../../client/cluster.ts";
+import type { ClusterIdentity } from "./cluster_identity.ts";
 import type { Events } from "./events.ts";
 import type { ClientFormats } from "./formats.ts";
 import type { Failures, Watched } from "./health.ts";
@@ -8,6 +9,7 @@ import type { Tracing } from "./tracing.ts";
 
 export interface ReaderParts {
   readonly cluster: ClusterOptions;
+  readonly identity: ClusterIdentity;
   readonly formats: ClientFormats;
   readonly events: Events;
   readonly failures: Failures;

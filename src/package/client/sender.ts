@@ -71,6 +71,8 @@ export class RecordSender {
   readonly #parts: SenderParts;
   /** By topic, the waiting calls in their order. */
   readonly #lines = new Map<string, Set<Waiting>>();
+  /** The topics that were sent records with schema ids. */
+  readonly schemaTopics = new Set<string>();
   readonly #left = new Gate();
   readonly #reminders: Reminders;
 
@@ -120,10 +122,16 @@ export class RecordSender {
     while ([...this.#lines.values()].some((calls) => calls.size > 0)) await this.#left.wait();
   }
 
+  /** Fails the calls of a topic that have not passed their records to the producer yet. */
+  giveUp(topic: string, error: Error): void {
+    for (const { call } of this.#lines.get(topic) ?? []) call.fail(error);
+  }
+
   #store(given: readonly RecordToSend[], encoding: Encoding, { signal }: SendOptions): Promise<Sent[]> {
     const { topic, serdes } = encoding;
     const { buffer, partitions } = this.#parts;
     const encode = (all: readonly RecordToSend[]) => Array.from(all, (one) => encodeRecord(one, encoding));
+    if (serdes.keySerde.beforeWriting || serdes.valueSerde.beforeWriting) this.schemaTopics.add(topic);
     const loading = schemaFor(serdes, topic);
     // The line of the topic waits for the schema, and reports a failure.
     loading?.catch(() => {});

@@ -111,6 +111,12 @@ export class Subscription {
     void this.#lookups.run();
   }
 
+  /** Returns the same subscription in a new cluster, where the offsets of chosen partitions mean nothing. */
+  inCluster(cluster: Cluster, startAt: Position): Subscription {
+    const chosen = this.chosen.map(({ topic, partition }) => ({ topic, partition }));
+    return new Subscription(cluster, [...this.#names, ...this.#patterns, ...chosen], startAt);
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#lookups?.stop();

@@ -16,17 +16,21 @@ import { checkOptions, checkValue } from "../../core/input/options.ts";
 import { FUNCTION, TEXT } from "../../core/input/rules.ts";
 import { within } from "../../platform/time/within.ts";
 import { orAborted, SIGNAL, throwPublic } from "./calls.ts";
+import { type ClusterIdentity, replacedError } from "./cluster_identity.ts";
 import { RecordConsumer } from "./consumer.ts";
 import { RecordSender, type SenderParts } from "./sender.ts";
 
 type Run<T> = (transaction: Transaction) => T | Promise<T>;
 
 interface TransactionsParts extends SenderParts {
+  readonly identity: ClusterIdentity;
   readonly producer: Omit<TransactionalProducerOptions, "transactionalId">;
 }
 
 /** After a shorter pause, no transactional id has expired. */
 const SHORT_PAUSE_MS = 1_000;
+/** How long a transaction waits for the check of the cluster id after a lost connection. */
+const CHECK_WAIT_MS = 2_000;
 
 export class Transactions {
   readonly #cluster: Cluster;
@@ -77,7 +81,24 @@ export class Transactions {
     for (const producer of this.#producers.values()) producer.fail(this.#abandoned);
   }
 
+  /** Fails the transactions in progress, and forgets the transactional ids of a cluster that was replaced. */
+  startOver(): void {
+    for (const [id, producer] of this.#producers) {
+      producer.fail(replacedError(`cannot continue transaction "${id}"`));
+    }
+    this.#producers.clear();
+    this.#fenced.clear();
+    this.#expirationMs = null;
+  }
+
+  /** Reconnects, so that no transaction begins with the producer id of a former cluster. */
+  async #checkCluster(): Promise<void> {
+    // If the brokers are down, the transaction waits for them and reports that itself.
+    await within(this.#cluster.options.timers, CHECK_WAIT_MS, this.#cluster.refresh([]).catch(() => {}));
+  }
+
   async #run<T>(id: string, run: Run<T>, { signal }: CallOptions): Promise<T> {
+    if (this.#parts.identity.isInDoubt) await this.#checkCluster();
     if (this.#abandoned !== null) throw this.#abandoned;
     if (this.#fenced.has(id)) throw this.#fenced.get(id);
     const producer = await this.#producerOf(id);
@@ -100,7 +121,8 @@ export class Transactions {
       if (calls.length > 0) this.#usedMs.set(id, this.#cluster.options.clock.wallMs());
       return result;
     } catch (error) {
-      await this.#abort(id, producer);
+      // The transaction of a replaced cluster is gone with it.
+      if (this.#producers.has(id)) await this.#abort(id, producer);
       throw error;
     }
   }
@@ -117,7 +139,7 @@ export class Transactions {
       if (faultOf(error) === "fenced") this.#fenced.set(id, error);
       throw error;
     });
-    const producer = known ?? await this.#init(id);
+    const producer = this.#producers.get(id) ?? await this.#init(id);
     this.#usedMs.set(id, nowMs);
     return producer;
   }

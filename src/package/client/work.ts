@@ -59,7 +59,7 @@ export function startWorker<V, K>(
   const timeoutMs = timeout === Infinity ? null : timeoutMsOf(timeout, "work: timeout");
   const timeouts = timeoutMs === null ? null : new JobTimeouts(parts.cluster, timeoutMs);
   const { clock, logger } = parts.cluster;
-  const cluster = new Cluster(parts.cluster);
+  let cluster = new Cluster(parts.identity.pinned());
   const member: ShareWorker = new ShareWorker(cluster, {
     topic: topics,
     groupId: options.group,
@@ -96,8 +96,15 @@ export function startWorker<V, K>(
     if (!member.isIdle) slowStop.set(clock.monotonicMs() + SLOW_STOP_MS);
   };
   const stopListening = onAbort(options.signal, stop);
+  const stopFollowing = parts.identity.onReplaced(() => {
+    cluster.close();
+    cluster = new Cluster(parts.identity.pinned());
+    runner.serdes = parts.formats.serdes(options, "deserialize");
+    member.startOver(cluster);
+  });
   const ended = member.run().finally(() => {
     stopListening();
+    stopFollowing();
     slowStop.cancel();
     cluster.close();
     parts.open.delete(reader);

@@ -254,6 +254,16 @@ export class GroupConsumer implements RecordSource {
     void this.#membership.leave("the consumer was closed");
   }
 
+  /** Closes without a last commit and without calling the listener, because the group's cluster is gone. */
+  abandon(): void {
+    this.#owned = NO_PARTITIONS;
+    this.#closed = true;
+    this.#closing ??= Promise.resolve();
+    this.#wakeTimer?.cancel();
+    this.disconnect();
+    this.#wake();
+  }
+
   async #close(): Promise<void> {
     this.#closed = true;
     // The reader stays open for the offsets of seeks, which the last commits need.
