@@ -79,7 +79,9 @@ export async function bundle(
       paths: (name) => builtinModules.includes(name) ? name.replace(/^(node:)?/, "node:") : name,
       entryFileNames: "[name].js",
       chunkFileNames: "[hash].js",
-      minify: true,
+      // Node prints the source line of an uncaught error, and stack traces need the real names.
+      minify: "dce-only",
+      comments: { legal: true, annotation: true, jsdoc: false },
     },
   });
 }

@@ -29,7 +29,7 @@ export const rareParts: Plugin = {
       const part = RARE_PARTS.find(({ module }) => moduleIds.some((id) => module.test(id)));
       if (part === undefined || !isDynamicEntry) continue;
       for (const chunk of chunks) {
-        chunk.code = chunk.code.replaceAll(`import(\`./${fileName}\`)`, hiddenImport(fileName, part));
+        chunk.code = chunk.code.replaceAll(`import("./${fileName}")`, hiddenImport(fileName, part));
       }
     }
   },

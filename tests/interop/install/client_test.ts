@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { packClient } from "../../../scripts/build/tarballs.ts";
 import { bunPath } from "../../../scripts/runtimes.ts";
+import { freePort } from "../../../scripts/testing/free_ports.ts";
 import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { IS_LONG } from "../../harness/sample.ts";
 import { bytesIn, emptyPlace, oldestNode, run } from "./place.ts";
@@ -18,6 +19,9 @@ const HANDLER = `import { connect } from "sluice/client";
     }
     await kafka.close();
   });`;
+
+const UNREACHABLE = `import { connect } from "sluice/client";
+  await connect(process.argv[2], { timeout: 100 });`;
 
 const esbuild = [
   "npx",
@@ -66,11 +70,20 @@ Deno.test("install: the client alone needs no other package and no home, and can
   await run(["npm", "install", `sluice@file:${await packClient(temporaryDirectory())}`], place);
   const names = Array.from(Deno.readDirSync(`${place.cwd}/node_modules`), ({ name }) => name);
   assert.deepEqual(names.filter((name) => !name.startsWith(".")), ["sluice"]);
-  assert(bytesIn(`${place.cwd}/node_modules`) < 3e6);
+  assert(bytesIn(`${place.cwd}/node_modules`) < 4.5e6);
 
   const node = await oldestNode(place);
   const env = { HOME: "/dev/null", XDG_CACHE_HOME: "/dev/null", TMPDIR: "/dev/null" };
   assert.equal(await run([node, "handler.mjs", bootstrap, "plain"], { ...place, env }), "tea\n");
+  write("unreachable.mjs", UNREACHABLE);
+  await assert.rejects(
+    run([node, "unreachable.mjs", `127.0.0.1:${freePort()}`], place),
+    ({ message }: Error) => {
+      assert(message.length < 5_000, `an uncaught error has printed ${message.length} characters`);
+      assert.match(message, /at throwPublic .*\[cause\]: UnreachableError/s);
+      return true;
+    },
+  );
 
   const large = IS_LONG ? ["webpack@5.114.4", "webpack-cli@6.0.1", "vite@8.4.6"] : [];
   await run(["npm", "install", "esbuild@0.28.2", ...large], place);
