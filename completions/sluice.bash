@@ -1192,7 +1192,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--broker --match --limit --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--broker --match --limit --metrics --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "cluster reassign")

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { ClientEvent, KafkaError } from "../../../src/package/client/index.d.cts";
-import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
+import { bootstrapOf, sharedBroker, startBroker } from "../../harness/broker.ts";
 import { until } from "../../harness/eventually.ts";
 import { CASE_CONFIGS, clientAt, createTopic, firstRecords, numbers } from "../../harness/library/target.ts";
 
@@ -160,4 +160,36 @@ Deno.test("client: an async listener that rejects is a warning, and the jobs go 
   kafka.work("listeners", {}, ({ value }) => values.push(value));
   await until(() => values.length === 2, "both jobs");
   assert(warnings.includes('onEvent has failed for "job.started": no metrics'), warnings.join());
+});
+
+Deno.test("client: an admin operation takes a Date as a time", async () => {
+  await using kafka = await clientAt(target());
+  await createTopic(kafka, "dated");
+  const times = [3_000, 2_000, 1_000].map((ms) => new Date(Date.now() - ms));
+  await kafka.send("dated", times.map((timestamp) => ({ value: 1, timestamp })));
+  const reset = (to: Date) => kafka.admin.resetOffsets({ group: "dated", topics: [{ topic: "dated" }], to });
+  await reset(times[1]!);
+  assert.equal((await kafka.admin.describeGroup({ group: "dated" })).partitions[0]!.committedOffset, 1);
+  await assert.rejects(reset(new Date(NaN)), /Invalid Date/);
+});
+
+Deno.test("client: no schema id of a former cluster is written to the new one", async () => {
+  await using former = await startBroker({ configs: CASE_CONFIGS });
+  const { address } = former;
+  await using kafka = await clientAt({ bootstrap: bootstrapOf(address) });
+  await kafka.send("orders", { value: { id: 1 } }, ORDERS);
+  await former.stop();
+  const waiting = assert.rejects(kafka.send("orders", { value: { id: 2 } }, ORDERS), {
+    code: "INCONSISTENT_CLUSTER_ID",
+    retriable: true,
+  });
+  await using _new = await startBroker({ configs: CASE_CONFIGS, port: address.port });
+  await waiting;
+  // Another schema gets the id that the orders had.
+  await kafka.send("others", { value: { id: 0, more: 0 } }, {
+    value: { writer: avro({ name: "more", type: "int" }) },
+  });
+  await kafka.send("orders", { value: { id: 3 } }, ORDERS);
+  assert.deepEqual((await firstRecords(kafka.consume("orders", ORDERS), 1))[0]!.value, { id: 3 });
+  assert.equal(kafka.warnings.filter((text) => text.startsWith("the cluster was replaced")).length, 1);
 });
