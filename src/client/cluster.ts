@@ -63,6 +63,8 @@ export interface ClusterOptions extends Pick<ClientConnectionOptions, "verify"> 
   readonly connectTimeoutMs: number;
   /** Called when an open connection fails, or the broker closes it. */
   readonly onLost?: (address: Address, error: unknown) => void;
+  /** Called each time that a coordinator refuses a request because it is loading. The request is retried. */
+  readonly onLoading?: (problem: Error, isLong: boolean) => void;
   /** How a request waits for the leader of a partition, for a client whose user is waiting too. */
   readonly leaderWait?: {
     /** How long to wait for a partition without a leader, if that is shorter than the request's own timeout. */

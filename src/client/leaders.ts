@@ -38,7 +38,7 @@ export interface LeaderCall<Place extends TopicPartition, Result> {
  */
 const MAX_BACKOFF_MS = 500;
 /** An ordinary change of leader takes less than this many milliseconds. */
-const LONG_WAIT_MS = 1_500;
+export const LONG_WAIT_MS = 1_500;
 
 /**
  * Sends a request to the leaders of the partitions in `places`, and returns the results in the same order. Throws

@@ -5,6 +5,7 @@ import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
 import { Retries } from "../../platform/time/retries.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
+import { LONG_WAIT_MS } from "../leaders.ts";
 
 /** The result for one item of a request. */
 export interface Outcome {
@@ -55,6 +56,9 @@ export async function askUntilServed<T>(cluster: Cluster, ask: () => Promise<T>)
       return await ask();
     } catch (error) {
       const mayPass = error instanceof BrokerError && error.retriable;
+      if (mayPass && error.code === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS) {
+        cluster.options.onLoading?.(error, !retries.isWithin(LONG_WAIT_MS));
+      }
       if (!mayPass || !await retries.next()) throw error;
     }
   }

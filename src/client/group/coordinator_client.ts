@@ -16,6 +16,7 @@ import type { Cluster } from "../cluster.ts";
 import type { ClientConnection } from "../connection/connection.ts";
 import { Connections } from "../connection/connections.ts";
 import { BrokerError, isConnectionError, mustSucceed, UnreachableError } from "../errors.ts";
+import { LONG_WAIT_MS } from "../leaders.ts";
 
 /**
  * A client has two connections to the coordinator, called lanes. Requests on one lane are answered in order, and do not
@@ -121,6 +122,9 @@ export class CoordinatorClient {
           `cannot send a request to the coordinator of ${this.#kind} "${this.#key}"`,
           code,
         );
+        if (errorIn(response) === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS) {
+          this.#cluster.options.onLoading?.(problem, !retries.isWithin(LONG_WAIT_MS));
+        }
       } catch (error) {
         const mayPass = isConnectionError(error) || (error instanceof BrokerError && error.retriable);
         if (!mayPass || this.#closed || abandoned !== this.#abandoned[lane]) throw error;

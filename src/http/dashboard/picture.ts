@@ -154,6 +154,8 @@ export interface Pulse {
   readonly groups: readonly GroupPicture[] | null;
   /** Set with `groups` if ACLs may hide whole groups from the user. */
   readonly mayHideGroups?: true;
+  /** Set while a coordinator is loading, so that the last `groups` may be incomplete. */
+  readonly areGroupsLoading?: true;
   /** The state of the metadata quorum; null while no controller responds. */
   readonly quorum: QuorumPicture | null;
   /** Set if the user may not describe the quorum, or if the cluster has no quorum. */

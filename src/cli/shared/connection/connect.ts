@@ -182,7 +182,12 @@ export async function withCluster<T>(
   const { client, access, inUse } = await clientOf(given, context);
   const onLong = ({ message }: Error, timeoutMs: number) =>
     client.logger.warn(`warning: ${message}; retrying for up to ${Math.ceil(timeoutMs / 1000)} s`);
-  const cluster = new Cluster({ ...client, leaderWait: { timeoutMs: given.timeout, onLong } });
+  let hasWarnedOfLoading = false;
+  const onLoading = (problem: Error, isLong: boolean) => {
+    if (isLong && !hasWarnedOfLoading) onLong(problem, client.requestTimeoutMs);
+    hasWarnedOfLoading ||= isLong;
+  };
+  const cluster = new Cluster({ ...client, onLoading, leaderWait: { timeoutMs: given.timeout, onLong } });
   try {
     return await use(cluster);
   } catch (thrown) {

@@ -5,8 +5,9 @@ import type { Cluster } from "../../../client/cluster.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
 import { reachableOffsets } from "../../../client/offsets.ts";
+import { isOutage } from "../../../client/outlast.ts";
 import { type GroupPicture, type Layout, MAX_GROUPS, type StoragePicture } from "../picture.ts";
-import { listGroupLags } from "../../../admin/groups/describe.ts";
+import { findGroup, listGroupLags } from "../../../admin/groups/describe.ts";
 
 /** Lists all partitions of a layout. First refreshes the client's metadata for topics whose leaders have changed. */
 export async function placesOf(cluster: Cluster, { topics }: Layout): Promise<TopicPartition[]> {
@@ -69,12 +70,24 @@ export async function groupsOf(cluster: Cluster, before: readonly GroupPicture[]
   const mayExist = ({ coordinator }: GroupPicture) =>
     unreachable.has(coordinator) || unreachable.size > 0 && !cluster.brokers.has(coordinator);
   const listedIds = new Set(listed.map(({ groupId }) => groupId));
-  const missing = before.filter((one) => !listedIds.has(one.groupId) && mayExist(one));
+  const unlisted = before.filter(({ groupId }) => !listedIds.has(groupId));
+  const stays = await Promise.all(unlisted.map(async (one) => mayExist(one) || !await isGone(cluster, one)));
+  const missing = unlisted.filter((_, index) => stays[index]);
   if (missing.length === 0) return found;
   return [...found, ...missing.map(withUnknownLag)].sort((a, b) => a.groupId < b.groupId ? -1 : 1).slice(
     0,
     MAX_GROUPS,
   );
+}
+
+/** No broker lists a group that is moving to another coordinator, so only the coordinator can tell that it is gone. */
+async function isGone(cluster: Cluster, { groupId }: GroupPicture): Promise<boolean> {
+  try {
+    return await findGroup(cluster, groupId) === null;
+  } catch (error) {
+    // After any other error, such as a missing permission, the list is right to leave the group out.
+    return !isOutage(error);
+  }
 }
 
 function withUnknownLag(group: GroupPicture): GroupPicture {

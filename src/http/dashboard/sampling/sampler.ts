@@ -84,6 +84,8 @@ export class Sampler {
   readonly #offsets: Part<SeenOffsets>;
   readonly #groups: Part<readonly GroupPicture[]>;
   #mayHideGroups = false;
+  /** Whether a coordinator was loading since the groups were last sampled. */
+  #areGroupsLoading = false;
   readonly #quorum: Part<QuorumPicture | "hidden">;
   readonly #storage: Part<StoragePicture>;
   readonly #local: Part<LocalPicture | null>;
@@ -97,6 +99,7 @@ export class Sampler {
       ...context.cluster().options,
       ...node?.roles.includes("broker") && { nearestBrokerId: node.id },
       ...node !== null && NODE_TIMEOUTS,
+      onLoading: () => this.#areGroupsLoading = true,
     });
     this.#context = context;
     const partitions = () => sum(this.#layout?.topics.map((topic) => topic.partitions.length) ?? []);
@@ -128,6 +131,7 @@ export class Sampler {
       { ...INTERVALS.groups, itemsOf: positions },
       async () => {
         const groups = await groupsOf(cluster, this.#groups.value ?? []);
+        this.#areGroupsLoading = false;
         if (hidesGroups.isFailing) hidesGroups.expire();
         await hidesGroups.refresh((error) => this.#onFailure(error));
         this.#mayHideGroups = hidesGroups.value ?? true;
@@ -199,6 +203,7 @@ export class Sampler {
         offsetsAtMs: offsets?.atMs ?? -1,
         groups: this.#groups.takeNew(),
         ...this.#mayHideGroups && { mayHideGroups: true },
+        ...this.#areGroupsLoading && { areGroupsLoading: true },
         ...quorum === "hidden" ? { quorum: null, isQuorumHidden: true } : { quorum },
         storage: this.#storage.takeNew(),
         local: this.#local.value,

@@ -70,12 +70,15 @@ export interface GroupView extends GroupPicture {
 export const topicViews = computed(() => topicsOf(layout.value, pulse.value, storage.value));
 export const brokerViews = computed(() => brokersOf(layout.value, pulse.value, storage.value));
 export const groupViews = computed(() => groupsOf(groups.value));
-/** Whether some groups have no coordinator, so that no broker lists them. */
-export const mayMissGroups = computed(() =>
-  layout.value?.topics.find(({ name }) => name === OFFSETS_TOPIC)?.partitions.some(({ leader }) =>
-    leader < 0
-  ) ?? false
-);
+/** The reason why no broker lists some groups; null if all coordinators are available. */
+export const whyGroupsAreMissing = computed(() => {
+  const offsets = layout.value?.topics.find(({ name }) => name === OFFSETS_TOPIC);
+  if (offsets?.partitions.some(({ leader }) => leader < 0)) {
+    return `a partition of ${OFFSETS_TOPIC} has no leader`;
+  }
+  return pulse.value?.areGroupsLoading ? "a coordinator is still loading" : null;
+});
+export const mayMissGroups = computed(() => whyGroupsAreMissing.value !== null);
 /**
  * The topics without their offsets and sizes. It is recomputed only when the metadata changes, not with every live
  * update.

@@ -11,7 +11,7 @@ import { DialogButton } from "../../parts/dialog.tsx";
 import { ColumnTable } from "../../parts/table.tsx";
 import { beat, groups as known, history, latestRate } from "../../state/live.ts";
 import { hrefOf, route } from "../../state/route.ts";
-import { type GroupView, groupViews } from "../../state/view.ts";
+import { type GroupView, groupViews, whyGroupsAreMissing } from "../../state/view.ts";
 import { DeleteGroup, DeleteOffsets, RedriveGroup, ResetGroup } from "./group_reset.tsx";
 import { GroupJobs } from "./group_jobs.tsx";
 import { GroupStores } from "./group_stores.tsx";
@@ -208,6 +208,24 @@ function GroupBody({ group }: { group: GroupView }) {
   );
 }
 
+function UnlistedGroup() {
+  if (whyGroupsAreMissing.value !== null) {
+    return (
+      <Empty title="The group is unavailable">
+        <p class="quiet">It may exist, but {whyGroupsAreMissing.value}.</p>
+      </Empty>
+    );
+  }
+  if (known.value === null) return <Empty title="Loading" />;
+  return (
+    <Empty title="There is no such group">
+      <p class="quiet">
+        It may have been deleted, or its offsets may have expired. <a href="#/groups">All groups</a>
+      </p>
+    </Empty>
+  );
+}
+
 export function Group() {
   beat.value;
   const [, groupId = ""] = route.value.path;
@@ -220,13 +238,7 @@ export function Group() {
         <PageHead title={groupId} crumb={crumb} />
         <div class="stack">
           <Panel>
-            <Empty title={known.value === null ? "Loading" : "There is no such group"}>
-              {known.value !== null && (
-                <p class="quiet">
-                  It may have been deleted, or its offsets may have expired. <a href="#/groups">All groups</a>
-                </p>
-              )}
-            </Empty>
+            <UnlistedGroup />
           </Panel>
           <Programs only={groupId} />
         </div>

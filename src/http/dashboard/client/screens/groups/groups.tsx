@@ -9,7 +9,7 @@ import { type SortableColumn, SortedTable } from "../../parts/table.tsx";
 import { Programs } from "../../manage/programs.tsx";
 import { beat, groups as known, latestRate, mayHideGroups } from "../../state/live.ts";
 import { useAddress } from "../../state/route.ts";
-import { type GroupView, groupViews, mayMissGroups } from "../../state/view.ts";
+import { type GroupView, groupViews, mayMissGroups, whyGroupsAreMissing } from "../../state/view.ts";
 
 const tones: Readonly<Record<string, Tone>> = { Stable: "good", Empty: "plain", Dead: "bad" };
 
@@ -51,9 +51,7 @@ export function Groups() {
         lead={`${plural(all.length, "group")}. Lag is how many records a group still has to read.`}
       />
       <div class="stack">
-        {mayMissGroups.value && (
-          <Note>Groups may be missing: a partition of __consumer_offsets has no leader.</Note>
-        )}
+        {mayMissGroups.value && <Note>Groups may be missing: {whyGroupsAreMissing.value}.</Note>}
         {mayHideGroups.value && <Note>The list has only the groups that you are authorized to see.</Note>}
         {all.some(({ mayHideTopics }) => mayHideTopics) && (
           <Note>The lag covers only the topics that you are authorized to see.</Note>
