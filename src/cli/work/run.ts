@@ -53,9 +53,14 @@ export async function runWork(options: WorkOptions, context: CliContext): Promis
         });
         // The worker has warned of a lost lock. The broker never hears of that outcome.
         if (outcome.type === "defer" || !lock.isHeld()) return outcome;
+        if (outcome.type === "accept" || outcome.type === "unused") {
+          lock.onResult = (isStored) => {
+            if (isStored) counts[outcome.type]++;
+          };
+          return outcome;
+        }
         const end = outcome.type === "release" ? worker.endAtLimit(delivery) : null;
         counts[end === null ? outcome.type : "givenUp"]++;
-        if (outcome.type === "accept" || outcome.type === "unused") return outcome;
         const job = `${keyOf(delivery)} at offset ${delivery.offset}, delivery ${delivery.deliveryCount}`;
         const result = end ?? (outcome.type === "reject" ? "rejected" : "released");
         // Ignores a failed write to standard error, so that it cannot change the outcome of the job.
