@@ -93,8 +93,9 @@ export class Transactions {
 
   /** Reconnects, so that no transaction begins with the producer id of a former cluster. */
   async #checkCluster(): Promise<void> {
+    const checked = this.#cluster.refresh([]).then(() => this.#parts.identity.isInDoubt = false);
     // If the brokers are down, the transaction waits for them and reports that itself.
-    await within(this.#cluster.options.timers, CHECK_WAIT_MS, this.#cluster.refresh([]).catch(() => {}));
+    await within(this.#cluster.options.timers, CHECK_WAIT_MS, checked.catch(() => {}));
   }
 
   async #run<T>(id: string, run: Run<T>, { signal }: CallOptions): Promise<T> {
