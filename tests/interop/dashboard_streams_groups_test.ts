@@ -43,5 +43,20 @@ Deno.test({
     await page.getByText(/^Member m has requested a shutdown/).waitFor();
     await fitsAndEscapes(page);
     assert.deepEqual(complaints, []);
+
+    await page.goto(`${broker.httpUrl}/#/groups/other`);
+    await page.getByText("There is no such group").waitFor();
+    // A real coordinator loads too fast to be seen, so each live update gets the field on its way.
+    await page.addInitScript(`{
+      const { get } = Object.getOwnPropertyDescriptor(MessageEvent.prototype, "data");
+      Object.defineProperty(MessageEvent.prototype, "data", {
+        get() {
+          const data = get.call(this);
+          return this.type === "pulse" ? data.replace("{", '{"areGroupsLoading":true,') : data;
+        },
+      });
+    }`);
+    await page.reload();
+    await page.getByText("It may exist, but a coordinator is still loading.").waitFor();
   },
 });

@@ -167,7 +167,7 @@ Deno.test("client: an admin operation takes a Date as a time", async () => {
   await createTopic(kafka, "dated");
   const times = [3_000, 2_000, 1_000].map((ms) => new Date(Date.now() - ms));
   await kafka.send("dated", times.map((timestamp) => ({ value: 1, timestamp })));
-  const reset = (to: Date) => kafka.admin.resetOffsets({ group: "dated", topics: [{ topic: "dated" }], to });
+  const reset = (to: Date) => kafka.admin.resetGroup({ group: "dated", topics: [{ topic: "dated" }], to });
   await reset(times[1]!);
   assert.equal((await kafka.admin.describeGroup({ group: "dated" })).partitions[0]!.committedOffset, 1);
   await assert.rejects(reset(new Date(NaN)), /Invalid Date/);

@@ -1,8 +1,10 @@
 /** What an administrator of groups is told. */
 
 import assert from "node:assert/strict";
-import { describeGroups, GroupAdmin } from "../../../../src/client/group/group_admin.ts";
+import { Cluster } from "../../../../src/client/cluster.ts";
+import { describeGroups, GroupAdmin, listGroups } from "../../../../src/client/group/group_admin.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
+import { listGroups as listGroupsApi } from "../../../../src/protocol/messages/16_list_groups.ts";
 import { deleteGroups } from "../../../../src/protocol/messages/42_delete_groups.ts";
 import { FakeGroups } from "./fake_groups.ts";
 
@@ -33,6 +35,28 @@ Deno.test("group admin: a streams group whose coordinator cannot describe it is 
       coordinator: coordinator!,
     };
     assert.equal((await describeGroups(cluster, [listed])).size, 0);
+  } finally {
+    cluster.close();
+    groups.close();
+  }
+});
+
+Deno.test("group admin: reports that a coordinator is loading, and waits for it", async () => {
+  const groups = new FakeGroups();
+  const problems: string[] = [];
+  const codeUntil = (count: number) =>
+    problems.length < count ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NONE;
+  groups.cluster.handle(deleteGroups, () => ({ results: [{ groupId: "g", errorCode: codeUntil(1) }] }));
+  groups.cluster.handle(listGroupsApi, () => ({ errorCode: codeUntil(2), groups: [] }));
+  const cluster = new Cluster({
+    ...groups.cluster.client().options,
+    onLoading: ({ message }) => problems.push(message),
+  });
+  try {
+    assert.equal((await new GroupAdmin(cluster, "g").delete()).errorCode, ErrorCode.NONE);
+    assert.deepEqual(await listGroups(cluster), []);
+    assert.match(problems[0]!, /group "g": the coordinator is still loading/);
+    assert.match(problems[1]!, /cannot list the groups .* the coordinator is still loading/);
   } finally {
     cluster.close();
     groups.close();
