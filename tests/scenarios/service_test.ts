@@ -329,18 +329,21 @@ Deno.test("a worker and a patient consumer outlast their brokers, and health tel
   kafka.send("jobs", { value: 0 }).catch(() => {});
   await wait(61_000);
   const { ok, stalled } = kafka.health();
-  assert.deepEqual([ok, ...stalled.map(({ part }) => part)], [
+  assert.deepEqual([ok, ...stalled.map(({ part, error }) => error === undefined ? part : `failed ${part}`)], [
     false,
     "send",
     "consumer",
     "consumer",
     "worker",
+    "failed consumer",
   ]);
   assert(events.some(({ type }) => type === "connection.lost"));
   for (const broker of brokers) broker.start();
   await small.reach(() => small.cluster.areUp);
   await send("jobs", [1]);
   await small.reach(() => runs.length > 0 && read.length >= 2);
+  assert.equal(kafka.health().stalled.length, 1, "the consumer that gave up is still missing");
+  void consume("usual");
   assert.deepEqual([kafka.health().ok, failures], [true, [["usual", "NETWORK_EXCEPTION", true]]]);
 });
 
