@@ -10,7 +10,7 @@ import { quoted } from "../../json/text.ts";
 import { Path } from "../../path.ts";
 import { type OnRounding, SchemaError } from "../../schema.ts";
 import { entriesOf, isRecord, TYPE_HINT, typeOf } from "../../typed.ts";
-import { conversionOf, describe, type ScalarType, storedOf } from "./scalars.ts";
+import { ambiguousDecimal, conversionOf, describe, type ScalarType, storedOf } from "./scalars.ts";
 import { UNIT_HINT, unitMistakeOf } from "./time_units.ts";
 import { type AvroType, nameOf, type RecordType, type UnionType } from "../types.ts";
 import { choicesOf, closestChoice, defaultChoice, givenFields, typedChoice } from "./unions.ts";
@@ -117,6 +117,9 @@ class Encoder {
       const names = [choice, second].map(({ index }) => `{"${nameOf(type.branches[index]!)}": ...}`);
       this.#path.fail(`${quoted(value)} matches more than one union branch: write ${names.join(" or ")}`);
     }
+    const isWrapped = choice.value !== value && !this.#isTyped;
+    const ambiguity = isWrapped ? ambiguousDecimal(type.branches[choice.index]!, choice.value) : null;
+    if (ambiguity !== null) this.#path.fail(`${quoted(value)} is ambiguous: ${ambiguity}`);
     this.writer.writeVarlong(choice.index);
     this.value(type.branches[choice.index]!, choice.value, isDefault);
   }

@@ -100,3 +100,17 @@ export function conversionOf(type: ScalarType, value: unknown): string | null {
   const isDecimal = type.attributes.get("logicalType") === "decimal";
   return isDecimal && given === "Uint8Array" ? "a Uint8Array is written as the raw bytes of a decimal" : null;
 }
+
+/**
+ * Avro's JSON encoding wraps the value of a union, and writes a decimal as a string with one character for each byte. Names
+ * both amounts if such a string is also a valid decimal as text; otherwise returns null.
+ */
+export function ambiguousDecimal(type: AvroType, value: unknown): string | null {
+  if (typeof value !== "string" || (type.kind !== "bytes" && type.kind !== "fixed")) return null;
+  const readable = readableBytes(type);
+  const bytes = storedOf(type, value, true);
+  if (!readable?.read(value) || !(bytes instanceof Uint8Array)) return null;
+  const amount = readable.show(bytes);
+  if (!(amount instanceof WrittenNumber) || readable.read(amount) === null) return null;
+  return `it is ${value} as text, and ${amount.text} in Avro's JSON encoding; write the amount as a number`;
+}

@@ -201,3 +201,16 @@ Deno.test("a refusal says why a value of the right kind does not fit", () => {
   assert.throws(() => schema(`["null","string"]`).encode(`"\\ud800"`), /which is not valid Unicode/);
   assert.throws(() => schema(`"long"`).encode("1e19"), /expected long/);
 });
+
+Deno.test("a wrapped decimal is refused if its text and its bytes are both valid amounts", () => {
+  const union = schema(`["null",${DECIMAL}]`);
+  assert.throws(
+    () => union.encode(`{"bytes":"09"}`),
+    /ambiguous: it is 09 as text, and 123.45 in Avro's JSON/,
+  );
+  const fixed = schema(`["null",{"type":"fixed","name":"F","size":2,"logicalType":"decimal","precision":5}]`);
+  assert.throws(() => fixed.encode(`{"F":"09"}`), /ambiguous/);
+  for (const json of [`{"bytes":123.45}`, `{"bytes":"123.45"}`, `"123.45"`]) {
+    assert.deepEqual([...union.encode(json)], [2, 4, 0x30, 0x39], json);
+  }
+});
