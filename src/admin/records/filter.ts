@@ -11,6 +11,7 @@ import { messageOf, UsageError } from "../../core/errors.ts";
 import type { ReadableRecord } from "../../registry/reading/readable_records.ts";
 import { isLong, isNumeric, multiply, numberOf, numeric } from "./filter_numbers.ts";
 import { hasElement, operators, parseTime, plain, primitive, Scope, textMethods } from "./filter_values.ts";
+import { FieldScanner, NEEDS_PARSING } from "./field_scanner.ts";
 
 jsep.plugins.register(arrow, regex);
 
@@ -111,6 +112,15 @@ function exactKeyOf(node: Node): string | null {
   return isKey ? literal["value"] as string : null;
 }
 
+/** The names in an expression such as `value.a.b`; null for any other expression. */
+function valuePathOf(node: Node): string[] | null {
+  if (node.type !== "MemberExpression") return node["name"] === "value" ? [] : null;
+  const { object, property, computed } = node as jsep.MemberExpression;
+  const name = String(property["name"]);
+  const path = computed || !/^\w+$/.test(name) ? null : valuePathOf(object);
+  return path && [...path, name];
+}
+
 /**
  * Decodes the escape sequences of a string literal. jsep's own decoding is not used, because it supports only a few
  * escape sequences.
@@ -157,7 +167,7 @@ class Compiler {
       case "Identifier":
         return this.#variable((node as jsep.Identifier).name);
       case "MemberExpression":
-        return this.#member(node as jsep.MemberExpression);
+        return this.#field(node as jsep.MemberExpression);
       case "CallExpression":
         return this.#call(node as jsep.CallExpression);
       case "UnaryExpression":
@@ -203,6 +213,18 @@ class Compiler {
   #variable(name: string): Evaluate {
     const depth = this.#parameters.lastIndexOf(name);
     return depth < 0 ? lookUp(variables, name, "name") : (scope) => scope.elements[depth];
+  }
+
+  /** Compiles the access to a field. One such as `value.a.b` is first tried without parsing the value. */
+  #field(node: jsep.MemberExpression): Evaluate {
+    const parsed = this.#member(node);
+    const path = this.#parameters.includes("value") ? null : valuePathOf(node);
+    if (path === null) return parsed;
+    const scanner = new FieldScanner(path);
+    return (scope) => {
+      const field = scope.scanValue(scanner);
+      return field === NEEDS_PARSING ? parsed(scope) : field;
+    };
   }
 
   #member({ object, property, computed }: jsep.MemberExpression): Evaluate {

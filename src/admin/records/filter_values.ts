@@ -15,12 +15,17 @@ import {
   remainder,
   subtract,
 } from "./filter_numbers.ts";
+import { RecordCursor } from "../../records/record.ts";
+import { type FieldScanner, NEEDS_PARSING } from "./field_scanner.ts";
 
 /**
  * The maximum work of a filter for one record, measured in characters read. One million characters take a few
  * milliseconds.
  */
 const MAX_COST = 16_000_000;
+/** Beyond these limits, parsing a value once is faster than scanning it for each field. */
+const MAX_SCANS = 2;
+const MAX_SCANNED_BYTES = 1_024;
 /** The cost of trying to read a text as a time. */
 const TIME_COST = 100;
 /** Only a number with 16 digits may change when JavaScript parses it. */
@@ -49,6 +54,7 @@ export class Scope {
   #key: unknown;
   #value: unknown;
   #cost = 0;
+  #scans = 0;
 
   /** The exact parser takes several times as long, and most filters read none of a record's long numbers. */
   constructor(record: ReadableRecord, partition: number, isExact: boolean) {
@@ -63,6 +69,17 @@ export class Scope {
 
   get value(): unknown {
     return this.#value ??= this.#read(this.record.value, this.record.decodedValue);
+  }
+
+  /** Reads a field of a value that has no schema, or returns NEEDS_PARSING. */
+  scanValue(scanner: FieldScanner): unknown {
+    const { record } = this;
+    if (this.#value !== undefined || record.decodedValue !== undefined || !(record instanceof RecordCursor)) {
+      return NEEDS_PARSING;
+    }
+    const { payload, valueAt, valueEnd } = record;
+    if (++this.#scans > MAX_SCANS || valueEnd - valueAt > MAX_SCANNED_BYTES) return NEEDS_PARSING;
+    return scanner.read(payload, valueAt, valueEnd);
   }
 
   /** The record's headers as an object. If a header name occurs several times, the last value wins. */
