@@ -56,6 +56,7 @@ interface BatchMark {
   readonly maxTimestamp: Long;
 }
 
+const NO_KEYS: readonly Uint8Array[] = [];
 const NO_HEADERS: readonly RecordHeader[] = [];
 /** All builders write their headers here, because a new buffer costs more than the header. */
 const header = new ByteWriter(BATCH_HEADER_BYTES);
@@ -225,10 +226,10 @@ export class BatchBuilder {
   }
 
   #beginRecord(offsetDelta: number, timestamp: Long, bodyLength: number): void {
-    assert(
-      offsetDelta > this.#lastOffsetDelta && offsetDelta < 0x7fffffff,
-      () => `a record's offset delta must go up from ${this.#lastOffsetDelta}, got ${offsetDelta}`,
-    );
+    // A lazy message for `assert` would allocate a closure for every record.
+    if (!(offsetDelta > this.#lastOffsetDelta && offsetDelta < 0x7fffffff)) {
+      assert(false, `a record's offset delta must go up from ${this.#lastOffsetDelta}, got ${offsetDelta}`);
+    }
     if (this.#count === 0 && this.#options.deleteHorizonMs === undefined) this.#baseTimestamp = timestamp;
     const timestampDelta = subtractLongs(timestamp, this.#baseTimestamp);
     this.#lastOffsetDelta = offsetDelta;
@@ -309,7 +310,7 @@ export function markedEmptyBatch(
 }
 
 function encodeKeys(headers: readonly RecordHeader[]): readonly Uint8Array[] {
-  return headers.length === 0 ? [] : headers.map((header) => encodeUtf8(header.key));
+  return headers.length === 0 ? NO_KEYS : headers.map((header) => encodeUtf8(header.key));
 }
 
 /** Returns the encoded size of a record's key, value and headers. */
